@@ -20,7 +20,7 @@ import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type Blueprint, parseSeconds } from '../../src/features/blueprints/schema.ts'
 import { describeChecks } from '../../src/features/drills/plan-card.ts'
-import { planDrill, readDrillFacts, selectApprovedPart } from '../../src/features/drills/predict.ts'
+import { listDrillTargets, planDrill, readDrillFacts, selectApprovedPart } from '../../src/features/drills/predict.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 
 export default defineCommand({
@@ -110,6 +110,7 @@ export default defineCommand({
       title: translate('title', { file, count: drills.length }),
       // A node that takes part in no drill, if there is one: it must stay online for the whole job.
       node: pickClockNode({ nodes: [...uninvolved, ...nodes] }),
+      drilled: listDrillTargets(drills.map(({ plan }) => plan)),
       fields: drills.map(({ drill: { title, expect }, within }, i) => {
         const what = expect.map(({ name, to }) => translate('wanted', { name, to })).join(', ') || translate('runs')
         return { name: numbered(title, i), value: translate('within', { within, what }) }
@@ -122,7 +123,7 @@ export default defineCommand({
         ]),
         clicks: drills.map(({ node, drill: { title } }) => translate('click', { drill: title, node })),
       },
-      state: drills.map(({ approved }) => approved),
+      state: drills.map(({ plan }) => selectApprovedPart(plan)),
     })
 
     /** The plan of one drill, with a warning for each guest that is predicted elsewhere than the blueprint expects. */
@@ -151,7 +152,7 @@ export default defineCommand({
 
       const title = translate('drill', { node, kind: strings.ha.impact.kinds[kind] })
       const drill = { title, drill: order, within: parseSeconds(within), expect }
-      return { node, within, drill, warnings, approved: selectApprovedPart(plan) }
+      return { node, within, drill, warnings, plan }
     }
   },
 })

@@ -22,7 +22,7 @@ import {
 } from '../../src/features/drills/arguments.ts'
 import { shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, describeFailure, drillFields, summarizePlan } from '../../src/features/drills/plan-card.ts'
-import { selectApprovedPart } from '../../src/features/drills/predict.ts'
+import { listDrillTargets, selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
 
@@ -30,7 +30,8 @@ export default defineCommand({
   aliases: { es: ['ejecutar'] },
   role: 'operator',
   risk: 'endangers',
-  // HA may restart guests anywhere, so the drill waits for other work in the whole cluster.
+  // HA may restart guests anywhere, so the line waits for earlier work in the whole cluster. Its job holds back only
+  // what would spoil it: see `drilled` in the plan.
   subjects: { changes: wholeNode.changes, uses: [everything] },
   // The job starts only with as many approvals as quorum.yaml sets for drills, one by default.
   approval: 'drill',
@@ -152,6 +153,7 @@ export default defineCommand({
       running: translate('running', { node }),
       // This node's clock dates the job, so it must be one that stays up.
       node: otherNode,
+      drilled: listDrillTargets([plan]),
       fields,
       warnings: describeChecks(plan.checks, 'warn', order, strings),
       explain: {

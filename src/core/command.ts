@@ -13,6 +13,7 @@ import type { GuestPlacement } from './order.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
+import type { DrillTargets } from './work/subjects.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**
@@ -120,6 +121,8 @@ export interface RunPlan {
   isCumulative?: boolean | undefined
   /** HA carries it out, so it must not run beside a change of HA. */
   usesHa?: boolean | undefined
+  /** For a drill: what other work must leave alone while its job is unfinished. */
+  drilled?: DrillTargets | undefined
 }
 
 /** Something small that is done at once, without a job: a change of Quorum's own data, or a use of a VM's console. */

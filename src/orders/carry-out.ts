@@ -119,6 +119,7 @@ async function prepareJob(
     isConfirmed: agreement !== undefined,
     isCumulative: plan.isCumulative,
     usesHa: plan.usesHa,
+    drilled: plan.drilled,
     approvedBy: agreement?.approvedBy ?? [],
     title: plan.running ?? plan.title,
     shows: fields,

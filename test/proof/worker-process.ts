@@ -104,6 +104,7 @@ export async function startWorkerProcess(options: {
       services: {
         forgetRemovedNodes: async () => {},
         drills,
+        work: runtime.work,
         powerDevices: openPowerDevices(runtime, environment),
         drafts: planning.services.drafts,
         drains: planning.services.drains,

@@ -45,7 +45,9 @@ const maxLockWaitMs = 5 * 60_000
 const lifetimeMs = 365 * 24 * 3600_000
 
 /** The job of a run, or why there is none. */
-export type PlannedRun = Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'shows' | 'node'> | { reasons: SkipReason[] }
+export type PlannedRun =
+  | Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'shows' | 'node' | 'drilled'>
+  | { reasons: SkipReason[] }
 
 interface Parts<S extends Schedule> {
   kind: ScheduleKind

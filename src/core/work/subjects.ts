@@ -26,6 +26,8 @@ export const members = 'members'
 export const nextVmid = 'next-vmid'
 /** A command uses this if its guests may end up on a node that its line does not name. */
 export const anyNode = 'guests-on:*'
+/** The job of a drill changes this. */
+const drill = 'drill'
 
 /** For a command that takes a node out of service or returns it. Whether it may do so depends on the other nodes and on HA. */
 export const wholeNode: Subjects = {
@@ -134,10 +136,29 @@ function toName(kind: string, item: string): string {
   return item.split(kind === 'address' ? '/' : ':')[0]!
 }
 
+/** The nodes that a drill breaks, and the guests whose recovery it measures. */
+export interface DrillTargets {
+  nodes: readonly string[]
+  vmids: readonly number[]
+}
+
+/** Returns what would spoil a drill. Its guests are listed by VMID, because HA moves them away from its node. */
+export function listDrillSubjects({ nodes, vmids }: DrillTargets): Subjects {
+  const nodeSubjects = nodes.flatMap((node) => [`node:${node.toLowerCase()}`, `guests-on:${node.toLowerCase()}`])
+  return {
+    changes: [...nodeSubjects, drill],
+    uses: [...vmids.map((vmid) => `guest:${vmid}`), 'ha', 'ceph', members],
+  }
+}
+
+export const isDrill = ({ changes }: Subjects): boolean => changes.includes(drill)
+
 const Placement = z.object({ vmid: z.number(), node: z.string(), target: z.string(), storage: z.string() }).partial()
 
 /** The subjects of a job: those of its line, with what its plan has chosen in place of a `*` or a selection of guests. */
 export function listJobSubjects(job: OrderedJob, command: Command | undefined, locks: readonly string[]): Subjects {
+  if (job.drilled) return listDrillSubjects(job.drilled)
+
   const line = command ? listLineSubjects(command, job.values) : { changes: [], uses: [] }
   const isSelection = command !== undefined && 'vmids' in command.args.shape
 
@@ -187,5 +208,11 @@ export function matchDependencies(later: Subjects): (earlier: Subjects) => boole
   const isChanged = matchAny(later.changes)
   // `storage remove` waits for any guest that may be leaving the storage, but holds back only those that name it.
   const isDisturbed = (subject: string): boolean => subject !== 'guest:*' && isChanged(subject)
-  return ({ changes, uses }) => changes.some(isNeeded) || uses.some(isDisturbed)
+
+  // A plan that chooses a node avoids the node of a drill, so it need not wait for the drill. HA avoids no node.
+  const usesBesideDrill = later.uses.includes('ha') ? later.uses : later.uses.filter((subject) => subject !== anyNode)
+  const isNeededFromDrill = matchAny([...later.changes, ...usesBesideDrill])
+
+  return (earlier) =>
+    earlier.changes.some(isDrill(earlier) ? isNeededFromDrill : isNeeded) || earlier.uses.some(isDisturbed)
 }

@@ -11,7 +11,7 @@
 import type { Command } from '../../core/command.ts'
 import { coversManyGuests, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
-import { listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
+import { isDrill, listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listJobLocks } from './locks.ts'
 import { type JobRecord, readyAtOf } from './runs.ts'
@@ -39,8 +39,12 @@ export async function findEarlierJob(
   const dependsOn = matchDependencies(subjects)
   const mayWaitFor = ({ id, path }: OwnOrder): boolean =>
     id !== record.id && (command.waitsOnlyFor?.includes(path) ?? !command.overtakes?.includes(path))
-  // The card names the other job, which somebody with a role in a pool may not see.
-  const countsBySubjects = ({ requester }: OwnOrder): boolean => !record.within && requester !== record.requester
+  const countsBySubjects = (other: OwnOrder): boolean => {
+    // The card names the other job, which somebody with a role in a pool may not see.
+    if (record.within) return false
+    // A line passes its requester's own drill if it names no node, but its plan may have found only the drill's node.
+    return other.requester !== record.requester || isDrill(other.subjects)
+  }
   const isAwaited = (other: OwnOrder): boolean =>
     mayWaitFor(other) &&
     (countsBySubjects(other) || coversManyGuests(other)) &&

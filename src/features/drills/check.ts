@@ -46,7 +46,7 @@ export interface DrillCheck {
 export interface ClusterActivity {
   /** Proxmox tasks that a fault would break, such as backups and migrations. A replication is no task. */
   tasks: readonly string[]
-  /** The ids of Quorum's running jobs. */
+  /** The ids of Quorum's running jobs that concern the drill. */
   jobs: readonly string[]
   /** The ids of the open incidents. */
   incidents: readonly string[]

@@ -8,7 +8,7 @@
  */
 
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
-import { sidOf } from '../../cluster/guests/ha-state.ts'
+import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { PlacementFacts } from '../../cluster/guests/prediction.ts'
 import { modelCluster } from '../../cluster/ha/cluster-model.ts'
 import { readLossFacts } from '../../cluster/ha/node-stop.ts'
@@ -25,6 +25,8 @@ import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
+import type { OwnJob, OwnWork } from '../../core/work/own-work.ts'
+import { type DrillTargets, listDrillSubjects, matchDependencies } from '../../core/work/subjects.ts'
 import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
 import { type ClusterActivity, checkNodeFault, checkStorageFault, type DrillCheck } from './check.ts'
 import type { ClusterTask } from './drills.ts'
@@ -90,6 +92,12 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
     .map(({ code, result }) => ({ code, result })),
 })
 
+/** Returns the nodes that these drills break and the guests that they watch, which other work must leave alone. */
+export const listDrillTargets = (plans: readonly DrillPlan[]): DrillTargets => ({
+  nodes: plans.map(({ impact }) => impact.node),
+  vmids: plans.flatMap(({ impact }) => impact.predictions.map(({ sid }) => vmidOfSid(sid))),
+})
+
 type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'own' | 'powerControl'>
 
 type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
@@ -97,7 +105,11 @@ type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 /** Tasks that leave something broken when their node fails. */
 const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
 
-export async function readPlanFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
+export async function readPlanFacts(
+  proxmox: ProxmoxPort,
+  { node, storage }: FaultTarget,
+  { work, signal }: { work: Pick<OwnWork, 'findByTask'>; signal: AbortSignal },
+) {
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
     readLossFacts(proxmox, { node, storage }, signal),
     proxmox.clusterTasks({ signal }),
@@ -108,10 +120,16 @@ export async function readPlanFacts(proxmox: ProxmoxPort, { node, storage }: Fau
 
   // A task of any type may hang when its node loses a storage.
   const mayHang = (task: ClusterTask) => storage !== undefined && task.node === node && !isConsoleTask(task)
-  const endangeredTasks = tasks
+  const fragileTasks = tasks
     .filter((task) => task.endtime === undefined)
     .filter((task) => fragileTask.test(task.type) || mayHang(task))
-    .map((task) => `${task.type} ${task.id} (${task.node})`)
+
+  const endangeredTasks: string[] = []
+  for (const task of fragileTasks) {
+    // A task does not say which other nodes it involves. One of Quorum's is judged by its job, in the check `jobs`.
+    const isJudgedByJob = task.node !== node && (await work.findByTask(proxmox.cluster, task.upid)) !== undefined
+    if (!isJudgedByJob) endangeredTasks.push(`${task.type} ${task.id} (${task.node})`)
+  }
 
   const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks: endangeredTasks }
   if (storage !== undefined) facts.cut = planStorageCut(storage, look.storages, look.ha)
@@ -119,7 +137,7 @@ export async function readPlanFacts(proxmox: ProxmoxPort, { node, storage }: Fau
 }
 
 interface FactSources {
-  work: Pick<Services['work'], 'listUnfinished'>
+  work: Pick<Services['work'], 'listUnfinished' | 'findByTask'>
   incidents: Pick<Services['incidents'], 'list'>
   power: OwnPlaceSources
   powerDevices: Services['powerDevices']
@@ -133,7 +151,7 @@ export async function readDrillFacts(
 ): Promise<DrillFacts> {
   const { services, cluster, node, signal } = order
   const [facts, jobs, incidents] = await Promise.all([
-    readPlanFacts(proxmox, order, signal),
+    readPlanFacts(proxmox, order, { work: services.work, signal }),
     services.work.listUnfinished(cluster),
     services.incidents.list({ cluster, live: true, limit: 50 }),
   ])
@@ -142,14 +160,25 @@ export async function readDrillFacts(
   const affected = facts.look.ha.guests.filter((guest) => guest.node === node && !isSwitchedOff(guest))
   await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
+  // Queued jobs do not count, or two queued drills would each be refused because of the other.
+  const runningJobs = jobs.filter(({ state }) => state === 'running' || state === 'retrying')
+  const vmids = facts.look.ha.guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)
+
   return {
     ...facts,
-    // Queued jobs do not count, or two queued drills would each be refused because of the other.
-    jobs: jobs.filter(({ state }) => state === 'running' || state === 'retrying').map(({ id }) => id),
+    jobs: selectDisturbingJobs(runningJobs, { nodes: [node], vmids }).map(({ id }) => id),
     incidents: incidents.map(({ id }) => id),
     own: await locateQuorumIn(facts.look, services.power, cluster),
     powerControl: services.powerDevices.powerControl(node),
   }
+}
+
+/** Returns the jobs that a drill would disturb or be spoiled by. The start of a guest on another node is not among them. */
+function selectDisturbingJobs(jobs: readonly OwnJob[], targets: DrillTargets): OwnJob[] {
+  const { changes, uses } = listDrillSubjects(targets)
+  const dependsOn = matchDependencies({ changes, uses: [...uses, 'node:*', 'power'] })
+  // Nothing is known about a job without subjects, such as a scheduled restore test.
+  return jobs.filter(({ subjects }) => subjects.changes.length === 0 || dependsOn(subjects))
 }
 
 /** An online node that does not fail in the drill, if there is one. Its clock dates the drill. */

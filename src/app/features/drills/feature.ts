@@ -1,4 +1,5 @@
 /** Connects drills to the processes. A drill runs as a job, which a person orders or a schedule starts. */
+import type { OwnWork } from '../../../core/work/own-work.ts'
 import type { DrillServices, Drills } from '../../../features/drills/drills.ts'
 import { nextSteps } from '../../../features/drills/next-step/offer-step.ts'
 import { drillClicks } from '../../../features/drills/schedules/schedule-cards.ts'
@@ -16,13 +17,17 @@ declare module '../../../core/services.ts' {
 declare module '../../../core/worker.ts' {
   interface RunServices {
     drills: DrillServices
+    work: OwnWork
   }
 }
 
 export const drillsFeature = {
   services: ({ runtime, environment }) => ({ drills: openDrills(runtime, environment), nextSteps }),
 
-  jobServices: ({ runtime, environment, lab }) => ({ drills: openDrills(runtime, { ...environment, lab }) }),
+  jobServices: ({ runtime, environment, lab }) => ({
+    drills: openDrills(runtime, { ...environment, lab }),
+    work: runtime.work,
+  }),
 
   limitToCluster: (cluster, { drills }, context) => ({ drills: limitDrillsTo(cluster, drills, context) }),
 

@@ -9,7 +9,7 @@ import type { DrillServices } from '../../../features/drills/drills.ts'
 import { drillJobTexts } from '../../../features/drills/job/texts.ts'
 import { nameFaultTarget } from '../../../features/drills/order.ts'
 import { drillFields } from '../../../features/drills/plan-card.ts'
-import { findOtherNode, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
+import { findOtherNode, listDrillTargets, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
 import { type DrillSchedule, drillScheduleKind } from '../../../features/drills/schedules/drill-schedule.ts'
 import { listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
 import type { Clusters } from '../../../proxmox/port.ts'
@@ -57,6 +57,7 @@ export function startDrillSchedules(runtime: Runtime, parts: Parts) {
     return {
       worker: 'drill',
       payload: order,
+      drilled: listDrillTargets([plan]),
       node: findOtherNode(nodes, order.node),
       title: interpolate(drillJobTexts[language].title, { node: nameFaultTarget(order), kind }),
       shows: drillFields(plan, order, strings[language]),

@@ -121,10 +121,10 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
 }
 
 async function readBaseline(context: DrillContext) {
-  const { payload, proxmox, powerDevices, strings, signal } = context
+  const { payload, proxmox, powerDevices, strings, signal, work } = context
   const { node } = payload
 
-  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, signal)
+  const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, { work, signal })
   const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
   // Jobs and incidents were checked when the drill was ordered.
   const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }
