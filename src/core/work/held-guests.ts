@@ -4,6 +4,8 @@
  * A crashed VM must not stay off for a whole night's backup. So such a job usually holds only the guests that it is
  * working on. Orders ask here before they wait, and the engine asks again before it starts their jobs.
  */
+import type { Command } from '../command.ts'
+import type { Order } from '../order.ts'
 import { byWorker, type OwnJob, type WorkFilter } from './own-work.ts'
 import type { Subjects } from './subjects.ts'
 
@@ -13,8 +15,22 @@ export const coversManyGuests: WorkFilter = byWorker('guest-bulk')
 export interface LaterWork {
   askedAt: number
   destroysData: boolean
-  /** The job recognizes each guest by its name, and would take a renamed one for another guest. */
-  renamesGuest?: boolean
+  renamesGuest: boolean
+}
+
+/** These commands can destroy data, although their `risk` is lower because most of their plans are harmless. */
+const otherDestroyingCommands = ['backup restore', 'storage delete', 'vm delsnapshot']
+
+/** @param entry of the order's command in the catalogue. `file` is `vm set` for `ct set` too. */
+export function describeLaterWork(
+  { askedAt, values }: Pick<Order, 'askedAt' | 'values'>,
+  { file, command }: { file: string; command: Command },
+): LaterWork {
+  return {
+    askedAt,
+    destroysData: command.risk === 'destroys' || otherDestroyingCommands.includes(file),
+    renamesGuest: file === 'vm set' && values.name !== undefined,
+  }
 }
 
 /** Returns the subjects of a job without the guests that it leaves to the later work. Most jobs leave none. */
@@ -25,9 +41,11 @@ export function listHeldSubjects({ subjects, guestProgress }: OwnJob, later: Lat
   const held = [...current]
   // A line that was typed ahead must end as if it had been typed after the job.
   const isTypedAhead = later.askedAt <= beganAt
-  if (isTypedAhead || later.destroysData || later.renamesGuest) held.push(...waiting)
-  // The job may be a precaution. If that has failed, its result must be shown before the data is destroyed.
-  if (later.destroysData) held.push(...failed)
+  if (isTypedAhead) held.push(...waiting)
+  // The job recognizes each guest by its name, and would take a renamed one for another guest.
+  if (later.renamesGuest) held.push(...waiting)
+  // The job may be a precaution. Where that has failed, its result must be shown before any data is destroyed.
+  if (later.destroysData) held.push(...waiting, ...failed)
 
   const heldGuests = new Set(held)
   const isHeld = (subject: string): boolean => !subject.startsWith('guest:') || heldGuests.has(subject)

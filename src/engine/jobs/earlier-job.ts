@@ -8,8 +8,7 @@
  *
  * A job that is held back gives up its locks, so no jobs can wait for each other.
  */
-import type { Command } from '../../core/command.ts'
-import { coversManyGuests, type LaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
 import { isDrill, listJobSubjects, matchDependencies, withoutWildcards } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -31,9 +30,10 @@ export async function findEarlierJob(
   record: JobRecord,
   { catalogue, work }: Dependencies,
 ): Promise<Blocker | undefined> {
-  const command = catalogue.get(record.path)?.command
-  if (!command || !work) return undefined
+  const entry = catalogue.get(record.path)
+  if (!entry || !work) return undefined
 
+  const { command } = entry
   const locks = listJobLocks(record, catalogue)
   const subjects = withoutWildcards(listJobSubjects(record, command, locks))
   const dependsOn = matchDependencies(subjects)
@@ -50,11 +50,8 @@ export async function findEarlierJob(
     (countsBySubjects(other) || coversManyGuests(other)) &&
     dependsOn(withoutWildcards(other.subjects))
 
-  const later: LaterWork = {
-    askedAt: readyAtOf(record),
-    destroysData: destroysData(record, command, catalogue),
-    renamesGuest: record.worker === 'guest-config' && record.values.name !== undefined,
-  }
+  // A retry or a scheduled job was not typed ahead, however old its line is.
+  const later = describeLaterWork({ values: record.values, askedAt: readyAtOf(record) }, entry)
   const toBlocker = (subject: string | undefined, { id }: OwnJob): Blocker => ({
     lock: `${record.cluster}:${subject}`,
     holder: id,
@@ -73,15 +70,6 @@ export async function findEarlierJob(
     }
   }
   return undefined
-}
-
-/** `backup restore` destroys data only if its plan overwrites a guest, which the worker knows. */
-function destroysData({ worker: name, payload }: JobRecord, { risk }: Command, catalogue: Catalogue): boolean {
-  if (risk === 'destroys') return true
-
-  const worker = catalogue.worker(name)
-  const interruptions = worker?.payload.safeParse(payload).success ? worker.interrupts?.(payload) : undefined
-  return interruptions?.some(({ effect }) => effect === 'erases') ?? false
 }
 
 function goesFirst({ id, state, createdAt }: OwnJob, record: JobRecord): boolean {
