@@ -35,3 +35,35 @@ test.for([
 
   expect(blocker).toEqual(expected === 'waits' ? { lock: 'main:guest:100', holder: facts.id } : undefined)
 })
+
+const guestProgress = { beganAt: 500, current: ['guest:100'], waiting: ['guest:101'], failed: ['guest:102'] }
+const bulk = {
+  id: 'j-a',
+  state: 'running',
+  path: 'backup run',
+  worker: 'guest-bulk',
+  subjects: { changes: ['guest:100', 'guest:101', 'guest:102', 'guest:103'], uses: [] },
+  guestProgress,
+}
+const start = { path: 'vm start', worker: 'guest-power', payload: { action: 'start' } }
+const rollback = { path: 'vm rollback', worker: 'snapshot-rollback', payload: { snapshot: 'old', start: false } }
+
+test.for([
+  ['a start', [100], start],
+  ['a start that was queued before it began', [100, 101], { ...start, createdAt: 400 }],
+  ['a start that became due after it began', [100], { ...start, createdAt: 400, dueAtMs: 600 }],
+  ['a rollback', [100, 101, 102], rollback],
+] as const)('a job on many guests holds back %s for the guests %j', async ([, expected, facts]) => {
+  for (const requester of ['web:ana', 'web:luis']) {
+    const jobs = [{ ...bulk, requester } as unknown as OwnJob]
+    const work = { listUnfinished: async (_: string, filter: WorkFilter) => jobs.filter(filter) } as OwnWork
+
+    const heldVmids: number[] = []
+    for (const vmid of [100, 101, 102, 103]) {
+      const payload = { ...facts.payload, vmid, kind: 'qemu', name: 'a' }
+      const record = { ...removal, ...facts, values: { guest: 'a' }, seen: { vmids: [vmid] }, node: 'pve1', payload }
+      if (await findEarlierJob(record as unknown as JobRecord, { catalogue, work })) heldVmids.push(vmid)
+    }
+    expect(heldVmids).toEqual(expected)
+  }
+})
