@@ -103,6 +103,8 @@ export interface PendingOrder extends Approved {
   waitsFor?: readonly string[]
   /** Those of them without which it would be refused. It waits for these even while they ask a question. */
   needs?: readonly string[]
+  /** The guests that it waits for in jobs on many guests, as subjects and by the card of each job. */
+  heldGuests?: Record<string, readonly string[]>
   /** The cards of the unanswered questions that it waits for, directly or through other orders. */
   heldBy?: readonly string[]
   /** The click that has answered its question. It is handled again when the order's wait is over. */

@@ -10,6 +10,7 @@ import type { Command } from '../core/command.ts'
 import { readResources } from '../core/guests/find.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
+import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../core/work/held-guests.ts'
 import { indexByCard, isAhead } from '../core/work/queue-place.ts'
 import { resolveSubjects } from '../core/work/resolve-subjects.ts'
 import {
@@ -37,9 +38,14 @@ export interface EarlierWork extends Pick<Order, 'card' | 'path' | 'requester'> 
   stage: 'job' | 'ahead' | 'overtakable'
 }
 
+export interface Blocker extends OrderOutcome {
+  /** For a job on many guests: the subjects of those that the order waits for, such as `guest:100`. */
+  heldGuests?: string[]
+}
+
 export interface Dependencies {
   /** What the order waits for, oldest first. A line of its block is also listed if it has not ended well. */
-  blockers: OrderOutcome[]
+  blockers: Blocker[]
   /** Related work that the order waits for only if it is refused without it. See needed-work.ts. */
   overtaken: EarlierWork[]
   /** All unfinished work, whether it is related or not. */
@@ -60,11 +66,28 @@ export async function findDependencies(order: Order, services: DispatchServices)
   const overtaken = related.filter(({ stage }) => stage === 'overtakable')
   const aheadCards = related.filter(({ stage }) => stage !== 'overtakable').map(({ card }) => card)
   const outcomes = await readOutcomes(aheadCards.slice(-maxDependencies), services)
-  const blockers = outcomes.filter(({ state }) => state === 'open')
+  const open = outcomes.filter(({ state }) => state === 'open')
+  const blockers = (await Promise.all(open.map((outcome) => narrowToHeldGuests(outcome, order, services)))).flat()
 
   // A job that has ended since the cluster was read has outdated that reading.
   if (blockers.length === 0 && outcomes.length > 0) getPlanReader(services, order.cluster).memo?.forget()
   return { blockers, overtaken, earlier }
+}
+
+/** Leaves out a job on many guests if the order concerns only guests that the job does not hold at the moment. */
+async function narrowToHeldGuests(outcome: OrderOutcome, order: Order, services: DispatchServices): Promise<Blocker[]> {
+  const { job, pending } = outcome
+  if (!job || pending || !coversManyGuests(job)) return [outcome]
+
+  const held = listHeldSubjects(job, describeLaterWork(order, services.catalogue.get(order.path)!))
+  // Each guest is also compared by itself, to learn which of them the order waits for.
+  const whole: EarlierWork = { ...job, subjects: held, stage: 'job' }
+  const guests = held.changes.map((guest): EarlierWork => ({ ...whole, subjects: { changes: [guest], uses: [] } }))
+  const related = await selectRelated(order, [whole, ...guests], services)
+  if (!related.includes(whole)) return []
+
+  const heldGuests = related.filter((work) => work !== whole).flatMap(({ subjects }) => subjects.changes)
+  return [{ ...outcome, heldGuests }]
 }
 
 export const listOrderSubjects = ({ path, values }: Order, { catalogue }: DispatchServices): Subjects =>

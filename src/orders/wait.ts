@@ -8,6 +8,7 @@
  */
 import type { UserError } from '../core/errors.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
+import { describeLaterWork, hasReleasedGuests } from '../core/work/held-guests.ts'
 import {
   getQueueTime,
   indexByCard,
@@ -17,6 +18,7 @@ import {
   type PendingByCard,
 } from '../core/work/queue-place.ts'
 import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../core/work/subjects.ts'
+import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { askOnCard, createPendingOrder } from './order-card.ts'
@@ -38,7 +40,7 @@ interface DeferOptions {
 
 /** Stores the order as waiting and says so on its card. A line whose block has stopped is dropped instead. */
 export async function deferOrder(
-  dependencies: readonly OrderOutcome[],
+  dependencies: readonly Blocker[],
   typed: Order,
   services: DispatchServices,
   { before, refusal, answer }: DeferOptions = {},
@@ -53,6 +55,7 @@ export async function deferOrder(
     ...(answer && before ? { ...before, kind: 'wait', order, answer, version: fresh.version } : fresh),
     waitsFor: [...new Set([...setbacks.map(({ card }) => card), ...cards])],
     needs: refusal ? cards : [],
+    heldGuests: Object.fromEntries(dependencies.map(({ card, heldGuests = [] }) => [card, heldGuests])),
     expiresAt: getQueueTime(order) + maxWaitMs,
   }
 
@@ -98,13 +101,20 @@ function isWaitOver(
   all: PendingByCard,
   services: DispatchServices,
 ): boolean {
-  const { order, waitsFor = [], needs = [], heldBy = [], expiresAt } = pending
+  const { order, waitsFor = [], needs = [], heldBy = [], heldGuests = {}, expiresAt } = pending
   const ended = awaited.filter(({ state }) => state !== 'open')
   if (ended.length === new Set(waitsFor).size || expiresAt < services.now()) return true
   if (findObstacle(pending, ended, services)) return true
   // One of several needed lines may be enough.
   if (ended.some(({ card }) => needs.includes(card))) return true
   if (listHoldingQuestions(pending, all).join() !== heldBy.join()) return true
+
+  const entry = services.catalogue.get(order.path)
+  const hasMovedOn = ({ card, job }: OrderOutcome): boolean =>
+    job !== undefined &&
+    entry !== undefined &&
+    hasReleasedGuests(job, heldGuests[card] ?? [], describeLaterWork(order, entry))
+  if (awaited.some(hasMovedOn)) return true
 
   // A line that was ahead may have come to ask a question, and so has lost its place.
   return waitsFor

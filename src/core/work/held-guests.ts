@@ -51,3 +51,11 @@ export function listHeldSubjects({ subjects, guestProgress }: OwnJob, later: Lat
   const isHeld = (subject: string): boolean => !subject.startsWith('guest:') || heldGuests.has(subject)
   return { changes: subjects.changes.filter(isHeld), uses: subjects.uses.filter(isHeld) }
 }
+
+/** Whether the later work has waited for some guests, given as subjects, and the job now holds none of them. */
+export function hasReleasedGuests(job: OwnJob, awaitedGuests: readonly string[], later: LaterWork): boolean {
+  if (awaitedGuests.length === 0) return false
+
+  const held = new Set(listHeldSubjects(job, later).changes)
+  return awaitedGuests.every((guest) => !held.has(guest))
+}
