@@ -57,11 +57,27 @@ export async function findSecondThoughts(
   }
 
   const cards = new Set([...waitsFor, ...(await listJobsSinceQuestion(pending, services))])
-  const setbacks = (await readOutcomes([...cards], services)).filter((one) => isSetback(one, order, services))
+  const outcomes = await readOutcomes([...cards], services)
+  const ownOutcomes = await Promise.all(outcomes.map((one) => judgeForOwnGuests(one, order, services)))
+  const setbacks = ownOutcomes.filter((one) => isSetback(one, order, services))
   const missed = [...setbacks, ...(await listOpenPrecautions(pending, overtaken, services))]
   const sentences = missed.flatMap(({ state, line }) => (state === 'done' ? [] : interpolate(own[state], { line })))
   if (sentences.length > 0) thoughts.remark = [...sentences.slice(-maxNamedLines), own.decide].join(' ')
   return thoughts
+}
+
+/** Counts a job on many guests as failed if it has failed for a guest of the order, however the others have ended. */
+async function judgeForOwnGuests(
+  outcome: OrderOutcome,
+  order: Order,
+  services: DispatchServices,
+): Promise<OrderOutcome> {
+  const { job, state } = outcome
+  if (state !== 'done' || !job?.guestProgress?.failed.length) return outcome
+
+  const failedPart: EarlierWork = { ...job, subjects: { changes: job.guestProgress.failed, uses: [] }, stage: 'job' }
+  const related = await selectRelated(order, [failedPart], services)
+  return related.length > 0 ? { ...outcome, state: 'failed' } : outcome
 }
 
 /** A cancel is deliberate, so only that of a precaution counts. A stop offers that cancel itself, and then goes on. */
@@ -82,7 +98,7 @@ async function listJobsSinceQuestion(
 
   const ended = await services.work.listEnded(order.cluster, ({ createdAt }) => createdAt >= questionAt)
   const unsuccessful = ended
-    .filter(({ card, state }) => card !== order.card && (state === 'failed' || state === 'cancelled'))
+    .filter(({ card, state }) => card !== order.card && state !== 'ok')
     .map((job): EarlierWork => ({ ...job, stage: 'job' }))
   return (await selectRelated(order, unsuccessful, services)).map(({ card }) => card)
 }
