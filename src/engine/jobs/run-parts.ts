@@ -3,7 +3,7 @@
  *
  * A part is not queued. It gets the parent's context, with its number before every step name: the step `act` of part 2
  * is stored as `2/act`. So the same worker can run many times in one job. Sequential parts run under the locks of the
- * whole job. The locks of a parallel part are held only while that part runs (guest-turns.ts).
+ * whole job. The locks of a parallel part are held only while that part runs (locking/guest-turns.ts).
  *
  * After a crash, a sequential part runs again from the top and gets its stored steps. A parallel part is itself a step,
  * so one that has ended, even with an error, is not entered again.
@@ -25,7 +25,7 @@ import {
 import { withSharedResources } from '../../proxmox/cache.ts'
 import { concernsOneCall } from '../../proxmox/errors/errors.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
-import { GuestTurns } from './guest-turns.ts'
+import { GuestTurns } from './locking/guest-turns.ts'
 import { markUnverified } from './read-back.ts'
 import type { RunCard } from './run-card.ts'
 import type { RunPorts, RunScope } from './run-options.ts'

@@ -5,8 +5,8 @@
 import type { Worker } from 'bullmq'
 import { LostJob } from '../../core/errors.ts'
 import type { Identity } from '../../core/roles.ts'
-import { keepLock } from './acquire-locks.ts'
 import type { JobRunnerOptions } from './job-runner.ts'
+import { keepLock } from './locking/acquire-locks.ts'
 import type { Run } from './run.ts'
 
 /** A lock expires after 30 s, so it survives one failed extension. */

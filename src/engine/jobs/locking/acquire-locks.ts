@@ -4,11 +4,11 @@
  * Nothing here blocks. A job that meets a held lock keeps those that it has, and the runner tries again shortly. A
  * holder can share its locks with certain kinds of job: `node reboot` lets some run while its node is away.
  */
-import type { Catalogue } from '../../syntax/catalogue.ts'
-import type { JobService } from './job-service.ts'
-import type { Locks } from './locks.ts'
-import { judgeHolder } from './overrule.ts'
-import { type JobRecord, lockRankOf, type Runs } from './runs.ts'
+import type { Catalogue } from '../../../syntax/catalogue.ts'
+import type { JobService } from '../job-service.ts'
+import type { Locks } from '../locks.ts'
+import { judgeHolder } from '../overrule.ts'
+import { type JobRecord, lockRankOf, type Runs } from '../runs.ts'
 
 export interface LockDependencies {
   catalogue: Catalogue

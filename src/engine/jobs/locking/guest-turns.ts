@@ -4,11 +4,11 @@
  * The job stores how far it has come, which core/work/held-guests.ts reads for the lines and jobs that come after it.
  * A guest counts as current from the moment that the guest before it has ended, so that no line slips in between.
  */
-import { interpolate } from '../../core/language.ts'
-import { pause } from '../../core/pause.ts'
-import type { GuestProgress } from '../../core/work/own-work.ts'
-import type { JobRequest, PartResult } from '../../core/worker.ts'
-import type { RunScope } from './run-options.ts'
+import { interpolate } from '../../../core/language.ts'
+import { pause } from '../../../core/pause.ts'
+import type { GuestProgress } from '../../../core/work/own-work.ts'
+import type { JobRequest, PartResult } from '../../../core/worker.ts'
+import type { RunScope } from '../run-options.ts'
 
 const lockCheckIntervalMs = 250
 

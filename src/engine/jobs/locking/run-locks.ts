@@ -4,8 +4,9 @@
  * Most jobs need all of their locks until they end. A job on many guests needs all of them only while it is planned
  * again. Afterwards run-parts.ts releases them, and acquires the lock of each guest when that guest's turn has come.
  */
+
+import type { JobRecord, StoredRun } from '../runs.ts'
 import { acquireLocks, type LockDependencies } from './acquire-locks.ts'
-import type { JobRecord, StoredRun } from './runs.ts'
 
 export class RunLocks {
   /** Sorted, and with the cluster in front: `main:guest:100`. */
