@@ -9,11 +9,10 @@ import type { Inventory, NamedGuest } from './conversation.ts'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
 import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
 import type { Field, Message } from './message.ts'
-import type { GuestPlacement } from './order.ts'
+import type { DrillTargets, GuestPlacement } from './order.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
-import type { DrillTargets } from './work/subjects.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**

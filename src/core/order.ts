@@ -11,7 +11,6 @@
 import type { Language } from './language.ts'
 import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
-import type { DrillTargets } from './work/subjects.ts'
 
 /**
  * What a person asked for: one line of text once its command is found, unchanged from the parser to the worker. Plain JSON,
@@ -164,6 +163,12 @@ export interface PendingOrders {
    */
   remove(pending: PendingOrder, decision?: Decision): Promise<boolean>
   decisionOf(card: string): Promise<Decision | undefined>
+}
+
+/** The nodes that a drill breaks, and the guests whose recovery it measures. */
+export interface DrillTargets {
+  nodes: readonly string[]
+  vmids: readonly number[]
 }
 
 /** An order that has become a job: what the worker gets. */

@@ -10,7 +10,7 @@
  */
 import { z } from 'zod'
 import type { Command } from '../command.ts'
-import type { OrderedJob } from '../order.ts'
+import type { DrillTargets, OrderedJob } from '../order.ts'
 import { describeArg } from '../values/args.ts'
 
 export interface Subjects {
@@ -134,12 +134,6 @@ function toName(kind: string, item: string): string {
   if (kind === 'guest') return item.replace(/^(?:vm|ct):/, '')
   if (kind === 'file') return item.replace(/\?.*/, '').split('/').at(-1)!
   return item.split(kind === 'address' ? '/' : ':')[0]!
-}
-
-/** The nodes that a drill breaks, and the guests whose recovery it measures. */
-export interface DrillTargets {
-  nodes: readonly string[]
-  vmids: readonly number[]
 }
 
 /** Returns what would spoil a drill. Its guests are listed by VMID, because HA moves them away from its node. */
