@@ -7,6 +7,7 @@
  *
  * Pending orders and jobs are stored in Redis, so renaming a key needs a migration.
  */
+
 import type { Language } from './language.ts'
 import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
@@ -101,6 +102,8 @@ export interface PendingOrder extends Approved {
   waitsFor?: readonly string[]
   /** Those of them without which it would be refused. It waits for these even while they ask a question. */
   needs?: readonly string[]
+  /** The guests that it waits for in jobs on many guests, as subjects and by the card of each job. */
+  heldGuests?: Record<string, readonly string[]>
   /** The cards of the unanswered questions that it waits for, directly or through other orders. */
   heldBy?: readonly string[]
   /** The click that has answered its question. It is handled again when the order's wait is over. */
@@ -162,6 +165,12 @@ export interface PendingOrders {
   decisionOf(card: string): Promise<Decision | undefined>
 }
 
+/** The nodes that a drill breaks, and the guests whose recovery it measures. */
+export interface DrillTargets {
+  nodes: readonly string[]
+  vmids: readonly number[]
+}
+
 /** An order that has become a job: what the worker gets. */
 export interface OrderedJob extends Order, Approved {
   id: string
@@ -177,6 +186,8 @@ export interface OrderedJob extends Order, Approved {
   /** These two are copied from its `RunPlan`. */
   isCumulative?: boolean | undefined
   usesHa?: boolean | undefined
+  /** Copied from the `RunPlan` of a drill. */
+  drilled?: DrillTargets | undefined
   /** The latest time at which it may begin, in milliseconds. Without one, it must begin within a day. */
   startBy?: number
   /** The role that the plan asks of the requester, where that is more than the command's. */

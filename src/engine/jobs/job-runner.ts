@@ -20,7 +20,6 @@ import { isBeforeDue } from '../../orders/schedule.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { postpone, repeatAfterReconnect, startQueueWorker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
-import { acquireLocks } from './acquire-locks.ts'
 import type { AuditedJobEnds } from './audited-job-ends.ts'
 import { wholeJob } from './cancellation.ts'
 import { checkStart } from './check-start.ts'
@@ -31,6 +30,8 @@ import { buildWaitingForVersionCard } from './job-card.ts'
 import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
+import { acquireLocks } from './locking/acquire-locks.ts'
+import { RunLocks } from './locking/run-locks.ts'
 import type { Locks } from './locks.ts'
 import { cancelIfOverruled, stopOverruledTasks } from './overrule.ts'
 import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
@@ -183,15 +184,16 @@ export class JobRunner {
     const proxmox = () => this.#options.proxmox(record.cluster)
     const board = this.#options.board(record.cluster)
     const hasBegun = stored.hasBegun || (await mayHaveActed(id, ports))
+    const locks = new RunLocks(record, stored, { ...this.#options, runs: ports.runs })
 
-    const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, token, ports })
+    const run = new Run({ record, stored, worker, endedInAudit, hasBegun, proxmox, board, locks, token, ports })
     if (endedInAudit === 'cancelled') run.cancellation.request()
     return { kind: 'ready', run }
   }
 
   /** Finds out whether a job can run now, and acquires its locks. */
   async #prepare(run: Run): Promise<JobEvent> {
-    const { hasBegun, record, worker } = run.scope
+    const { hasBegun, locks, record, worker } = run.scope
     const { endedJobs, jobs, ports } = this.#options
 
     // Anyone who can write to Redis can queue an ended job again, but not change this host's file.
@@ -204,7 +206,7 @@ export class JobRunner {
       return { type: 'needs-root' }
     }
 
-    const heldLock = await acquireLocks(record, { ...this.#options, runs: ports.runs })
+    const heldLock = await acquireLocks(locks.needed, record, { ...this.#options, runs: ports.runs })
     if (heldLock) return this.#handleBlocked(run, heldLock)
 
     // A colleague's earlier job on the same node or guest goes first, unless this job is already half done.
