@@ -29,6 +29,8 @@ export interface TypedLine {
   text: string
   /** The events of the lines before it in a pasted block. */
   follows?: readonly string[] | undefined
+  /** See `Order`. */
+  laterLines?: readonly string[]
   /** Language tags of this person on the platform (`es-EC`), the preferred one first. */
   locales: string[]
 }

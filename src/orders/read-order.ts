@@ -72,6 +72,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (thread !== undefined) order.thread = thread
   // In a pasted block, each line waits for those before it.
   if (typed.follows) order.follows = typed.follows.map((event) => answerCardKey({ event }, services))
+  if (typed.laterLines) order.laterLines = typed.laterLines
   if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
   return order
 }
