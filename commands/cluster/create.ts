@@ -124,7 +124,11 @@ export default defineCommand({
       const shorter = name.slice(0, maxNameLength).replace(/-+$/, '')
       throw userError('long-name', { arg: 'name', name, first, shorter, most: maxNameLength, length: name.length })
     }
-    if (status.cluster) throw new UserError('own-cluster', { node: here, cluster: status.cluster.name })
+    if (status.cluster) {
+      // The links are not read here, so a line that names one is never taken as done.
+      const differsIn = status.cluster.name === name ? ['link0', 'link1'] : ['name']
+      throw new UserError('own-cluster', { node: here, cluster: status.cluster.name }).withMetGoal({ differsIn })
+    }
     if (first !== here) throw userError('other-first', { cluster, here, first, name })
     services.refuseAmbiguousHost?.(first, 'member')
 

@@ -9,6 +9,7 @@
 import { z } from 'zod'
 import { printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { shellNextVmid } from '../../src/cluster/guests/create/create-guest.ts'
+import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { newGuestArgs, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
 import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/provision.ts'
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
@@ -106,6 +107,7 @@ export default defineCommand({
     { input: 'ct create proxy1 windows', refuses: 'unknown-template' },
     { input: 'ct create', asks: true },
   ],
+  describeExisting: (context, typed) => describeExistingGuest(context, typed, 'lxc'),
   async plan(context) {
     const { args, proxmox, translate, services, caller } = context
     const strings = services.strings[caller.language]

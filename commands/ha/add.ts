@@ -27,7 +27,7 @@ import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { settleJoiningGroup } from '../../src/cluster/ha/settle-request.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
-import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
+import { listMismatches, UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -170,7 +170,8 @@ export default defineCommand({
     const areSeveral = guests.length > 1
     const joins = group && areSeveral ? planJoins(snapshot, guests, groups, group) : []
     const newGuests = guests.filter(({ sid }) => joins.every((join) => join.sid !== sid))
-    for (const facts of newGuests) refuseIfManaged(snapshot, facts, { state: args.state, group }, userError)
+    const differsIn = guests.flatMap(({ sid }) => listDifferingArguments(snapshot, sid, args, groups))
+    for (const facts of newGuests) refuseIfManaged(snapshot, facts, { state: args.state, group, differsIn }, userError)
 
     const failback = args.failback ?? !group?.nofailback
     const settings = buildSettings(snapshot, { ...args, group: rule, failback })
@@ -182,7 +183,7 @@ export default defineCommand({
       ...(rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sids, rule)),
     ]
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, planned, []))
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title })
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title }).withMetGoal()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
     const startFacts = await readStartFacts(
@@ -248,7 +249,7 @@ function warnOfJoin(
 function refuseIfManaged(
   snapshot: HaSnapshot,
   { sid, guest: { name, vmid } }: GuestFacts,
-  { state, group }: { state: ResourceSettings['state']; group: NodeGroup | undefined },
+  { state, group, differsIn }: { state: ResourceSettings['state']; group: NodeGroup | undefined; differsIn: string[] },
   userError: CommandError,
 ): void {
   const resource = snapshot.managed.find((managed) => managed.sid === sid)
@@ -259,7 +260,31 @@ function refuseIfManaged(
   if (group && !group.sids.includes(sid)) differences.push(`group:${group.name}`)
 
   const next = differences.length > 0 ? `ha set ${vmid} ${differences.join(' ')}` : `why ${vmid}`
-  throw userError('ha-already', { name, vmid, next })
+  throw userError('ha-already', { name, vmid, next }).withMetGoal({ differsIn })
+}
+
+/** Lists the arguments that the HA settings of a guest do not match. That is `guest` itself if HA does not watch it. */
+function listDifferingArguments(
+  snapshot: HaSnapshot,
+  sid: string,
+  args: Omit<RequestedSettings, 'failback' | 'group'> & Partial<Record<'group' | 'prefer' | 'failback', unknown>>,
+  groups: readonly NodeGroup[],
+): string[] {
+  const resource = snapshot.managed.find((managed) => managed.sid === sid)
+  if (!resource) return ['guest']
+
+  const groupName = groups.find(({ sids }) => sids.includes(sid))?.name ?? 'none'
+  const matches = {
+    guest: resource.state === args.state || resource.state === 'started' || resource.state === 'stopped',
+    state: resource.state === args.state,
+    restart: resource.maxRestart === args.restart,
+    relocate: resource.maxRelocate === args.relocate,
+    failback: resource.failback === args.failback,
+    comment: resource.comment === args.comment,
+    group: groupName === args.group,
+    prefer: groupName === args.prefer,
+  }
+  return listMismatches(matches)
 }
 
 interface RequestedSettings {

@@ -80,7 +80,7 @@ export default defineCommand({
     const isDisarmed = state === 'disarmed' || state === 'disarming'
     const sids = await readOwedSids({ proxmox, services, cluster }, entries)
     if (!fencing && sids.length === 0) throw userError('cannot-disarm')
-    if (!isDisarmed && sids.length === 0) throw userError('is-armed')
+    if (!isDisarmed && sids.length === 0) throw userError('is-armed').withMetGoal()
 
     const fields = [
       ...optionalField(ha.labels.ha, isDisarmed && `${state} → armed`),

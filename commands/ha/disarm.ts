@@ -80,7 +80,10 @@ export default defineCommand({
     const fencing = entries.find(({ type }) => type === 'fencing')
     if (!fencing) throw userError('cannot-disarm')
     const state = fencing.armedState ?? ''
-    if (state.startsWith('disarm')) throw userError('is-disarmed', { mode: fencing.resourceMode ?? '' })
+    if (state.startsWith('disarm')) {
+      const refusal = userError('is-disarmed', { mode: fencing.resourceMode ?? '' })
+      throw fencing.resourceMode === args.mode ? refusal.withMetGoal() : refusal
+    }
 
     const sids = entries.filter(({ type }) => type === 'service').map(({ sid = '' }) => sid)
     const { mode } = args

@@ -83,7 +83,8 @@ export default defineCommand({
     const { to } = args
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
-    if (to === currentPolicy) throw new UserError('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` })
+    if (to === currentPolicy)
+      throw new UserError('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` }).withMetGoal()
 
     return planJob(haPolicy.job({ was: currentPolicy, to }), {
       title: translate('title', { policy: to }),

@@ -141,7 +141,7 @@ export default defineCommand({
     const planned = snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request)
     const chosenIds = failback === undefined ? [] : [rule]
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups: [] }, planned, chosenIds))
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule })
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withMetGoal()
 
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
     const mayBeEmpty = isDraft || !snapshot.rules

@@ -5,13 +5,21 @@
  * node affinity rule as a draft, so that its list of nodes is not lost. workers/ha/ha-config.ts writes the changes.
  */
 import { z } from 'zod'
-import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import {
+  disarmedState,
+  findManaged,
+  type HaSnapshot,
+  type ManagedGuest,
+  readHa,
+  refuseWithoutQuorum,
+} from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, toResourceSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges, summarizeChanges } from '../../src/cluster/ha/config-plan.ts'
 import { listTypedGuests, withoutRepeats } from '../../src/cluster/ha/further-guests.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { awaitGuests, type HaConfigPayload } from '../../workers/ha/ha-config.ts'
@@ -78,7 +86,7 @@ export default defineCommand({
     const strings = services.strings[caller.language]
     const snapshot = await readHa(proxmox, signal)
     refuseWithoutQuorum(snapshot, cluster)
-    const guests = withoutRepeats(listTypedGuests(args).map((typed) => findManaged(snapshot, typed, cluster)))
+    const guests = findGuestsToRemove(snapshot, listTypedGuests(args), cluster)
 
     // The rules change first, because Proxmox accepts no rule with a guest that HA does not manage.
     const ruleChanges = leaveRules(
@@ -116,3 +124,22 @@ export default defineCommand({
     })
   },
 })
+
+/** @throws UserError `ha-not-under` for the first guest that HA does not manage, or what `findManaged` throws */
+function findGuestsToRemove(snapshot: HaSnapshot, typedGuests: readonly string[], cluster: string): ManagedGuest[] {
+  const guests: ManagedGuest[] = []
+  const refusals: UserError[] = []
+  for (const typed of typedGuests) {
+    try {
+      guests.push(findManaged(snapshot, typed, cluster))
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error
+      refusals.push(error)
+    }
+  }
+
+  const [refusal] = refusals
+  if (!refusal) return withoutRepeats(guests)
+  const isNoneManaged = guests.length === 0 && refusals.every(({ code }) => code === 'ha-not-under')
+  throw isNoneManaged ? refusal.withMetGoal() : refusal
+}

@@ -145,7 +145,7 @@ export default defineCommand({
     const chosenIds = args.failback === undefined ? [] : [sid]
     const planned: HaChange[] = [{ what: 'resource', id: sid, was: oldSettings, to: newSettings }, ...ruleChanges]
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, planned, chosenIds))
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name })
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name }).withMetGoal()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
     const isDisarmed = disarmedState(snapshot) !== undefined

@@ -222,7 +222,7 @@ export default defineCommand({
 
     const changes = nodePlans.filter(({ isDone }) => !isDone)
     const [first] = changes
-    if (!first) throw new UserError('network-so-already', { iface, nodes: nodes.join(',') })
+    if (!first) throw new UserError('network-so-already', { iface, nodes: nodes.join(',') }).withMetGoal()
 
     // The job makes the same change on all nodes.
     const mismatch = changes.find(({ change }) => change.type !== first.change.type)

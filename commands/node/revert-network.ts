@@ -52,7 +52,7 @@ export default defineCommand({
     const node = findNode(nodes, args.node, cluster).name
 
     const { changes } = await proxmox.hostNetwork(node, { signal })
-    if (changes === undefined) throw userError('nothing-pending', { node })
+    if (changes === undefined) throw userError('nothing-pending', { node }).withMetGoal()
 
     // The header of the diff has only file names and times.
     const diff = changes.replace(/^--- .*\n\+\+\+ .*\n/, '')

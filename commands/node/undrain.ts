@@ -120,7 +120,8 @@ export default defineCommand({
 
     const node = isRemoved ? name : findNode(snapshot.nodes, args.node, cluster).name
     const { failbacks, failbackSids } = planFailbackRelease(snapshot, node, drains)
-    if (!drain && failbacks.length === 0) throw userError('not-drained', { node, ...wordForNodes(snapshot.nodes) })
+    if (!drain && failbacks.length === 0)
+      throw userError('not-drained', { node, ...wordForNodes(snapshot.nodes) }).withMetGoal()
 
     // The job forgets which guests belong here, so it must not run while none of them can return.
     const { moves, stays } = planReturn(facts, { node, sids: isRemoved ? [] : sids, failbackSids })

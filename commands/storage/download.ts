@@ -180,7 +180,8 @@ export default defineCommand({
       .sort(compareSharedFirst)
     const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
     const volid = `${storage}:${content}/${name}`
-    if (await findVolume(proxmox, node, volid)) throw userError('file-there', { volid, storage })
+    if (await findVolume(proxmox, node, volid))
+      throw userError('file-there', { volid, storage }).withMetGoal({ differsIn: ['checksum'] })
 
     const fields = [
       { name: translate('file'), value: volid },

@@ -12,6 +12,7 @@ import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { byFreeMemory, chooseNode, isLargeEnough } from '../../src/cluster/guests/create/choose-node.ts'
 import { nodesForClone, planClone, warnOfInheritedAddresses } from '../../src/cluster/guests/create/clone-plan.ts'
 import { type ClosedNodes, listMostOpen, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
+import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { createNetworkTest, warnOfUnfitCards } from '../../src/cluster/guests/create/node-networks.ts'
 import { type CurrentWork, placeGuest, readCurrentWork } from '../../src/cluster/guests/create/placement.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
@@ -122,6 +123,7 @@ export default defineCommand({
     { input: 'vm clone debian-12-template name:web8 node:pve2', refuses: 'source-is-local' },
     { input: 'vm clone debian-12-template', asks: true },
   ],
+  describeExisting: (context, typed) => describeExistingGuest(context, typed),
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal, args.node)

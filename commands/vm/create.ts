@@ -12,6 +12,7 @@
 
 import { z } from 'zod'
 import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
+import { describeExistingGuest } from '../../src/cluster/guests/create/existing-guest.ts'
 import { planFromTemplate, templateErrors } from '../../src/cluster/guests/create/from-template.ts'
 import { newGuestArgs, type PlannedGuest, planNewGuest } from '../../src/cluster/guests/create/new-guest.ts'
 import {
@@ -266,6 +267,7 @@ export default defineCommand({
     { input: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
     { input: 'vm create', asks: true },
   ],
+  describeExisting: (context, typed) => describeExistingGuest(context, typed, 'qemu'),
   async plan(context) {
     const { args } = context
     const source = chooseSource(context)

@@ -136,7 +136,7 @@ export default defineCommand({
     }
 
     const facts = await readUnlockedGuest(context, typedGuest)
-    await refuseImpossibleSnapshot(context, facts, snapshot)
+    await refuseImpossibleSnapshot(context, facts, options)
 
     const { guest, config, state } = facts
     const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
@@ -155,7 +155,7 @@ export default defineCommand({
 async function refuseImpossibleSnapshot(
   { proxmox, signal, userError }: Context,
   facts: GuestFacts,
-  snapshot: string,
+  { snapshot, withMemory }: { snapshot: string; withMemory: boolean },
 ): Promise<void> {
   const { guest } = facts
   if (guest.template) throw userError('template-snapshot', { vmid: guest.vmid })
@@ -164,6 +164,10 @@ async function refuseImpossibleSnapshot(
     proxmox.canSnapshot(guest, { signal }),
     readGuestSnapshot(proxmox, guest, snapshot),
   ])
-  if (existing) throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid })
+  if (existing) {
+    const differsIn = withMemory && !existing.hasMemory ? ['memory'] : []
+    const found = { differsIn, isOldCopy: true, madeAtMs: existing.takenAt * 1000 }
+    throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid }).withMetGoal(found)
+  }
   if (!isSupported) throw explainNoSnapshots(facts, (await proxmox.capabilities()).version)
 }

@@ -9,7 +9,7 @@ import type { Inventory, NamedGuest } from './conversation.ts'
 import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
 import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
 import type { Field, Message } from './message.ts'
-import type { GuestPlacement } from './order.ts'
+import type { GuestPlacement, Order } from './order.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
 import type { Identity, RequiredRole, Role } from './roles.ts'
@@ -282,6 +282,12 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   phrases?: Phrases
   shortcut?: Shortcut
   lead?: Lead
+  /**
+   * For a command whose plan would make a second thing of the same name. It is called before `plan` for a line of a
+   * pasted block, and returns a description of what exists already as the line asks for it.
+   * @param typed the arguments that the line has, as text
+   */
+  describeExisting?(context: PlanContext<z.output<S>, E>, typed: Order['values']): Promise<string | undefined>
   /** A read-only look at the cluster: answers, throws `UserError`, or returns the job. Chat wants it well within 3 s. */
   plan(context: PlanContext<z.output<S>, E>): Promise<Plan> | Plan
 }

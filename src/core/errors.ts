@@ -22,6 +22,20 @@ interface UserErrorOptions {
   others?: readonly UserError[]
 }
 
+/** Describes what a command has found in place of the change that it was to make. */
+export interface MetGoal {
+  /** The arguments that the found thing does not match. The goal is not met if the line has one of them. */
+  differsIn?: readonly string[]
+  /** Set if the found thing is a copy of a guest's data, such as a snapshot, which is older than the line. */
+  isOldCopy?: boolean
+  /** When the found thing was made. */
+  madeAtMs?: number
+}
+
+/** Builds `differsIn` from a table that says for each argument whether the found thing matches it. */
+export const listMismatches = (matches: Readonly<Record<string, boolean>>): string[] =>
+  Object.keys(matches).filter((name) => !matches[name])
+
 /** Whoever shows an error adds these values, so the code that throws it need not. */
 type AddedWhenShown = 'command' | 'line' | 'job' | 'identity' | 'shellLines'
 
@@ -67,6 +81,8 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
   readonly raw: string | undefined
   /** Other faults in the same input, so that people see all of them at once. */
   readonly others: readonly UserError[]
+  /** Set by `withMetGoal`. */
+  metGoal: MetGoal | undefined
 
   constructor(code: Code, ...rest: ErrorArguments<Strings['errors'][NoInfer<Code>]>)
   constructor(code: string, values: Values = {}, options: UserErrorOptions = {}) {
@@ -80,6 +96,15 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
   /** This error's text under another code, which programs already know for its situation. */
   withCode(code: string): UserError {
     return UserError.unchecked(code, { textCode: this.code, ...this.values }, { raw: this.raw, cause: this.cause })
+  }
+
+  /**
+   * Marks a refusal whose only reason is that the cluster is already as the line asks, such as `vm start` for a running
+   * VM. In a pasted block, such a line counts as done (syntax/met-goal.ts).
+   */
+  withMetGoal(goal: MetGoal = {}): this {
+    this.metGoal = goal
+    return this
   }
 
   /** For a code that is only known at run time, such as that of a stored error or of another error. */

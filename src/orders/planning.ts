@@ -25,6 +25,7 @@ import { steadyNow } from '../core/time.ts'
 import { pinDay } from '../core/values/pin-day.ts'
 import { refuseIfStillJoining } from '../core/work/joining.ts'
 import type { Interruption, JobRequest } from '../core/worker.ts'
+import { planLineOfBlock } from '../syntax/met-goal.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { planHash } from './agreed-plan.ts'
 import { refuseUnlessItCanWait } from './due-order.ts'
@@ -127,7 +128,7 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
   // With several clusters, this hides the hosts, power devices and probes of the others from the plan.
   const clusterServices = cluster === noCluster ? undefined : services.entriesOf?.(cluster)
 
-  return command.plan({
+  const context: Parameters<Command['plan']>[0] = {
     // `pinDay` keeps "yesterday" the same day when the order is planned again after midnight.
     args: convertArguments(pinDay(order), command),
     // A command that concerns no cluster gets no client, and uses none.
@@ -143,7 +144,8 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     userError: UserError.unchecked,
     services: clusterServices ? { ...services, ...clusterServices } : services,
     signal,
-  })
+  }
+  return order.laterLines ? planLineOfBlock(order, command, context) : command.plan(context)
 }
 
 /** Warns if the job would stop the guest in which Quorum itself runs. This changes neither the plan's risk nor its hash. */

@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
 import { pickClockNode } from '../../../src/core/evidence/node-liveness.ts'
+import { bestEffort } from '../../../src/core/observed.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -156,9 +157,6 @@ export default defineCommand({
       proxmox.resources({ signal }),
       proxmox.version({ signal }),
     ])
-    const existingRealm = realms.find((candidate) => candidate.realm === realm)
-    if (existingRealm) throw userError('realm-taken', { realm, type: existingRealm.type })
-
     const isEncrypted = args.mode !== 'ldap'
     const needsPassword = args.bind !== undefined
     const canTestConnection = version.major >= 8
@@ -176,6 +174,13 @@ export default defineCommand({
       default: args.default,
       comment: args.comment,
     })
+
+    const existingRealm = realms.find((candidate) => candidate.realm === realm)
+    if (existingRealm) {
+      const refusal = userError('realm-taken', { realm, type: existingRealm.type })
+      const stored = await bestEffort(proxmox.realmOptions(realm, { signal }), 'the refusal stands without them', {})
+      throw existingRealm.type === type && hasSettings(stored, params) ? refusal.withMetGoal() : refusal
+    }
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
     const fields = [...paramFields]
@@ -207,3 +212,9 @@ export default defineCommand({
     })
   },
 })
+
+/** Whether a realm has all of these settings. Proxmox stores a switch as `1`, and as `0` or not at all. */
+const hasSettings = (stored: Readonly<Record<string, string>>, settings: object): boolean =>
+  Object.entries(settings).every(([key, value]) =>
+    typeof value === 'boolean' ? (stored[key] === '1') === value : stored[key] === String(value),
+  )

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
 import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
 import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
-import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import { listGroupDifferences, planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -99,7 +99,11 @@ export default defineCommand({
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
     // `planSavingGroup` also serves `ha group set`, so it would overwrite an existing group or draft without complaint.
-    if (findGroup(facts.groups, name)) throw context.userError('ha-group-exists', { group: name })
+    const existing = findGroup(facts.groups, name)
+    if (existing) {
+      const differsIn = listGroupDifferences(facts, existing, context.args)
+      throw context.userError('ha-group-exists', { group: name }).withMetGoal({ differsIn })
+    }
     // Only Proxmox VE 9 has `rules`. Those that are no groups, such as "keep these guests apart", share the same names.
     if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
 

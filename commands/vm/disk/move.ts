@@ -129,7 +129,7 @@ export default defineCommand({
     const isCloudInit = drive.kind === 'cloud-init'
     const oldFormat = formatOf(drive)
     const keepsFormat = isCloudInit || (args.format ?? oldFormat) === oldFormat
-    if (storage === oldStorage && keepsFormat) throw userError('same-storage', { disk, storage })
+    if (storage === oldStorage && keepsFormat) throw userError('same-storage', { disk, storage }).withMetGoal()
     const hasFormatChoice = kind === 'qemu' && !isCloudInit
     const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
 

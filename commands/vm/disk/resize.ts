@@ -102,7 +102,10 @@ export default defineCommand({
     if (oldBytes === 0 && guest.kind === 'lxc') throw userError('no-size-limit', { disk, storage })
     const typedBytes = args.size.isRelative ? oldBytes + args.size.bytes : args.size.bytes
     const bytes = Math.ceil(typedBytes / MiB) * MiB
-    if (bytes <= oldBytes) throw userError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
+    if (bytes <= oldBytes) {
+      const refusal = userError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
+      throw bytes === oldBytes ? refusal.withMetGoal() : refusal
+    }
 
     const onNode = findStorageOnNode(storages, guest.node, storage)
     if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)

@@ -95,7 +95,7 @@ export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:')
 
 export const vmidOfSid = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
-interface ManagedGuest {
+export interface ManagedGuest {
   sid: string
   name: string
   vmid: number

@@ -281,10 +281,14 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
   if (guest.kind === 'lxc' && vmOnly.includes(action)) throw powerError('is-container', { name, vmid })
   if (guest.template) throw powerError('is-template', { name, called })
   if (status === 'stopped' && action !== 'start') {
-    throw guest.backup
-      ? new UserError('guest-in-backup', { vmid }).withCode('not-running')
-      : new UserError('not-running', { vmid })
+    if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
+
+    // HA starts a guest again that is meant to run, so that one would not stay off.
+    const staysOff = (action === 'stop' || action === 'shutdown') && guest.haState !== 'started'
+    const refusal = new UserError('not-running', { vmid })
+    throw staysOff ? refusal.withMetGoal() : refusal
   }
+  if (isPaused && action === 'suspend') throw powerError('is-paused', { name, vmid }).withMetGoal()
   if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
@@ -302,7 +306,7 @@ function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFa
   const { status } = state
   if (condition === 'stopped' || condition === 'unknown') return
 
-  if (condition === 'works') throw new UserError('already-running', { vmid })
+  if (condition === 'works') throw new UserError('already-running', { vmid }).withMetGoal()
   if (condition === 'halted') throw powerError('is-halted', { name, vmid, status })
   if (condition === 'start-failed') throw powerError('start-left-process', { name, vmid })
   if (condition === 'starting' && action === 'start') throw powerError('is-starting', { name, vmid })

@@ -8,7 +8,7 @@
  * Changes to Proxmox are returned as a job for the queue. A change that concerns only a draft is an immediate action.
  */
 import { type CommandStrings, type Plan, type PlanContext, planAction, planJob } from '../../core/command.ts'
-import { UserError } from '../../core/errors.ts'
+import { listMismatches, UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -107,7 +107,7 @@ export async function planSavingGroup(
     (assumed.rules ? computeRuleChanges : computeNativeChanges)({ snapshot: assumed, groups }, group, args)
   const changes = withoutUnchanged(withNewMembers(snapshot, newMembers, computeChanges))
   const isUnchanged = changes.length === 0 && group.nofailback === currentGroup.nofailback
-  if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name })
+  if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name }).withMetGoal()
   refuseLossOfMeaning(changes)
   refuseConflicts(snapshot, changes, group.name)
 
@@ -138,6 +138,34 @@ export async function planSavingGroup(
     title: interpolate(strings.ha.groups.save, { group: group.name }),
     running: interpolate(strings.ha.groups.saving, { group: group.name }),
     ...plan,
+  })
+}
+
+/** Lists the arguments that a group does not match. It may have more guests than those that were typed. */
+export function listGroupDifferences(facts: GroupFacts, group: NodeGroup, args: GroupArguments): string[] {
+  const describe = (nodes: readonly RankedNode[]): string =>
+    nodes
+      .map(({ node, priority }) => `${node.toLowerCase()}:${priority}`)
+      .sort()
+      .join()
+  const typedNodes = parseNodes(args.nodes?.toLowerCase() ?? '') ?? []
+
+  function hasTypedGuests(): boolean {
+    try {
+      const guests = findNamedGuests(facts.snapshot, args.guests ?? '', facts.cluster)
+      return guests.every((guest) => group.sids.includes(sidOf(guest)))
+    } catch (error) {
+      // An unknown guest is no member, and must not replace the caller's own refusal.
+      if (error instanceof UserError) return false
+      throw error
+    }
+  }
+
+  return listMismatches({
+    nodes: !group.avoidsNodes && describe(typedNodes) === describe(group.nodes),
+    guests: hasTypedGuests(),
+    restricted: args.restricted === group.strict,
+    nofailback: args.nofailback === group.nofailback,
   })
 }
 

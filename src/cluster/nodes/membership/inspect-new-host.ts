@@ -93,5 +93,6 @@ async function refuseMember(
   values: { address: string; node: string; cluster: string },
 ): Promise<never> {
   const membership = await readMembership(proxmox, values.node, { signal })
-  throw new UserError(membership?.online === false ? 'join-offline-member' : 'join-already-member', values)
+  if (membership?.online === false) throw new UserError('join-offline-member', values)
+  throw new UserError('join-already-member', values).withMetGoal()
 }

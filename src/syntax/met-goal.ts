@@ -1,0 +1,84 @@
+/**
+ * Plans a line of a pasted block, for which a goal that is already met counts as done. That lets people paste a runbook
+ * again after a failure. orders/planning.ts calls this for every plan of such a line, including the one before its job.
+ *
+ * The command decides what "met" means, by `UserError.withMetGoal` or `Command.describeExisting`.
+ */
+import { answer, type Command, type Plan } from '../core/command.ts'
+import { type MetGoal, UserError } from '../core/errors.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
+import type { Order } from '../core/order.ts'
+import { redact } from '../core/redact.ts'
+import { timestampMarkup } from '../core/time.ts'
+import type { Catalogue } from './catalogue.ts'
+import { toMessageError } from './error-message.ts'
+import { tokenize } from './parse.ts'
+import { unwrapLine } from './pasted.ts'
+
+const texts = defineTexts({
+  en: {
+    title: 'Already done: {line}',
+    madeAt: 'It dates from {time}, and lacks what has changed since.',
+    unchanged: 'Nothing was changed.',
+  },
+  es: {
+    title: 'Ya estaba hecho: {line}',
+    madeAt: 'Es del {time} y no incluye lo que cambió desde entonces.',
+    unchanged: 'No se cambió nada.',
+  },
+})
+
+const maxQuotedLength = 120
+/** Whether these commands destroy data depends on their plan, which is not known for a later line. */
+const mayDestroyPaths = ['backup restore', 'storage delete']
+
+type Context = Parameters<Command['plan']>[0]
+
+export async function planLineOfBlock(order: Order, command: Command, context: Context): Promise<Plan> {
+  // The present state says nothing about the time for which a line is scheduled.
+  if (context.isForLater) return command.plan(context)
+
+  const { catalogue, strings } = context.services
+  const existing = await command.describeExisting?.(context, order.values)
+  if (existing !== undefined) return answerAsDone(order, [existing])
+
+  try {
+    return await command.plan(context)
+  } catch (error) {
+    if (!(error instanceof UserError) || !error.metGoal || !isMet(error.metGoal, order, catalogue)) throw error
+
+    const { language } = order
+    const { madeAtMs } = error.metGoal
+    const findings = [toMessageError(strings[language], command.text[language].errors, error).says]
+    if (madeAtMs !== undefined) {
+      findings.push(interpolate(texts[language].madeAt, { time: timestampMarkup(madeAtMs, order) }))
+    }
+    return answerAsDone(order, findings)
+  }
+}
+
+function isMet({ differsIn = [], isOldCopy }: MetGoal, order: Order, catalogue: Catalogue): boolean {
+  if (differsIn.some((name) => name in order.values)) return false
+
+  // An old snapshot is no precaution for a later line that destroys today's data.
+  return !(isOldCopy && order.laterLines?.some((line) => mayDestroyData(line, catalogue)))
+}
+
+function mayDestroyData(line: string, catalogue: Catalogue): boolean {
+  // Only the command's name is needed, and removing a secret may have left a quote open.
+  const words = unwrapLine(line)
+    .replace(/^\//, '')
+    .split(/["'`“„‘«]/)[0]!
+  const entry = catalogue.findExact(tokenize(words))?.entry
+  return entry === undefined || entry.command.risk === 'destroys' || mayDestroyPaths.includes(entry.path)
+}
+
+function answerAsDone({ line, formLine, language }: Order, findings: readonly string[]): Plan {
+  const { title, unchanged } = texts[language]
+  const quoted = redact(unwrapLine(formLine ?? line)).replace(/\s+/g, ' ')
+  return answer({
+    title: interpolate(title, { line: quoted.slice(0, maxQuotedLength) }),
+    state: 'ok',
+    text: [...findings, unchanged].join(' '),
+  })
+}
