@@ -184,7 +184,7 @@ export class Forms {
 
 async function readIncomplete(typed: TypedLine, services: DispatchServices): Promise<Order | undefined> {
   // Each line of a block asks on its own card.
-  if (splitBlock(typed.text, services.catalogue).length > 1) return undefined
+  if (splitBlock(typed.text, services.catalogue).lines.length > 1) return undefined
 
   const locale = await readLocaleForLine(typed, services)
   const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)

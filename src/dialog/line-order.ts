@@ -7,18 +7,17 @@
  */
 
 import { answerCardKey } from '../core/cards/card-keys.ts'
-import { UserError } from '../core/errors.ts'
-import { redact } from '../core/redact.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
 import { listGuestReferences, listLineSubjects } from '../core/work/subjects.ts'
 import type { DispatchServices, TypedLine } from '../orders/events.ts'
-import { shortTitle } from '../orders/order-card.ts'
 import { readLocale, tryReadLine } from '../orders/read-order.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
-import { errorMessage } from '../syntax/error-message.ts'
 import { readArguments } from '../syntax/parse.ts'
 import { maxBlockLines, splitBlock } from '../syntax/pasted-block.ts'
-import { putAnswer } from './answers.ts'
+import { type BlockVerdict, nameSkippedProse, toLinesOfBlock, toSeparateLines } from './blocks/block-lines.ts'
+import { refuseFaultyBlock, refuseLongBlock } from './blocks/check-block.ts'
+import { askIfStillRunning, identifyBlock } from './blocks/repeated-block.ts'
+import { splitSentences } from './blocks/split-sentences.ts'
 import { mayDependOn, waitForTurn } from './turns.ts'
 
 /** Lines are ordered by their time, so those of the same millisecond get fractions of it. */
@@ -37,30 +36,51 @@ export class LineOrder {
   }
 
   async handleMessage(message: TypedLine): Promise<void> {
-    const texts = splitBlock(message.text, this.#services.catalogue)
-    if (texts.length > maxBlockLines) return this.#refuseLongBlock(message, texts)
+    const services = this.#services
+    const { lines: texts, skipped } = splitBlock(message.text, services.catalogue)
+    if (texts.length > maxBlockLines) return refuseLongBlock(message, texts, services)
 
-    const events = texts.map((_, i) => (i === 0 ? message.event : `${message.event}#${i + 1}`))
-    const lines = texts.map((text, i) => {
-      const line: TypedLine = { ...message, text, event: events[i]!, at: this.#toDistinctTime(message.at) }
-      if (i > 0) line.follows = events.slice(0, i)
-      return { line, arrival: this.#describe(line) }
-    })
+    const isBlock = texts.length > 1 && texts.some((text) => tryReadLine(text, services.catalogue))
+    const ownTexts = texts.length > 1 ? texts : splitSentences(message, services.catalogue)
+    const typedLines = isBlock ? toLinesOfBlock(message, texts) : toSeparateLines(message, ownTexts)
+    const lines = typedLines.map((line) => ({ ...line, at: this.#toDistinctTime(message.at) }))
+    const arrivals = lines.map((line) => this.#describe(line))
+    const cards = lines.map((line) => answerCardKey(line, services))
 
     // Nothing is awaited before this, so messages take their places in the order in which the inbox has delivered them.
-    const ahead = await Promise.all(lines.map(({ arrival }) => (arrival ? this.#arrivals.enter(arrival) : [])))
+    const [ahead, earlierPastes] = await Promise.all([
+      Promise.all(arrivals.map((arrival) => (arrival ? this.#arrivals.enter(arrival) : []))),
+      isBlock ? this.#arrivals.recordPaste(identifyBlock(lines, services), cards) : [],
+    ])
 
-    const cards = lines.map(({ line }) => answerCardKey(line, this.#services))
+    const verdict = isBlock ? await this.#checkBlock(lines, earlierPastes, ahead.flat()) : 'may-run'
+    if (verdict === 'may-run') {
+      for (const [i, line] of lines.entries()) {
+        // After a crash, a block goes on at the last line that has a card.
+        const nextCard = cards[i + 1]
+        if (nextCard !== undefined && (await services.outbox.find(nextCard))) continue
 
-    for (const [i, { line, arrival }] of lines.entries()) {
-      // After a crash, a block goes on at the last line that has a card.
-      const nextCard = cards[i + 1]
-      if (nextCard !== undefined && (await this.#services.outbox.find(nextCard))) continue
-
-      const earlierLines = ahead[i]!.filter((one) => !cards.includes(one.card) && arrival && mayDependOn(arrival, one))
-      await (earlierLines.length === 0 ? this.#handleLine(line) : this.#handleAfter(earlierLines, line))
+        const arrival = arrivals[i]
+        const earlier = ahead[i]!.filter((one) => !cards.includes(one.card) && arrival && mayDependOn(arrival, one))
+        await (earlier.length === 0 ? this.#handleLine(line) : this.#handleAfter(earlier, line))
+      }
     }
-    await Promise.all(lines.map(({ arrival }) => arrival && this.#arrivals.leave(arrival)))
+    if (skipped.length > 0) await nameSkippedProse(lines, skipped, services)
+    await Promise.all(arrivals.map((arrival) => arrival && this.#arrivals.leave(arrival)))
+  }
+
+  /** Answers all lines of a block that has a mistake, or that is still running from an earlier paste. */
+  async #checkBlock(
+    lines: readonly TypedLine[],
+    earlierPastes: readonly string[][],
+    ahead: readonly Arrival[],
+  ): Promise<BlockVerdict> {
+    if ((await refuseFaultyBlock(lines, this.#services)) === 'answered') return 'answered'
+
+    // A paste of a moment ago is known to run only when its lines have their cards.
+    const stillPlanned = ahead.filter(({ card }) => earlierPastes.some((cards) => cards.includes(card)))
+    await waitForTurn(stillPlanned, this.#arrivals)
+    return askIfStillRunning(lines, earlierPastes, this.#services)
   }
 
   #toDistinctTime(atMs: number = this.#services.now()): number {
@@ -97,18 +117,5 @@ export class LineOrder {
     } finally {
       await endNote()
     }
-  }
-
-  async #refuseLongBlock(typed: TypedLine, lines: readonly string[]): Promise<void> {
-    const services = this.#services
-    const { identity, target, thread } = typed
-    const locale = await readLocale(typed, services)
-    const error = new UserError('long-block', { count: lines.length, most: maxBlockLines })
-    const line = shortTitle(redact(`${lines[0]} …`))
-    const message = errorMessage(services.strings[locale.language], {}, error, { title: line })
-
-    const card = answerCardKey(typed, services)
-    await services.audit({ kind: 'refused', who: identity, target, result: error.code })
-    await putAnswer({ message, onlyTo: identity }, { identity, target, thread, card, line, locale }, services)
   }
 }

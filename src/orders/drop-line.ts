@@ -1,5 +1,6 @@
 /** Ends a waiting order without running it, because the work that it needed has not ended well. wait.ts decides when. */
-import { CardStage } from '../core/cards/outbox.ts'
+import { type Card, CardStage } from '../core/cards/outbox.ts'
+import { presentRestOfBlock } from '../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import { commandButton, type Message } from '../core/message.ts'
 import type { PendingOrder } from '../core/order.ts'
@@ -52,6 +53,8 @@ export async function dropLine(
   if (redact(line) === line) message.actions = [commandButton(line, own.runAnyway)]
 
   await auditOrder('refused', order, services, { result: error.code })
-  await showChange(order, message, CardStage.decided, services)
+  const shown = await presentRestOfBlock(order, message, obstacle.card, services)
+  const put = (card: Card): Promise<boolean> => services.outbox.put({ ...card, block: shown.block })
+  await showChange(order, shown.message, CardStage.decided, { ...services, outbox: { ...services.outbox, put } })
   await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
 }

@@ -103,7 +103,8 @@ export const unwatchedAfterMs = 60_000
 /** Notifies the requester if an order that has long waited for other work now asks a question, or has not run. */
 export async function notifyAfterWait(order: Order, { outbox, now }: DispatchServices): Promise<void> {
   const shown = now() - order.askedAt < unwatchedAfterMs ? undefined : (await outbox.find(order.card))?.message
-  if (!shown || (shown.state !== 'waiting' && !shown.error)) return
+  // People see one card for all dropped lines of a block, so the hidden cards notify nobody.
+  if (!shown || shown.replacedBy !== undefined || (shown.state !== 'waiting' && !shown.error)) return
 
   const question = interpolate(texts[order.language].answer, { title: shown.title })
   const message: Message = shown.error

@@ -5,7 +5,7 @@ import { unwrapLine } from '../../src/syntax/pasted.ts'
 import { maxBlockLines, splitBlock } from '../../src/syntax/pasted-block.ts'
 
 const catalogue = await loadCatalogue()
-const split = (text: string): string[] => splitBlock(text, catalogue).map(unwrapLine)
+const split = (text: string): string[] => splitBlock(text, catalogue).lines.map(unwrapLine)
 
 const lines = ['vm create name:web1 start:true', 'ha add web1 comment:"see /pve help"', 'simulacro ejecutar pve1']
 const write = (decorate: (line: string, index: number) => string, between = '\n'): string =>
@@ -40,6 +40,49 @@ test.each(['vm strat web1', 'stauts', 'vm set web1 memry:4G', 'incident note "it
     expect(split(`${line} /pve ${line} /pve ${line}`)).toEqual([line, line, line])
   },
 )
+
+test.each([
+  'Then give it more cores:',
+  'Luego, dale más núcleos.',
+  'Next:',
+  'Note: this takes a while.',
+  'Status should be green now.',
+  "Don't forget the guest's address!",
+])('the prose %j is skipped, also in one row', (prose) => {
+  for (const between of ['\n', ' ']) {
+    const { lines: found, skipped } = splitBlock(
+      write((line) => `${line}${between}${prose}`, between),
+      catalogue,
+    )
+    expect(found.map(unwrapLine)).toEqual(lines)
+    expect(skipped).toEqual([prose, prose, prose])
+  }
+})
+
+test.each([
+  'and now the cores',
+  'Never use /pve vm stop web1 here',
+  'https://wiki.example.com/runbook',
+  '**Step two**',
+  'status should be green',
+])('the row %j is skipped', (prose) => {
+  for (const first of ['/pve vm snapshot w7 pre2', '`/pve vm snapshot w7 pre2`', '/pve vm snapshot w7 pre2 # first']) {
+    const { lines: found, skipped } = splitBlock(`${first}\n${prose}\n/pve status`, catalogue)
+    expect(found.map(unwrapLine)).toEqual(['vm snapshot w7 pre2', 'status'])
+    expect(skipped).toEqual([prose])
+  }
+})
+
+test.each([
+  'vm set w7\ncores:3',
+  'vm set w7 cores:3\nmemroy:2G',
+  'vm set w7 cores:3\n--memory 2G',
+  'vm migrate w7\npve2',
+  'vm start w7\nvm snapshot w7 pre2',
+  'incident note it is back\nAna has checked it.',
+])('the second row of %j is not skipped', (line) => {
+  expect(split(`/pve ${line}\n/pve status`)).toEqual([line, 'status'])
+})
 
 test('a note ends with its row', () => {
   expect(split('/pve incident note tried /pve vm stop web1 # twice\n/pve status')).toEqual([
@@ -77,15 +120,16 @@ test.each([
   '`/pve vm stop web1` or `/pve vm start web1`',
   'never run these\n/pve vm stop web1\n/pve vm stop web2',
 ])('%j is no block', (text) => {
-  expect(splitBlock(text, catalogue)).toEqual([text])
+  expect(splitBlock(text, catalogue)).toEqual({ lines: [text], skipped: [] })
 })
 
 test('any message gives at least one line, and only text that it holds', () => {
-  const part = fc.constantFrom('/pve ', ' ', '\n', '"', '`', '# ', '- ', 'status ', 'incident note ', 'a:', '*')
+  const part = fc.constantFrom('/pve ', ' ', '\n', '"', '`', '# ', '- ', 'status ', 'incident note ', 'a:', '*', 'So ')
   fc.assert(
     fc.property(fc.string({ unit: part, size: 'medium' }), (text) => {
       const found = splitBlock(text, catalogue)
-      return found.length > 0 && (text.includes('```') || found.every((line) => text.includes(line)))
+      const parts = [...found.lines, ...found.skipped]
+      return found.lines.length > 0 && (text.includes('```') || parts.every((part) => text.includes(part)))
     }),
   )
 })

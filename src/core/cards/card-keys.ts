@@ -23,6 +23,16 @@ export function answerCardKey({ event }: { event: string }, { hash }: { hash: Ha
   return orderCardKey(`${lineNumber}${hash(message)}`)
 }
 
+/** The event of the line with this index in a message. */
+export const eventOfLine = (event: string, index: number): string => (index === 0 ? event : `${event}#${index + 1}`)
+
+/** The card of the line that comes `distance` lines after this one in its block. */
+export function laterCardOfBlock(key: string, distance: number): string {
+  const hash = firstCardOfBlock(key).slice('c-'.length)
+  const lineNumber = Number(key.slice('c-'.length, -hash.length) || 1)
+  return orderCardKey(`${lineNumber + distance}${hash}`)
+}
+
 /** Tells a chat which cards may answer an event, so that it can keep the event's reply token for them. */
 export interface CardKeys {
   forLine(event: string): string

@@ -30,6 +30,8 @@ export interface Card {
   seenAtSeconds?: number | undefined
   /** Set if it offers the plan of a sentence. */
   offer?: OfferTerms | undefined
+  /** Set if its button runs several lines of a pasted block. */
+  block?: BlockOffer | undefined
   /** It is changed again at this time, so it is kept until then, with the card whose thread it belongs to. */
   neededAtMs?: number
   /** Without one, the card has the language of its channel. */
@@ -57,6 +59,17 @@ export interface OfferTerms {
   placement?: GuestPlacement | undefined
   /** The lines that are offered once this one is accepted. */
   next?: string[]
+}
+
+/** The lines that one button runs in order: the rest of a block that has stopped, or a block that was pasted twice. */
+export interface BlockOffer {
+  lines: readonly string[]
+  /** The cards of the block's earlier lines. The offered lines wait for those that have not ended. */
+  after?: readonly string[] | undefined
+  /** Until then the button is valid. */
+  expiresAtMs?: number
+  /** The cards of the offered lines, once the button was pressed. */
+  startedCards?: readonly string[]
 }
 
 /** The states of a card in their order. */

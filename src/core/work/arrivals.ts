@@ -15,4 +15,9 @@ export interface Arrivals {
   enter(arrival: Arrival): Promise<Arrival[]>
   has(arrival: Arrival): Promise<boolean>
   leave(arrival: Arrival): Promise<void>
+  /**
+   * Records that a block was pasted, unless this paste is recorded already. Returns the last few earlier pastes of the
+   * same block, each as the cards of its lines.
+   */
+  recordPaste(blockId: string, cards: readonly string[]): Promise<string[][]>
 }

@@ -21,9 +21,13 @@ import { needsForm, showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
+import { findBlockClick } from '../blocks/block-buttons.ts'
 
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
+  const blockClick = card && findBlockClick(card, clicked, locale, services)
+  if (blockClick) return blockClick
+
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || buttonLine === undefined) return undefined
 

@@ -1,9 +1,15 @@
-/** Keeps `Arrivals` as one list in Redis. A line is always signed to the same text, by which it is found again. */
+/**
+ * Keeps `Arrivals` as one list in Redis. A line is always signed to the same text, by which it is found again.
+ * The pastes of each block are a list of the same kind.
+ */
 import type { Arrival, Arrivals } from '../../core/work/arrivals.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 
 const keepForSeconds = 3600
+/** A line waits for a day at most, and its job may take another. */
+const keepPastesForSeconds = 2 * 24 * 3600
+const maxPastes = 20
 
 /** KEYS list; ARGV entry seconds */
 const enterScript = `
@@ -25,5 +31,14 @@ export function openArrivals(redis: Redis, prefix: string, recordCrypto: RecordC
     },
     has: async (arrival) => (await redis.lpos(key, seal(arrival))) !== null,
     leave: async (arrival) => void (await redis.lrem(key, 0, seal(arrival))),
+    async recordPaste(blockId, cards) {
+      const pastesKey = `${prefix}:pastes:${blockId}`
+      const entry = recordCrypto.wrap('paste', blockId, { cards })
+      const [earlier] = await Promise.all([
+        redis.eval(enterScript, 1, pastesKey, entry, keepPastesForSeconds) as Promise<string[]>,
+        redis.ltrim(pastesKey, -maxPastes, -1),
+      ])
+      return earlier.map((raw) => recordCrypto.unwrap<{ cards: string[] }>('paste', blockId, raw)?.cards ?? [])
+    },
   }
 }

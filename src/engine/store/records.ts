@@ -60,6 +60,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     fromFormat1: upgradePendingOrder,
   },
   arrival: defineRecord({ card: text, identity: text, subjects: object, guests: z.array(text) }),
+  paste: defineRecord({ cards: z.array(text) }),
   decision: defineRecord({ by: text, at: number }),
   record: defineRecord({
     ...order,

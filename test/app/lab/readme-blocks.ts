@@ -1,4 +1,4 @@
-/** Pastes the blocks of slash commands that a README prints, each as one message, and otherwise only presses buttons. */
+/** Pastes the blocks that a README prints, each as one message, and otherwise only presses buttons. */
 import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import type { Language } from '../../../src/core/language.ts'
@@ -26,6 +26,17 @@ export async function pasteReadme(reader: Reader, language: Language, scenario: 
     await reader.type(blocks[index]!)
     await agreeUntil(reader, ending.result)
   }
+  if (scenario === 'cluster') await pasteSentences(reader, language)
+}
+
+/** The block without `/pve` has a question and a change. Each gets its answer. */
+async function pasteSentences(reader: Reader, language: Language): Promise<void> {
+  const [, block] = /^```chat\n([^`]+)\n```/m.exec(readFileSync(readmes[language], 'utf8'))!
+  const answers = [/No node or guest is known to have failed|No se conoce ninguna falla/, /memor(?:y|ia):8G/i]
+  for (const answer of answers) expect(await reader.read()).not.toMatch(answer)
+
+  await reader.type(block!)
+  for (const answer of answers) await until(async () => answer.test(await reader.read()), String(answer))
 }
 
 /** Presses each Confirm and Approve once. */
