@@ -148,6 +148,10 @@ export default defineCommand({
     { input: 'backup schedule web1,db1 sat 22:00 keep:4', plans: 'backup-schedule' },
     { input: 'backup schedule web1 whenever', refuses: 'bad-schedule' },
   ],
+  checkValues({ args, userError }) {
+    const at = args.at && normalizeCalendarEvent(args.at)
+    if (at !== undefined && !looksLikeCalendarEvent(at)) throw userError('bad-schedule', { arg: 'at', at })
+  },
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]

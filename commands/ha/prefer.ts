@@ -116,6 +116,11 @@ export default defineCommand({
     { input: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
     { input: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
   ],
+  checkValues({ args }) {
+    const rule = parseRuleName(args.name)
+    if (!parseNodes(args.order))
+      throw new UserError('ha-bad-nodes', { given: args.order, rule, order: 'NODE:2 NODE:1' })
+  },
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]

@@ -89,6 +89,9 @@ export default defineCommand({
     { input: 'node set pve3 wakeonlan:eno1', refuses: 'bad-mac' },
     { input: 'node set pve3', refuses: 'no-setting' },
   ],
+  checkValues({ args: { wakeonlan }, userError }) {
+    if (wakeonlan && !macAddress.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
+  },
   async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { wakeonlan, repository } = args
     if (!wakeonlan && !repository) throw userError('no-setting')

@@ -253,6 +253,9 @@ export default defineCommand({
     { input: 'storage add vg2 type:lvm vg:vg2 base:array:0.0.1.scsi-36001', refuses: 'no-such-base' },
     { input: 'storage add data type:zfspool pool:tank vg:data', refuses: 'not-of-type' },
   ],
+  checkValues({ args: { id, type }, userError }) {
+    if (!isStorageId(id)) throw userError('bad-id', { id, type })
+  },
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { id, type, base } = args

@@ -157,6 +157,9 @@ export default defineCommand({
     { input: 'storage download https://example.com/a.iso checksum:abc', refuses: 'bad-checksum' },
     { input: 'storage download https://example.com/a.iso storage:Storage', refuses: 'not-taken' },
   ],
+  checkValues({ args }) {
+    if (args.checksum !== undefined) requireChecksum(args.checksum, args.url)
+  },
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { labels } = services.strings[caller.language]

@@ -14,6 +14,7 @@ import { warnOfNamesakes } from '../../src/cluster/guests/create/namesakes.ts'
 import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
 import { guestCommandDefaults, readUnlockedGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
+  checkSettingFormats,
   planSettingChanges,
   type Settings,
   settingArgs,
@@ -178,6 +179,7 @@ export default defineCommand({
     { input: 'vm set web1 boot:scsi9', refuses: 'unknown-boot-device' },
     { input: 'ct set dns1 agent:true', refuses: 'not-for-containers' },
   ],
+  checkValues: ({ args }) => checkSettingFormats(args),
   async plan(context) {
     const { args, translate, services, caller } = context
     const facts = await readUnlockedGuest(context, args.guest)

@@ -283,6 +283,12 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   shortcut?: Shortcut
   lead?: Lead
   /**
+   * Checks the formats that `args` leaves to the plan, without reading the cluster. A pasted block is checked with this
+   * before any of its lines runs.
+   * @throws UserError the same as `plan` would
+   */
+  checkValues?(context: Pick<PlanContext<z.output<S>, E>, 'args' | 'userError'>): void
+  /**
    * For a command whose plan would make a second thing of the same name. It is called before `plan` for a line of a
    * pasted block, and returns a description of what exists already as the line asks for it.
    * @param typed the arguments that the line has, as text

@@ -46,6 +46,12 @@ describe('a block with a mistake', () => {
     ['vm strat db1', 'unknown-command-in-group'],
     ['frobnicate', 'unknown-command'],
     ['vm set db1 cores:many', 'bad-argument'],
+    ['vm set db1 startup:early', 'bad-startup'],
+    ['ha group create web nodes:pve1:high', 'ha-bad-group-nodes'],
+    ['ha prefer web pve1:high', 'ha-bad-nodes'],
+    ['backup schedule web1 whenever', 'bad-schedule'],
+    ['node set pve3 wakeonlan:eno1', 'bad-mac'],
+    ['storage download https://example.com/a.iso checksum:abc', 'bad-checksum'],
     ['vm start db1 at:someday', 'at-unreadable'],
   ])('in `%s` runs nothing, and answers each line', async (line, code) => {
     const cards = await paste(['vm start db1', line, 'status'])

@@ -9,7 +9,12 @@ import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
 import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
 import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
-import { listGroupDifferences, planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import {
+  listGroupDifferences,
+  parseGroupNodes,
+  planSavingGroup,
+  readGroupFacts,
+} from '../../../src/cluster/ha/group-plans.ts'
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -92,6 +97,10 @@ export default defineCommand({
     { input: 'ha group create ha-rule pve1', refuses: 'ha-group-exists' },
     { input: 'ha group create web pve9', refuses: 'unknown-node' },
   ],
+  checkValues({ args }) {
+    parseRuleName(args.name)
+    parseGroupNodes(args.nodes)
+  },
   async plan(context) {
     const name = parseRuleName(context.args.name)
     if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')

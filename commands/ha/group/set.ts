@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
 import { withFailoverCheck } from '../../../src/cluster/ha/failover/check-change.ts'
-import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
+import { parseGroupNodes, planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
 import { settleNodes } from '../../../src/cluster/ha/settle-request.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -80,6 +80,9 @@ export default defineCommand({
     { input: 'ha group set ha-rule nofailback:true', plans: 'ha-config' },
     { input: 'ha group set nothing pve1', refuses: 'ha-no-group' },
   ],
+  checkValues({ args }) {
+    if (args.nodes !== undefined) parseGroupNodes(args.nodes)
+  },
   async plan(context) {
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)

@@ -138,6 +138,12 @@ export async function planSettingChanges(
   return changes
 }
 
+/** @throws UserError if a value is malformed that its schema takes as plain text */
+export function checkSettingFormats({ startup, balloon }: Settings): void {
+  if (startup !== undefined) changeStartup(undefined, startup)
+  if (balloon !== undefined) parseBalloonMiB(balloon)
+}
+
 /** The card lists the changes in this order. */
 function createFormats(
   { config, guest }: GuestFacts,

@@ -169,10 +169,15 @@ export function listGroupDifferences(facts: GroupFacts, group: NodeGroup, args: 
   })
 }
 
-function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): RankedNode[] {
+/** @throws UserError `ha-bad-group-nodes` */
+export function parseGroupNodes(typedNodes: string): RankedNode[] {
   const nodes = parseNodes(typedNodes.toLowerCase())
   if (!nodes) throw new UserError('ha-bad-group-nodes', { given: typedNodes, arg: 'nodes' })
+  return nodes
+}
 
+function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): RankedNode[] {
+  const nodes = parseGroupNodes(typedNodes)
   return sortByPriority(
     nodes.map(({ node, priority }) => ({ node: findAnyNode(snapshot.nodes, node, cluster).name, priority })),
   )

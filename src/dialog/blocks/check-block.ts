@@ -15,7 +15,7 @@ import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { readLine, readLocale, tryReadLine } from '../../orders/read-order.ts'
 import { errorMessage, withCommands } from '../../syntax/error-message.ts'
-import { argumentFaults, assignArguments } from '../../syntax/parse.ts'
+import { argumentFaults, assignArguments, convertArguments } from '../../syntax/parse.ts'
 import { maxBlockLines } from '../../syntax/pasted-block.ts'
 import { auditRefusal, putAnswer, type UserRequest } from '../answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
@@ -91,7 +91,10 @@ function checkLine(line: TypedLine, locale: Locale, services: DispatchServices):
   if (path === 'learn report') return
 
   const given = assignArguments(rest, command)
-  refuseAll(argumentFaults(given, command).filter(({ code }) => code !== 'missing-argument'))
+  const faults = argumentFaults(given, command)
+  refuseAll(faults.filter(({ code }) => code !== 'missing-argument'))
+  if (faults.length === 0)
+    command.checkValues?.({ args: convertArguments(given, command), userError: UserError.unchecked })
   if (given.at === undefined) return
 
   const order: Order = {
