@@ -228,12 +228,12 @@ describe('a block that is pasted again while it runs', () => {
     await cardIn(question!, 'waiting')
 
     await bot.click('admin', question!, 'confirm')
-    await withWorker(() =>
-      until(
-        async () => (await listCardsOfLine(lines[1]!)).filter(({ state }) => state === 'ok').length === 2,
-        'both runs',
-      ),
+    const repeated = await Promise.all(
+      lines.map((line) => bot.card(({ request }) => request?.by === 'admin' && request.line === line, line)),
     )
+    await withWorker(async () => {
+      for (const { id } of repeated) expect((await ended(id)).title).toBe('VM 101 (db1) has these settings already')
+    })
   })
 })
 
