@@ -45,7 +45,7 @@ interface Word {
   beginsRow: boolean
 }
 
-export interface Block {
+interface Block {
   lines: string[]
   /** The prose between and after the lines. */
   skipped: string[]
