@@ -116,6 +116,11 @@ export default defineCommand({
     { input: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
     { input: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
   ],
+  checkValues({ args }) {
+    const rule = parseRuleName(args.name)
+    if (!parseNodes(args.order))
+      throw new UserError('ha-bad-nodes', { given: args.order, rule, order: 'NODE:2 NODE:1' })
+  },
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]
@@ -141,7 +146,7 @@ export default defineCommand({
     const planned = snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request)
     const chosenIds = failback === undefined ? [] : [rule]
     const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups: [] }, planned, chosenIds))
-    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule })
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withMetGoal()
 
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
     const mayBeEmpty = isDraft || !snapshot.rules

@@ -157,6 +157,9 @@ export default defineCommand({
     { input: 'storage download https://example.com/a.iso checksum:abc', refuses: 'bad-checksum' },
     { input: 'storage download https://example.com/a.iso storage:Storage', refuses: 'not-taken' },
   ],
+  checkValues({ args }) {
+    if (args.checksum !== undefined) requireChecksum(args.checksum, args.url)
+  },
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { labels } = services.strings[caller.language]
@@ -180,7 +183,8 @@ export default defineCommand({
       .sort(compareSharedFirst)
     const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
     const volid = `${storage}:${content}/${name}`
-    if (await findVolume(proxmox, node, volid)) throw userError('file-there', { volid, storage })
+    if (await findVolume(proxmox, node, volid))
+      throw userError('file-there', { volid, storage }).withMetGoal({ differsIn: ['checksum'] })
 
     const fields = [
       { name: translate('file'), value: volid },

@@ -22,9 +22,13 @@ import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder, tryReadLine } from '../../orders/read-order.ts'
 import { readArguments } from '../../syntax/parse.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
+import { findBlockClick } from '../blocks/block-buttons.ts'
 
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
+  const blockClick = card && findBlockClick(card, clicked, locale, services)
+  if (blockClick) return blockClick
+
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || buttonLine === undefined) return undefined
 
