@@ -375,7 +375,7 @@ export function withField<Card extends Partial<Message>>(card: Card, field: Fiel
 }
 
 /** Changes the fields of a card, and those of its abridged form. */
-export function changeFields(message: Message, change: (fields: Field[]) => Field[]): Message {
+export function rewriteFields(message: Message, change: (fields: Field[]) => Field[]): Message {
   const { fields = [], abridged } = message
   const changed: Message = { ...message, fields: change(fields) }
   if (abridged) changed.abridged = { ...abridged, fields: change(abridged.fields ?? []) }

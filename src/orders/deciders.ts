@@ -13,7 +13,7 @@ import { type Identity, isRoleAtLeast, type Role } from '../core/roles.ts'
 import { nameApprovers } from './approvals.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from './rights.ts'
-import { runNowAction } from './wait-card.ts'
+import { runNowAction } from './waiting/wait-card.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'requester or operator' | 'anybody' | 'anybody else'
 

@@ -23,7 +23,7 @@ import { dueFields } from './schedule.ts'
  * @param stage one of `CardStage`
  */
 export async function showOnCard(
-  order: Order & Pick<Card, 'onlyTo'>,
+  order: Order & Pick<Card, 'onlyTo' | 'block'>,
   message: Message,
   stage: number,
   { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
@@ -41,6 +41,7 @@ export async function showOnCard(
     order: stageOf(order, stage),
   }
   if (order.onlyTo !== undefined) card.onlyTo = order.onlyTo
+  if (order.block !== undefined) card.block = order.block
   if (order.dueAtMs !== undefined) card.neededAtMs = order.dueAtMs
   if (thread !== undefined) {
     card.thread = thread

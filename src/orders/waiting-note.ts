@@ -6,7 +6,7 @@
  */
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
-import { changeFields, type Field, type Message } from '../core/message.ts'
+import { type Field, type Message, rewriteFields } from '../core/message.ts'
 import type { DispatchServices } from './events.ts'
 
 /** Later than `withProgress`, whose card says more. */
@@ -62,7 +62,7 @@ async function showNote(
   } else if (isQuestion) {
     const note: Field = { name: common.received, value: common.waitingForProxmox }
     const addNote = (fields: Field[]): Field[] => [note, ...fields.filter(({ value }) => value !== note.value)]
-    await outbox.put({ ...card, message: changeFields(card.message, addNote) })
+    await outbox.put({ ...card, message: rewriteFields(card.message, addNote) })
   }
 }
 
@@ -78,7 +78,7 @@ async function removeNote({ key, language }: NotePlace, { outbox, strings }: Dis
   } else if (first?.value === waitingForProxmox) {
     await outbox.put({
       ...card,
-      message: changeFields(message, (fields) => fields.filter(({ value }) => value !== waitingForProxmox)),
+      message: rewriteFields(message, (fields) => fields.filter(({ value }) => value !== waitingForProxmox)),
     })
   }
 }

@@ -24,7 +24,7 @@ import type { StudentRecord } from '../../features/course/classroom/student-file
 import type { Lesson } from '../../features/course/lesson.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { waitLoop, watchWaitingOrders } from '../../orders/wait.ts'
+import { waitLoop, watchWaitingOrders } from '../../orders/waiting/wait.ts'
 import { KnownNodes } from '../../proxmox/http/known-nodes.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 import { openWriters } from '../clusters.ts'

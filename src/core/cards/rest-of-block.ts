@@ -1,7 +1,7 @@
 /**
  * Shows the lines of a pasted block that were not run as one card, with one button that continues with them.
  *
- * orders/drop-line.ts drops each line by itself, and programs read an answer for each. People see only the card of the
+ * orders/waiting/drop-line.ts drops each line by itself, and programs read an answer for each. People see only the card of the
  * first dropped line, which lists them all. dialog/blocks/block-buttons.ts takes the click.
  */
 import { defineTexts } from '../language.ts'

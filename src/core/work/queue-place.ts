@@ -14,7 +14,7 @@ export const indexByCard = (orders: readonly PendingOrder[]): PendingByCard =>
   new Map(orders.map((pending) => [pending.order.card, pending]))
 
 /** Whether the order waits for a form, a confirmation or an approval. */
-export const isQuestion = ({ kind, hasBegun }: PendingOrder): boolean => kind !== 'wait' && !hasBegun
+export const awaitsAnswer = ({ kind, hasBegun }: PendingOrder): boolean => kind !== 'wait' && !hasBegun
 
 /** When the order took its place in the queue, in milliseconds. */
 export const getQueueTime = ({ answeredAt, askedAt }: Order): number => answeredAt ?? askedAt
@@ -35,7 +35,7 @@ function listWithPredecessors(pending: PendingOrder, all: PendingByCard): Pendin
 /** Lists the cards of the questions that must be answered before this order can go on. */
 export const listHoldingQuestions = (pending: PendingOrder, all: PendingByCard): string[] =>
   listWithPredecessors(pending, all)
-    .filter(isQuestion)
+    .filter(awaitsAnswer)
     .map(({ order }) => order.card)
     .sort()
 
@@ -44,7 +44,7 @@ export function isAhead(other: PendingOrder, order: Order, all: PendingByCard): 
   if (other.hasBegun) return true
 
   const chain = listWithPredecessors(other, all)
-  if (chain.some(isQuestion)) return false
+  if (chain.some(awaitsAnswer)) return false
 
   const otherTime = Math.max(...chain.map((pending) => getQueueTime(pending.order)))
   const ownTime = getQueueTime(order)

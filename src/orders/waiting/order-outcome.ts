@@ -3,15 +3,15 @@
  *
  * An order is known by its card, because it may pass through several questions and jobs, or end without any.
  */
-import { isDirectMessage } from '../core/direct-messages.ts'
-import type { CardLink } from '../core/message.ts'
-import type { PendingOrder } from '../core/order.ts'
-import type { OwnJob } from '../core/work/own-work.ts'
-import { isQuestion } from '../core/work/queue-place.ts'
-import type { JobView } from '../core/worker.ts'
-import type { DispatchServices } from './events.ts'
-import { shortTitle } from './order-card.ts'
-import { tryReadLine } from './read-order.ts'
+import { isDirectMessage } from '../../core/direct-messages.ts'
+import type { CardLink } from '../../core/message.ts'
+import type { PendingOrder } from '../../core/order.ts'
+import type { OwnJob } from '../../core/work/own-work.ts'
+import { awaitsAnswer } from '../../core/work/queue-place.ts'
+import type { JobView } from '../../core/worker.ts'
+import type { DispatchServices } from '../events.ts'
+import { shortTitle } from '../order-card.ts'
+import { tryReadLine } from '../read-order.ts'
 
 export interface OrderOutcome {
   card: string
@@ -81,7 +81,7 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
     pending,
     job: ownJob,
     link: shown && !isPrivate ? { card, target: shown.target, thread: shown.thread } : undefined,
-    isQuestion: pending !== undefined && isQuestion(pending),
+    isQuestion: pending !== undefined && awaitsAnswer(pending),
     isCancellable: isStoppable && !isCancelRequested,
   }
 }

@@ -2,16 +2,16 @@
  * Finds the reasons to ask people before a change runs, although its plan gives none: it has waited for a long time, or
  * work that was started before it has failed. That work may have been a precaution, such as a snapshot.
  */
-import { defineTexts, interpolate } from '../core/language.ts'
-import type { Order, PendingOrder } from '../core/order.ts'
-import { getQueueTime } from '../core/work/queue-place.ts'
-import type { ConfirmOptions } from './approvals.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
+import type { Order, PendingOrder } from '../../core/order.ts'
+import { getQueueTime } from '../../core/work/queue-place.ts'
+import type { ConfirmOptions } from '../approvals.ts'
+import { describeLateQuestion } from '../due.ts'
+import type { DispatchServices } from '../events.ts'
+import { maxLateMinutes } from '../schedule.ts'
 import { type EarlierWork, hasSubjects, selectRelated } from './dependencies.ts'
-import { describeLateQuestion } from './due.ts'
-import type { DispatchServices } from './events.ts'
 import { isPrecaution } from './needed-work.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
-import { maxLateMinutes } from './schedule.ts'
 import { isStopCommand } from './wait-card.ts'
 
 const texts = defineTexts({

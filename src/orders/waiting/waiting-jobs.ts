@@ -2,13 +2,13 @@
  * Shows the orders that wait for other work (wait.ts) among the jobs, so that `job list`, `job show` and `job cancel`
  * reach them as they reach a job that waits for a lock.
  */
-import { jobIdOf, type PendingOrder } from '../core/order.ts'
-import type { Jobs } from '../core/services.ts'
-import type { JobView } from '../core/worker.ts'
-import { dropOrder } from './decisions.ts'
-import type { DispatchServices } from './events.ts'
-import { shortTitle } from './order-card.ts'
-import { describeRequest } from './request.ts'
+import { jobIdOf, type PendingOrder } from '../../core/order.ts'
+import type { Jobs } from '../../core/services.ts'
+import type { JobView } from '../../core/worker.ts'
+import { dropOrder } from '../decisions.ts'
+import type { DispatchServices } from '../events.ts'
+import { shortTitle } from '../order-card.ts'
+import { describeRequest } from '../request.ts'
 import { findComingJobId } from './wait-card.ts'
 
 function toJobView({ order }: PendingOrder): JobView {

@@ -4,11 +4,14 @@
  * `vm start a1` is refused while `vm create a1` awaits its confirmation, so it waits for that line. `vm start a2` has a
  * mistyped name, and is refused at once even if it would have to wait for other work.
  */
-import { UserError } from '../core/errors.ts'
-import { findAnyNode } from '../core/guests/find.ts'
-import type { Order } from '../core/order.ts'
-import { listExistingSubjects, listUnknownNodes } from '../core/work/resolve-subjects.ts'
-import { everything, listGuestReferences, listNames, matchAny, members, nextVmid } from '../core/work/subjects.ts'
+import { UserError } from '../../core/errors.ts'
+import { findAnyNode } from '../../core/guests/find.ts'
+import type { Order } from '../../core/order.ts'
+import { listExistingSubjects, listUnknownNodes } from '../../core/work/resolve-subjects.ts'
+import { everything, listGuestReferences, listNames, matchAny, members, nextVmid } from '../../core/work/subjects.ts'
+import type { DispatchServices } from '../events.ts'
+import { planOrder } from '../planning.ts'
+import { locateOrder } from '../rights.ts'
 import {
   type Dependencies,
   type EarlierWork,
@@ -17,9 +20,6 @@ import {
   readPoolLimit,
   readVisibleResources,
 } from './dependencies.ts'
-import type { DispatchServices } from './events.ts'
-import { planOrder } from './planning.ts'
-import { locateOrder } from './rights.ts'
 
 const precautionCommands = ['vm snapshot', 'vm clone', 'backup run']
 

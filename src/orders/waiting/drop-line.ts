@@ -1,15 +1,15 @@
 /** Ends a waiting order without running it, because the work that it needed has not ended well. wait.ts decides when. */
-import { type Card, CardStage } from '../core/cards/outbox.ts'
-import { presentRestOfBlock } from '../core/cards/rest-of-block.ts'
-import { defineTexts, interpolate } from '../core/language.ts'
-import { commandButton, type Message } from '../core/message.ts'
-import type { PendingOrder } from '../core/order.ts'
-import { redact } from '../core/redact.ts'
-import type { DispatchServices } from './events.ts'
-import { shortTitle, showChange } from './order-card.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
+import { presentRestOfBlock } from '../../core/cards/rest-of-block.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
+import { commandButton, type Message } from '../../core/message.ts'
+import type { PendingOrder } from '../../core/order.ts'
+import { redact } from '../../core/redact.ts'
+import type { DispatchServices } from '../events.ts'
+import { shortTitle, showChange } from '../order-card.ts'
+import { auditOrder } from '../planning.ts'
+import { describeRequest, formatFormLine } from '../request.ts'
 import type { OrderOutcome } from './order-outcome.ts'
-import { auditOrder } from './planning.ts'
-import { describeRequest, formatFormLine } from './request.ts'
 
 const texts = defineTexts({
   en: {
@@ -54,7 +54,6 @@ export async function dropLine(
 
   await auditOrder('refused', order, services, { result: error.code })
   const shown = await presentRestOfBlock(order, message, obstacle.card, services)
-  const put = (card: Card): Promise<boolean> => services.outbox.put({ ...card, block: shown.block })
-  await showChange(order, shown.message, CardStage.decided, { ...services, outbox: { ...services.outbox, put } })
+  await showChange({ ...order, block: shown.block }, shown.message, CardStage.decided, services)
   await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
 }

@@ -1,14 +1,21 @@
 /** Writes the card of an order that waits for other work, and lists such orders on the card of the question that holds them. */
-import type { UserError } from '../core/errors.ts'
-import { shortJobId } from '../core/job-id.ts'
-import { defineTexts, interpolate } from '../core/language.ts'
-import { type Abridged, type Action, changeFields, commandButton, type Field, type Message } from '../core/message.ts'
-import { jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
-import { toMessageError } from '../syntax/error-message.ts'
-import type { DispatchServices } from './events.ts'
-import { agreementField, shortTitle } from './order-card.ts'
+import type { UserError } from '../../core/errors.ts'
+import { shortJobId } from '../../core/job-id.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
+import {
+  type Abridged,
+  type Action,
+  commandButton,
+  type Field,
+  type Message,
+  rewriteFields,
+} from '../../core/message.ts'
+import { jobIdOf, type Order, type PendingOrder } from '../../core/order.ts'
+import { toMessageError } from '../../syntax/error-message.ts'
+import type { DispatchServices } from '../events.ts'
+import { agreementField, shortTitle } from '../order-card.ts'
+import { describeRequest } from '../request.ts'
 import type { OrderOutcome } from './order-outcome.ts'
-import { describeRequest } from './request.ts'
 
 const texts = defineTexts({
   en: {
@@ -57,7 +64,7 @@ export function findComingJobId(order: Order, { catalogue }: DispatchServices): 
  * @param awaited what the order waits for, with the questions that hold it last
  * @param refusal what the order would get without the awaited work
  */
-export function describeWait(
+export function buildWaitingCard(
   { order, heldBy = [], answer }: PendingOrder,
   awaited: readonly OrderOutcome[],
   refusal: UserError | undefined,
@@ -139,7 +146,7 @@ export async function showHeldLines(
   const shownValue = card.message.fields?.find((field) => field.name === name)?.value ?? ''
   if (value === shownValue) return
 
-  const message = changeFields(card.message, (fields) => {
+  const message = rewriteFields(card.message, (fields) => {
     const others = fields.filter((field) => field.name !== name)
     return held.length > 0 ? [...others, { name, value }] : others
   })

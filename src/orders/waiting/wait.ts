@@ -6,24 +6,24 @@
  * work again, and is planned with the rights that its requester has by then. The inbox stores such an event once,
  * however many bots send it, and delivers it again after a crash.
  */
-import type { UserError } from '../core/errors.ts'
-import type { Order, PendingOrder } from '../core/order.ts'
-import { describeLaterWork, hasReleasedGuests } from '../core/work/held-guests.ts'
+import type { UserError } from '../../core/errors.ts'
+import type { Order, PendingOrder } from '../../core/order.ts'
+import { describeLaterWork, hasReleasedGuests } from '../../core/work/held-guests.ts'
 import {
+  awaitsAnswer,
   getQueueTime,
   indexByCard,
   isAhead,
-  isQuestion,
   listHoldingQuestions,
   type PendingByCard,
-} from '../core/work/queue-place.ts'
-import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../core/work/subjects.ts'
+} from '../../core/work/queue-place.ts'
+import { listGuestReferences, listLineSubjects, listNames, nextVmid } from '../../core/work/subjects.ts'
+import type { Click, DispatchServices } from '../events.ts'
+import { askOnCard, createPendingOrder } from '../order-card.ts'
 import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
-import type { Click, DispatchServices } from './events.ts'
-import { askOnCard, createPendingOrder } from './order-card.ts'
 import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
-import { describeWait, showHeldLines } from './wait-card.ts'
+import { buildWaitingCard, showHeldLines } from './wait-card.ts'
 
 /** As long as a job may wait in the queue, because a backup or a migration can take hours. */
 const maxWaitMs = 24 * 3600_000
@@ -71,7 +71,7 @@ export async function deferOrder(
 
   const questions = await readOutcomes(pending.heldBy, services)
   const others = dependencies.filter(({ card }) => !pending.heldBy?.includes(card))
-  await askOnCard(pending, describeWait(pending, [...others, ...questions], refusal, services), services)
+  await askOnCard(pending, buildWaitingCard(pending, [...others, ...questions], refusal, services), services)
 }
 
 /**
@@ -158,7 +158,7 @@ export function watchWaitingOrders(
       if (!pending.hasBegun) await send(toWaitEnd(pending))
     }
 
-    for (const question of otherOrders.filter(isQuestion)) {
+    for (const question of otherOrders.filter(awaitsAnswer)) {
       const held = waiting.filter(({ heldBy }) => heldBy?.includes(question.order.card))
       await showHeldLines(question, held, services)
     }

@@ -6,13 +6,13 @@
  * question has been answered also waits for the waiting orders of colleagues, since one may be a precaution.
  */
 
-import type { Command } from '../core/command.ts'
-import { readResources } from '../core/guests/find.ts'
-import { bestEffort } from '../core/observed.ts'
-import type { Order, PendingOrder } from '../core/order.ts'
-import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../core/work/held-guests.ts'
-import { indexByCard, isAhead } from '../core/work/queue-place.ts'
-import { resolveSubjects } from '../core/work/resolve-subjects.ts'
+import type { Command } from '../../core/command.ts'
+import { readResources } from '../../core/guests/find.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Order, PendingOrder } from '../../core/order.ts'
+import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
+import { indexByCard, isAhead } from '../../core/work/queue-place.ts'
+import { resolveSubjects } from '../../core/work/resolve-subjects.ts'
 import {
   changesSelection,
   everything,
@@ -23,11 +23,11 @@ import {
   nextVmid,
   type Subjects,
   withoutWildcards,
-} from '../core/work/subjects.ts'
-import type { DispatchServices } from './events.ts'
+} from '../../core/work/subjects.ts'
+import type { DispatchServices } from '../events.ts'
+import { getPlanReader } from '../read-once.ts'
+import { limitToPools, requesterRights } from '../rights.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
-import { getPlanReader } from './read-once.ts'
-import { limitToPools, requesterRights } from './rights.ts'
 
 type Resources = Awaited<ReturnType<typeof readResources>>
 
