@@ -10,7 +10,8 @@ import { defineTexts, interpolate } from '../core/language.ts'
 import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
 import { timestampMarkup } from '../core/time.ts'
-import type { Catalogue } from './catalogue.ts'
+import { mayDestroyData } from '../core/work/precautions.ts'
+import type { Catalogue, Entry } from './catalogue.ts'
 import { toMessageError } from './error-message.ts'
 import { tokenize } from './parse.ts'
 import { unwrapLine } from './pasted.ts'
@@ -29,8 +30,6 @@ const texts = defineTexts({
 })
 
 const maxQuotedLength = 120
-/** Whether these commands destroy data depends on their plan, which is not known for a later line. */
-const mayDestroyPaths = ['backup restore', 'storage delete']
 
 type Context = Parameters<Command['plan']>[0]
 
@@ -61,16 +60,15 @@ function isMet({ differsIn = [], isOldCopy }: MetGoal, order: Order, catalogue: 
   if (differsIn.some((name) => name in order.values)) return false
 
   // An old snapshot is no precaution for a later line that destroys today's data.
-  return !(isOldCopy && order.laterLines?.some((line) => mayDestroyData(line, catalogue)))
+  return !(isOldCopy && order.laterLines?.some((line) => mayDestroyData(findEntry(line, catalogue))))
 }
 
-function mayDestroyData(line: string, catalogue: Catalogue): boolean {
+function findEntry(line: string, catalogue: Catalogue): Entry | undefined {
   // Only the command's name is needed, and removing a secret may have left a quote open.
   const words = unwrapLine(line)
     .replace(/^\//, '')
     .split(/["'`“„‘«]/)[0]!
-  const entry = catalogue.findExact(tokenize(words))?.entry
-  return entry === undefined || entry.command.risk === 'destroys' || mayDestroyPaths.includes(entry.path)
+  return catalogue.findExact(tokenize(words))?.entry
 }
 
 function answerAsDone({ line, formLine, language }: Order, findings: readonly string[]): Plan {

@@ -7,6 +7,7 @@
 import type { Command } from '../command.ts'
 import type { Order } from '../order.ts'
 import { byWorker, type OwnJob, type WorkFilter } from './own-work.ts'
+import { mayDestroyData } from './precautions.ts'
 import type { Subjects } from './subjects.ts'
 
 export const coversManyGuests: WorkFilter = byWorker('guest-bulk')
@@ -18,9 +19,6 @@ export interface LaterWork {
   renamesGuest: boolean
 }
 
-/** These commands can destroy data, although their `risk` is lower because most of their plans are harmless. */
-const otherDestroyingCommands = ['backup restore', 'storage delete', 'vm delsnapshot']
-
 /** @param entry of the order's command in the catalogue. `file` is `vm set` for `ct set` too. */
 export function describeLaterWork(
   { askedAt, values }: Pick<Order, 'askedAt' | 'values'>,
@@ -28,7 +26,8 @@ export function describeLaterWork(
 ): LaterWork {
   return {
     askedAt,
-    destroysData: command.risk === 'destroys' || otherDestroyingCommands.includes(file),
+    // An old snapshot may be all that is left if the job fails to make a new one.
+    destroysData: mayDestroyData({ file, command }) || file === 'vm delsnapshot',
     renamesGuest: file === 'vm set' && values.name !== undefined,
   }
 }

@@ -14,9 +14,11 @@ import { readDueAtMs } from '../../orders/due-order.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { readLine, readLocale, tryReadLine } from '../../orders/read-order.ts'
-import { errorMessage, withCommands } from '../../syntax/error-message.ts'
-import { argumentFaults, assignArguments, convertArguments } from '../../syntax/parse.ts'
+import { errorMessage } from '../../syntax/error-message.ts'
+import { argumentFaults, assignArguments, convertArguments, readArguments } from '../../syntax/parse.ts'
+import { toBareLine } from '../../syntax/pasted.ts'
 import { maxBlockLines } from '../../syntax/pasted-block.ts'
+import { listCompleteLines, repairHint } from '../../syntax/repair-hint.ts'
 import { auditRefusal, putAnswer, type UserRequest } from '../answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
 import { answerAsNotRun, type BlockVerdict, toRequest } from './block-lines.ts'
@@ -119,13 +121,16 @@ async function refuseLine(
   services: DispatchServices,
 ): Promise<void> {
   const { identity, locale } = request
-  const entry = tryReadLine(request.line, services.catalogue)?.entry
+  const read = tryReadLine(request.line, services.catalogue)
+  const entry = read?.entry
   await auditRefusal(request, { path: entry?.path, result: fault.code }, services)
 
   const line = shortTitle(redact(request.line))
   const ownErrors = entry?.command.text[locale.language].errors
-  const values = { title: line, command: entry?.path ?? '', line, identity }
+  const values = { title: line, command: entry?.path ?? '', line: toBareLine(redact(request.line)), identity }
   const message = { ...errorMessage(services.strings[locale.language], ownErrors, fault, values), text }
-  if (message.error) message.error = withCommands(message.error, services.catalogue)
+  const refused = read && { entry: read.entry, given: readArguments(read.rest, read.entry.command).given }
+  const { error, suggestions } = repairHint(message.error!, refused, services.catalogue)
+  message.error = { ...error, commands: listCompleteLines(suggestions) }
   await putAnswer({ message, onlyTo: identity }, request, services)
 }

@@ -7,6 +7,7 @@
 import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import type { Order } from '../../core/order.ts'
+import { isPrecaution, mayDestroyData } from '../../core/work/precautions.ts'
 import { listExistingSubjects, listUnknownNodes } from '../../core/work/resolve-subjects.ts'
 import { everything, listGuestReferences, listNames, matchAny, members, nextVmid } from '../../core/work/subjects.ts'
 import type { DispatchServices } from '../events.ts'
@@ -20,16 +21,6 @@ import {
   readPoolLimit,
   readVisibleResources,
 } from './dependencies.ts'
-
-const precautionCommands = ['vm snapshot', 'vm clone', 'backup run']
-
-/** Whether the command saves a guest's present state, which somebody may want to keep before a risky change. */
-export const isPrecaution = (path: string, { catalogue }: DispatchServices): boolean =>
-  precautionCommands.includes(catalogue.get(path)?.file ?? path)
-
-/** Whether the command can destroy a guest's data. A restore does so only if its plan overwrites a guest. */
-const mayDestroy = (path: string, { catalogue }: DispatchServices): boolean =>
-  catalogue.commandAt(path).risk === 'destroys' || path === 'backup restore'
 
 /** The name that a refusal is about, in lower case. */
 const readRefusedName = ({ values }: UserError): string =>
@@ -51,7 +42,9 @@ export async function findNeededWork(
   const name = readRefusedName(refusal)
   if ((await listDoubtfulNames(order, earlier, services)).includes(name)) return []
 
-  const guardsAgainstLoss = isPrecaution(order.path, services) && ownWork.some(({ path }) => mayDestroy(path, services))
+  const { catalogue } = services
+  const guardsAgainstLoss =
+    isPrecaution(catalogue.get(order.path)) && ownWork.some(({ path }) => mayDestroyData(catalogue.get(path)))
   if (!guardsAgainstLoss) return ownWork
 
   // A precaution must not end up behind the loss that it guards against, so it only waits for what it names to be made.

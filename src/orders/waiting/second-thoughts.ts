@@ -4,13 +4,13 @@
  */
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
+import { isPrecaution } from '../../core/work/precautions.ts'
 import { getQueueTime } from '../../core/work/queue-place.ts'
 import type { ConfirmOptions } from '../approvals.ts'
 import { describeLateQuestion } from '../due.ts'
 import type { DispatchServices } from '../events.ts'
 import { maxLateMinutes } from '../schedule.ts'
 import { type EarlierWork, hasSubjects, selectRelated } from './dependencies.ts'
-import { isPrecaution } from './needed-work.ts'
 import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { isStopCommand } from './wait-card.ts'
 
@@ -84,7 +84,7 @@ async function judgeForOwnGuests(
 function isSetback({ state, path }: OrderOutcome, order: Order, services: DispatchServices): boolean {
   if (state === 'failed') return true
 
-  const wasPrecaution = path !== undefined && isPrecaution(path, services)
+  const wasPrecaution = path !== undefined && isPrecaution(services.catalogue.get(path))
   if (state === 'cancelled') return wasPrecaution && !isStopCommand(order.path)
   return state === 'refused' && wasPrecaution
 }
@@ -109,7 +109,7 @@ async function listOpenPrecautions(
   overtaken: readonly EarlierWork[],
   services: DispatchServices,
 ): Promise<OrderOutcome[]> {
-  const cards = overtaken.filter(({ path }) => isPrecaution(path, services)).map(({ card }) => card)
+  const cards = overtaken.filter(({ path }) => isPrecaution(services.catalogue.get(path))).map(({ card }) => card)
   return (await readOutcomes(cards, services)).filter(({ pending }) => {
     if (!pending || pending.order.askedAt < questionAt) return false
     return !pending.needs?.includes(order.card) && !pending.order.follows?.includes(order.card)

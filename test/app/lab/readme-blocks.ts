@@ -32,7 +32,7 @@ export async function pasteReadme(reader: Reader, language: Language, scenario: 
 /** The block without `/pve` has a question and a change. Each gets its answer. */
 async function pasteSentences(reader: Reader, language: Language): Promise<void> {
   const [, block] = /^```chat\n([^`]+)\n```/m.exec(readFileSync(readmes[language], 'utf8'))!
-  const answers = [/No failure is known|Sin fallas conocidas/, /memor(?:y|ia):8G/i]
+  const answers = [/No failure is known|Sin fallas conocidas/, /(?:Change|Cambiar) VM \d+ \(web1\)\?/]
   for (const answer of answers) expect(await reader.read()).not.toMatch(answer)
 
   await reader.type(block!)
