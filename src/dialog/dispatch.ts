@@ -13,7 +13,7 @@ import { UserError } from '../core/errors.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Locale } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
-import type { Order } from '../core/order.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { askClicks } from '../orders/ask-for-role.ts'
 import { decide, resumeAnswered } from '../orders/decisions.ts'
@@ -212,8 +212,7 @@ async function resumeQueuedOrder(card: string, services: DispatchServices): Prom
   const { requester: identity, target, thread, language, tz } = pending.order
   try {
     const isDropped = pending.kind === 'wait' && (await judgeWaitEnd(pending, services)) === 'dropped'
-    if (!isDropped)
-      await (pending.answer ? resumeAnswered(pending, pending.answer, services) : resumeOrder(pending, services))
+    if (!isDropped) await goOn(pending, services)
   } catch (thrown) {
     const line = writePendingLine(pending, undefined, services)
     const attempt = { identity, target, thread, card, line, locale: { language, tz } }
@@ -224,6 +223,9 @@ async function resumeQueuedOrder(card: string, services: DispatchServices): Prom
   // An edit notifies nobody, so after a long wait a question or a refusal also mentions the requester.
   await notifyAfterWait(pending.order, services)
 }
+
+const goOn = (pending: PendingOrder, services: DispatchServices): Promise<void> =>
+  pending.answer ? resumeAnswered(pending, pending.answer, services) : resumeOrder(pending, services)
 
 /** Of several clicks on a question the first counts. The others get a card that says who was faster. */
 async function handleClick(click: Click, services: DispatchServices): Promise<void> {

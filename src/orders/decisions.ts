@@ -44,9 +44,8 @@ import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
 import { findNameFault } from './typed-name.ts'
 import { findDependencies } from './waiting/dependencies.ts'
-import type { OrderOutcome } from './waiting/order-outcome.ts'
 import { findSecondThoughts, type SecondThoughts } from './waiting/second-thoughts.ts'
-import { deferOrder } from './waiting/wait.ts'
+import { deferAnswer, runWithoutQuestion } from './waiting/wait-clicks.ts'
 
 type Decider = Pick<Click, 'identity' | 'target' | 'action'>
 
@@ -110,19 +109,6 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
   }))
 }
 
-/**
- * Takes a waiting order out of its block and from behind any question. The loop in wait.ts then lets it go on.
- * @throws UserError if the order would still be refused. It then waits as before.
- */
-async function runWithoutQuestion(pending: PendingOrder, services: DispatchServices): Promise<void> {
-  const { follows: _follows, ...rest } = pending.order
-  const order = { ...rest, answeredAt: services.now() }
-  if (pending.needs?.length) await planOrder(await locateOrder(order, services), services)
-
-  const released = { ...pending, order, waitsFor: [], needs: [], heldBy: [], version: pending.version + 1 }
-  if (pending.hasBegun || !(await services.pendingOrders.save(released))) throw new UserError('nothing-waits')
-}
-
 /** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const filled = fillForm(pending.order, click.values, services)
@@ -172,31 +158,13 @@ async function confirmOrApprove(
 }
 
 /** Whether a requester has pressed Confirm on a request for approval before they may decide alone. */
-function isEarlyConfirmation({ action, event }: Click, { kind, solo }: PendingOrder, { now }: DispatchServices) {
+function isEarlyConfirmation(
+  { action, event }: Click,
+  { kind, solo }: PendingOrder,
+  { now }: DispatchServices,
+): boolean {
   if (kind !== 'approve' || action !== 'confirm') return false
   return solo === undefined || solo.event === event || now() < solo.from
-}
-
-/** Stores a click on Confirm or Approve with its order, which waits for other work. `resumeAnswered` goes on from there. */
-async function deferAnswer(
-  { event, identity, target, action, values }: Click,
-  asked: PendingOrder,
-  blockers: readonly OrderOutcome[],
-  services: DispatchServices,
-): Promise<void> {
-  const to = asked.kind === 'approve' ? 'approve' : 'confirm'
-  const answer: DeferredAnswer = { to, event, identity, target, action }
-  if (values) answer.values = values
-  await deferOrder(blockers, asked.order, services, { before: asked, answer })
-
-  const title = shortTitle(describeRequest(asked.order).line)
-  const who = services.access.nameOf(identity)
-  const describeAnswer = ({ common }: Strings): Message => ({
-    title,
-    state: 'info',
-    text: interpolate(common.approvedBy, { who }),
-  })
-  await closeCopies(asked, services, describeAnswer, CardStage.waiting)
 }
 
 /**

@@ -91,6 +91,13 @@ describe('a line waits', () => {
     expect((await cardIn(stop.id, 'waiting')).title).toBe('Stop VM 100 (web1)')
   })
 
+  test('for a backup that is itself waiting, and offers to cancel that too', async () => {
+    await type('vm set web1 cores:4')
+    await type('backup run web1')
+    const labels = (await type('vm stop web1')).actions!.map(({ label }) => label)
+    expect(labels).toEqual(['Cancel', 'Cancel vm set and go on', 'Cancel backup run and go on'])
+  })
+
   test('and asks before it runs if that has taken over 30 minutes', async () => {
     const change = await type('vm set db1 cores:3')
     const { id } = await type('vm start db1')

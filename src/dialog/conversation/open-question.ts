@@ -46,9 +46,9 @@ export async function findOpenQuestion(
 
     const [card, pending] = await Promise.all([services.outbox.find(turn.card), services.pendingOrders.find(turn.card)])
     // A line that was typed ahead may be waiting for the answer to the question before it.
-    if (pending?.kind === 'wait') continue
+    if (pending?.kind === 'wait' && !pending.answer) continue
 
-    const waitsForRequester = pending !== undefined && pending.kind !== 'approve'
+    const waitsForRequester = pending?.kind === 'form' || pending?.kind === 'confirm'
     const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
     if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))
       return { turn, card, pending: asksBack(card.message) ? undefined : pending, isLeftBehind }

@@ -88,7 +88,7 @@ export function buildWaitingCard(
   }
 
   const cancel: Action = { id: 'cancel', label: strings.actions.cancel }
-  const waysForward = listCancelJobButtons(order, named)
+  const waysForward = listCancelJobButtons(order, awaited, services).slice(0, maxNamedDependencies)
   if (heldBy.length > 0) waysForward.push({ id: runNowAction, label: own.runNow })
 
   // Programs read the text, and find Cancel first. People see the links instead, which name the same lines.
@@ -122,12 +122,15 @@ function linkField({ line, link, isQuestion }: OrderOutcome, { language }: Order
 }
 
 /** The buttons run `job cancel`, so they need the usual rights. Cancelling a line of its own block would drop the order. */
-function listCancelJobButtons({ path, follows, language }: Order, awaited: readonly OrderOutcome[]): Action[] {
-  if (!isStopCommand(path)) return []
+function listCancelJobButtons(order: Order, awaited: readonly OrderOutcome[], services: DispatchServices): Action[] {
+  if (!isStopCommand(order.path)) return []
 
-  return awaited.flatMap(({ card, job, isCancellable }) => {
-    if (!job || !isCancellable || follows?.includes(card)) return []
-    return commandButton(`job cancel ${job.id}`, interpolate(texts[language].cancelJob, { command: job.path }))
+  return awaited.flatMap(({ card, path, job, pending, isQuestion, isCancellable }) => {
+    // A line that is itself waiting can be cancelled by the id that its job will have.
+    const id = pending ? findComingJobId(pending.order, services) : job?.id
+    if (id === undefined || path === undefined || isQuestion || !isCancellable) return []
+    if (order.follows?.includes(card)) return []
+    return commandButton(`job cancel ${id}`, interpolate(texts[order.language].cancelJob, { command: path }))
   })
 }
 

@@ -23,7 +23,7 @@ import { askOnCard, createPendingOrder } from '../order-card.ts'
 import type { Blocker } from './dependencies.ts'
 import { dropLine } from './drop-line.ts'
 import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
-import { buildWaitingCard, showHeldLines } from './wait-card.ts'
+import { buildWaitingCard, isStopCommand, showHeldLines } from './wait-card.ts'
 
 /** As long as a job may wait in the queue, because a backup or a migration can take hours. */
 const maxWaitMs = 24 * 3600_000
@@ -107,6 +107,8 @@ function isWaitOver(
   if (findObstacle(pending, ended, services)) return true
   // One of several needed lines may be enough.
   if (ended.some(({ card }) => needs.includes(card))) return true
+  // The card of a stop should offer to cancel only what still holds it.
+  if (isStopCommand(order.path) && ended.some(({ state }) => state === 'done')) return true
   if (listHoldingQuestions(pending, all).join() !== heldBy.join()) return true
 
   const entry = services.catalogue.get(order.path)
