@@ -33,7 +33,9 @@ export interface Order {
   formLine?: string
   /** The cards of the lines before it in a pasted block. */
   follows?: readonly string[]
-  /** The lines after it in its pasted block, without secrets. Every line of a block has this; for the last it is empty. */
+  /**
+   * The lines after it in its pasted block, without secrets. Every line of a block has this; for the last it is empty.
+   */
   laterLines?: readonly string[]
   /** The person wants to see the plan only. */
   explain?: boolean

@@ -162,8 +162,8 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   runChild(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
   /**
    * Runs jobs as parts of this one, `atOnce` at a time. One that fails does not stop the others. The result of part `n` is
-   * stored as iteration `n` of the step. This job must declare the locks of all parts, but from here on it holds those of
-   * a part only while that part runs.
+   * stored as iteration `n` of the step. This job must declare the locks of all parts, but from here on it holds those
+   * of a part only while that part runs.
    */
   runChildren(
     step: Step<keyof E['steps'] & string, PartResult>,

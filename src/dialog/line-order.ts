@@ -2,8 +2,8 @@
  * Takes the lines of a message, and keeps lines that may depend on each other in the order of their arrival.
  *
  * Events are handled at the same time, and by several bots. A line that is still being planned is neither a job nor a
- * question yet, so orders/waiting/dependencies.ts cannot see it. A later line therefore stays here until the earlier one has its
- * card, which takes as long as one plan. A line keeps its place if it is delivered again after a crash.
+ * question yet, so orders/waiting/dependencies.ts cannot see it. A later line therefore stays here until the earlier
+ * one has its card, which takes as long as one plan. A line keeps its place if it is delivered again after a crash.
  */
 
 import { answerCardKey } from '../core/cards/card-keys.ts'

@@ -1,4 +1,7 @@
-/** Makes a line or an answer wait until the related lines that arrived before it have been planned. line-order.ts says why. */
+/**
+ * Makes a line or an answer wait until the related lines that arrived before it have been planned. line-order.ts says
+ * why.
+ */
 import { originalCard } from '../core/cards/card-keys.ts'
 import { pause } from '../core/pause.ts'
 import type { Arrival, Arrivals } from '../core/work/arrivals.ts'
@@ -31,8 +34,8 @@ export async function waitForTurn(earlierLines: readonly Arrival[], arrivals: Ar
 export const decidingActions: readonly Click['action'][] = ['confirm', 'approve', 'form.submit']
 
 /**
- * Handles a click. One that answers a question takes a place among the lines, so that it sees a snapshot which was typed
- * just before it, and the person's next line sees its job.
+ * Handles a click. One that answers a question takes a place among the lines, so that it sees a snapshot which was
+ * typed just before it, and the person's next line sees its job.
  */
 export async function clickInTurn(
   click: Click,

@@ -1,9 +1,9 @@
 /**
  * Takes the clicks on an order that waits: for its form, a confirmation or approvals.
  *
- * The cluster can change while people decide. So each confirmation or approval waits for the related work that was started
- * meanwhile, and plans the order again. It counts only if that work has succeeded and the plan is still the one on the
- * card. Otherwise the card asks again.
+ * The cluster can change while people decide. So each confirmation or approval waits for the related work that was
+ * started meanwhile, and plans the order again. It counts only if that work has succeeded and the plan is still the one
+ * on the card. Otherwise the card asks again.
  *
  * Two people can click at once, and a click is delivered again after a crash. So the waiting order has a version, of
  * which only the next can be stored, and it is removed only after its job is queued. A repeated click then queues the
@@ -146,7 +146,8 @@ async function confirmOrApprove(
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
 
-  // Neither click orders anything new: the first is delivered again after a crash, and the second is refused or repeated.
+  // Neither click orders anything new: the first is delivered again after a crash, and the second is refused or
+  // repeated.
   if (asked.hasBegun || isEarlyConfirmation(click, asked, services)) return agree(click, asked, {}, services)
 
   // An open question holds hardly any line back, so related work may have been started since it was asked.

@@ -1,4 +1,6 @@
-/** A pasted block as a whole, on a real bot. test/chat/pasted-blocks.long.test.ts pastes blocks in Slack and Discord. */
+/**
+ * A pasted block as a whole, on a real bot. test/chat/pasted-blocks.long.test.ts pastes blocks in Slack and Discord.
+ */
 import { Queue } from 'bullmq'
 import { Redis } from 'ioredis'
 import { describe, expect, onTestFinished, test } from 'vitest'

@@ -1,8 +1,8 @@
 /**
  * Shows the lines of a pasted block that were not run as one card, with one button that continues with them.
  *
- * orders/waiting/drop-line.ts drops each line by itself, and programs read an answer for each. People see only the card of the
- * first dropped line, which lists them all. dialog/blocks/block-buttons.ts takes the click.
+ * orders/waiting/drop-line.ts drops each line by itself, and programs read an answer for each. People see only the card
+ * of the first dropped line, which lists them all. dialog/blocks/block-buttons.ts takes the click.
  */
 import { defineTexts } from '../language.ts'
 import type { Action, Message } from '../message.ts'
@@ -97,7 +97,10 @@ async function findFirstDroppedCard(order: Order, obstacleCard: string, stores: 
   return firstCard
 }
 
-/** Lists the later lines up to one that has ended by itself, as after its Cancel. The lines behind that have their own card. */
+/**
+ * Lists the later lines up to one that has ended by itself, as after its Cancel. The lines behind that have their own
+ * card.
+ */
 async function listLinesDroppedWith({ card, laterLines = [] }: Order, { outbox }: Stores): Promise<readonly string[]> {
   const laterCards = await Promise.all(laterLines.map((_, i) => outbox.find(laterCardOfBlock(card, i + 1))))
   const hasEndedByItself = (later: Card | undefined): boolean =>

@@ -17,7 +17,10 @@ export interface OwnOrder
   subjects: Subjects
 }
 
-/** How far a job on many guests has come. Each guest is a subject, such as `guest:100`. Those that are done are left out. */
+/**
+ * How far a job on many guests has come. Each guest is a subject, such as `guest:100`. Those that are done are left
+ * out.
+ */
 export interface GuestProgress {
   /** When the job turned to its first guest, in milliseconds. */
   beganAt: number

@@ -106,8 +106,8 @@ export class BullOutbox implements Outbox {
 }
 
 /**
- * KEYS card lane lanes counter; ARGV key sealed order laneName seconds ifVersion. A lower `order` is a late write, such as
- * "running" after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
+ * KEYS card lane lanes counter; ARGV key sealed order laneName seconds ifVersion. A lower `order` is a late write, such
+ * as "running" after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
  */
 const putScript = `
 local order = redis.call('HGET', KEYS[1], 'order')

@@ -174,7 +174,9 @@ export async function readDrillFacts(
   }
 }
 
-/** Returns the jobs that a drill would disturb or be spoiled by. The start of a guest on another node is not among them. */
+/**
+ * Returns the jobs that a drill would disturb or be spoiled by. The start of a guest on another node is not among them.
+ */
 function selectDisturbingJobs(jobs: readonly OwnJob[], targets: DrillTargets): OwnJob[] {
   const { changes, uses } = listDrillSubjects(targets)
   const dependsOn = matchDependencies({ changes, uses: [...uses, 'node:*', 'power'] })

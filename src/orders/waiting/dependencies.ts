@@ -184,7 +184,10 @@ export async function selectRelated(
   })
 }
 
-/** The subjects on which other people's jobs count. The card names such a job, so it must be one that the requester may see. */
+/**
+ * The subjects on which other people's jobs count. The card names such a job, so it must be one that the requester may
+ * see.
+ */
 async function limitToSharedSubjects(
   subjects: Subjects,
   order: Order,

@@ -1,4 +1,6 @@
-/** Ends a waiting order without running it, because the work that it needed has not ended well. wait.ts decides when. */
+/**
+ * Ends a waiting order without running it, because the work that it needed has not ended well. wait.ts decides when.
+ */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { presentRestOfBlock } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'

@@ -110,7 +110,9 @@ async function listDoubtfulNames(
   return doubtful
 }
 
-/** Names the unfinished job that creates what a refusal calls unknown, for a line that does not wait, such as `vm show`. */
+/**
+ * Names the unfinished job that creates what a refusal calls unknown, for a line that does not wait, such as `vm show`.
+ */
 export async function findCreatingJob(
   order: Order,
   { code, values }: UserError,

@@ -1,4 +1,7 @@
-/** Writes the card of an order that waits for other work, and lists such orders on the card of the question that holds them. */
+/**
+ * Writes the card of an order that waits for other work, and lists such orders on the card of the question that holds
+ * them.
+ */
 import type { UserError } from '../../core/errors.ts'
 import { shortJobId } from '../../core/job-id.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
@@ -121,7 +124,9 @@ function linkField({ line, link, isQuestion }: OrderOutcome, { language }: Order
   return field
 }
 
-/** The buttons run `job cancel`, so they need the usual rights. Cancelling a line of its own block would drop the order. */
+/**
+ * The buttons run `job cancel`, so they need the usual rights. Cancelling a line of its own block would drop the order.
+ */
 function listCancelJobButtons(order: Order, awaited: readonly OrderOutcome[], services: DispatchServices): Action[] {
   if (!isStopCommand(order.path)) return []
 

@@ -131,7 +131,9 @@ function isWaitOver(
 const isPlannedFirst = ({ order, waitsFor = [] }: PendingOrder, later: PendingOrder): boolean =>
   order.requester === later.order.requester && waitsFor.some((card) => later.waitsFor?.includes(card))
 
-/** Returns the function for one round of the loop. It sends the events, and updates the lists on the questions' cards. */
+/**
+ * Returns the function for one round of the loop. It sends the events, and updates the lists on the questions' cards.
+ */
 export function watchWaitingOrders(
   services: DispatchServices,
   send: (end: Click) => Promise<void>,

@@ -19,8 +19,8 @@ export interface Sequence {
   /** Whether a destroying line is typed before the precautions that precede it among the candidates. */
   isDangerFirst: boolean
   /**
-   * Which line is cancelled, or confirmed late beside a colleague, and how many moments after its card first offers that. Of
-   * several questions that were left open, `index` chooses the next to be answered.
+   * Which line is cancelled, or confirmed late beside a colleague, and how many moments after its card first offers
+   * that. Of several questions that were left open, `index` chooses the next to be answered.
    */
   click: { index: number; afterTicks: number }
 }
@@ -113,7 +113,8 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     insert(drawInOrder(/^access /), rename(accessLines, /(?<=^access realm \w+ )\w+/, 'school')),
   )
 
-  // The danger comes last here, because no precaution would succeed after `vm delete`. The snapshot `clean` exists already.
+  // The danger comes last here, because no precaution would succeed after `vm delete`. The snapshot `clean` exists
+  // already.
   const precautions = fc.uniqueArray(drawLine(precaution), { minLength: 1, maxLength: 2 })
   const dangerLines = fc
     .tuple(fc.array(drawLine(knownGuest), { maxLength: 1 }), precautions, drawLine(danger))

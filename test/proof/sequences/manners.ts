@@ -53,7 +53,10 @@ async function waitForStandstill(trial: Trial, sent: readonly Sent[]): Promise<s
   return listDeadEnds().map((one) => `only a question holds it, and it offers only Cancel: ${describeSent(one)}`)
 }
 
-/** Answers one question at each standstill, not always the oldest. In the manner `declined late`, the first answer is Cancel. */
+/**
+ * Answers one question at each standstill, not always the oldest. In the manner `declined late`, the first answer is
+ * Cancel.
+ */
 async function answerOneByOne(trial: Trial, sent: readonly Sent[], { manner, click }: Sequence): Promise<string[]> {
   const faults: string[] = []
   for (let answerCount = 0; ; answerCount++) {

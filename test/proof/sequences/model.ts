@@ -1,7 +1,8 @@
 /**
  * Works out how a sequence must end. The model is Quorum itself, given the lines one by one with a rest after each.
  *
- * The order of the lines is decided here, from what people typed and clicked. It never follows from what a card waits for.
+ * The order of the lines is decided here, from what people typed and clicked. It never follows from what a card waits
+ * for.
  */
 import { describeState, hasFault, listDifferences } from './judge.ts'
 import type { Played } from './manners.ts'
@@ -50,13 +51,15 @@ function applyRename(line: string, renameLine: string): string {
   return oldName === undefined ? line : line.replace(oldName, newName!)
 }
 
-/** Lines that have asked nothing keep their typed order. The others follow, each at its last Confirm, Approve or Cancel. */
+/**
+ * Lines that have asked nothing keep their typed order. The others follow, each at its last Confirm, Approve or Cancel.
+ */
 const sortByRules = (sent: readonly Sent[]): Sent[] =>
   sent.toSorted((a, b) => (a.answerNumber ?? 0) - (b.answerNumber ?? 0))
 
 /**
- * Plays one person's lines in the only order that the rules allow. A line that is refused while an earlier question is open is
- * held back, and tried again after each answer. The exception is a precaution, which never waits for a danger.
+ * Plays one person's lines in the only order that the rules allow. A line that is refused while an earlier question is
+ * open is held back, and tried again after each answer. The exception is a precaution, which never waits for a danger.
  */
 function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string[]; heldBack: Set<Sent> }> {
   return Trial.run(site, 'unwatched', async (trial) => {
@@ -117,7 +120,9 @@ function followRename(lines: readonly string[]): string[][] {
   return [lines.map((line, index) => (index > renameIndex ? applyRename(line, lines[renameIndex]!) : line))]
 }
 
-/** Whether the lines of two people have ended as some order of them does. The order in which they ended is tried first. */
+/**
+ * Whether the lines of two people have ended as some order of them does. The order in which they ended is tried first.
+ */
 export async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
   const ended = sent.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
   for (const order of listOrders(ended).flatMap((lines) => [lines, ...followRename(lines)])) {

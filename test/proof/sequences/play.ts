@@ -1,9 +1,9 @@
 /**
  * Checks that commands know of each other. It plays a sequence in its manner, and compares the cluster with model.ts.
  *
- * Pasted as one block, the lines must leave the cluster as they do one by one. Typed separately by one person, they must leave
- * it as the one order does that the rules for questions prescribe. Typed by two people at once, they must leave it as some order
- * does. In all cases, and after a cancel, Quorum's answers must be true.
+ * Pasted as one block, the lines must leave the cluster as they do one by one. Typed separately by one person, they
+ * must leave it as the one order does that the rules for questions prescribe. Typed by two people at once, they must
+ * leave it as some order does. In all cases, and after a cancel, Quorum's answers must be true.
  */
 import fc from 'fast-check'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
@@ -14,7 +14,9 @@ import { compareWithRules, type Model, matchesSomeOrder, playOneByOne } from './
 import { judgePrecautions, putDangerFirst } from './precautions.ts'
 import { describeSent, type Site, Trial } from './trial.ts'
 
-/** If no line follows a question, typing past questions would only repeat the model. Such lines are typed ahead instead. */
+/**
+ * If no line follows a question, typing past questions would only repeat the model. Such lines are typed ahead instead.
+ */
 function chooseManner({ manner }: Sequence, lines: readonly string[], { askingLines }: Model): Sequence['manner'] {
   const followsQuestion = lines.slice(0, -1).some((line) => askingLines.includes(line))
   const needsQuestion = manner === 'answered late' || manner === 'declined late'

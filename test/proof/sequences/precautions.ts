@@ -15,7 +15,10 @@ export function putDangerFirst(lines: readonly string[]): string[] {
   return [...lines.slice(0, firstIndex), ...dangers, ...rest.filter((line) => !danger.test(line))]
 }
 
-/** Lists the lines that have destroyed data before a precaution had ended. Every line was typed before the first Confirm. */
+/**
+ * Lists the lines that have destroyed data before a precaution had ended. Every line was typed before the first
+ * Confirm.
+ */
 export function judgePrecautions(sent: readonly Sent[]): string[] {
   const destroyers = sent.filter(({ line, message, isCancelled }) => {
     return danger.test(line) && hasSucceeded(message!) && !isCancelled

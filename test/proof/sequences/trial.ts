@@ -118,7 +118,9 @@ export const hasSucceeded = ({ state, form }: Message): boolean => !form && ['ok
 const findAgreeButton = ({ message }: Sent): Action | undefined =>
   message?.actions?.find(({ id }) => id === 'confirm' || id === 'approve')
 
-/** Tells one question from the next. The card's version cannot, since it also changes with the list of lines that wait. */
+/**
+ * Tells one question from the next. The card's version cannot, since it also changes with the list of lines that wait.
+ */
 const identifyQuestion = (sent: Sent): string => JSON.stringify([sent.message?.text, findAgreeButton(sent)])
 
 /** Whether its question was answered, and the card does not show that yet. */
@@ -290,7 +292,9 @@ export class Trial {
     })
   }
 
-  /** Each person sees the reaction to one answer before giving the next, so that their answers have a definite order. */
+  /**
+   * Each person sees the reaction to one answer before giving the next, so that their answers have a definite order.
+   */
   async #answerQuestions(lines: readonly Sent[]): Promise<void> {
     for (const sent of lines.filter(isAsking)) {
       const isBusy = lines.some((other) => other.person === sent.person && awaitsReaction(other))

@@ -2,7 +2,8 @@
  * Tells whether the guest that a line would create exists already, so that a pasted block need not create it twice.
  * `vm create`, `ct create` and `vm clone` use it as their `describeExisting`.
  *
- * The name alone proves nothing. The guest counts if the same line has created it, or if it matches every typed argument.
+ * The name alone proves nothing. The guest counts if the same line has created it, or if it matches every typed
+ * argument.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { CommandStrings, PlanContext } from '../../../core/command.ts'
