@@ -7,9 +7,9 @@
 import { z } from 'zod'
 import {
   disarmedState,
+  type FoundHaGuest,
   findManaged,
   type HaSnapshot,
-  type ManagedGuest,
   readHa,
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
@@ -126,8 +126,8 @@ export default defineCommand({
 })
 
 /** @throws UserError `ha-not-under` for the first guest that HA does not manage, or what `findManaged` throws */
-function findGuestsToRemove(snapshot: HaSnapshot, typedGuests: readonly string[], cluster: string): ManagedGuest[] {
-  const guests: ManagedGuest[] = []
+function findGuestsToRemove(snapshot: HaSnapshot, typedGuests: readonly string[], cluster: string): FoundHaGuest[] {
+  const guests: FoundHaGuest[] = []
   const refusals: UserError[] = []
   for (const typed of typedGuests) {
     try {

@@ -15,10 +15,10 @@ import { interpolate, type Locale } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
 import { timestampMarkup } from '../core/time.ts'
-import { askClicks } from '../orders/ask-for-role.ts'
-import { decide, resumeAnswered } from '../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../orders/events.ts'
-import { executeOrder, resumeOrder } from '../orders/execute.ts'
+import { askClicks } from '../orders/flow/ask-for-role.ts'
+import { decide, resumeAnswered } from '../orders/flow/decisions.ts'
+import { executeOrder, resumeOrder } from '../orders/flow/execute.ts'
 import { jobClicks } from '../orders/job.ts'
 import { notifyAfterWait } from '../orders/notify.ts'
 import { readingOnce } from '../orders/read-once.ts'
@@ -28,8 +28,9 @@ import { expandShortcut } from '../orders/shortcuts.ts'
 import { findCreatingJob } from '../orders/waiting/needed-work.ts'
 import { judgeWaitEnd } from '../orders/waiting/wait.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
-import { answerError, auditRefusal, putAnswer, type UserRequest, writePendingLine } from './answers.ts'
+import { blockClicks } from './blocks/block-buttons.ts'
 import { commandClicks, threadOfAnswer } from './buttons/command-buttons.ts'
+import { answerError, auditRefusal, putAnswer, type UserRequest, writePendingLine } from './conversation/answers.ts'
 import { converse } from './conversation/converse.ts'
 import { beginTurn, remember, rememberClick, rememberOrder } from './conversation/history.ts'
 import { offerClicks, titleAsStatement } from './conversation/offer-buttons.ts'
@@ -262,7 +263,7 @@ async function findClickHandler(click: Click, locale: Locale, services: Dispatch
   const onOriginal = { ...click, card: originalCard(click.card) }
   const pending = await services.pendingOrders.find(onOriginal.card)
   if (!pending) {
-    for (const findHandler of [askClicks, ...services.cardClicks, offerClicks, commandClicks]) {
+    for (const findHandler of [askClicks, ...services.cardClicks, offerClicks, blockClicks, commandClicks]) {
       const handler = await findHandler(click, locale, services)
       if (handler) return handler
     }

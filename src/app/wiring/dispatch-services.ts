@@ -16,7 +16,7 @@ import { droppedOrderOf, RedisPendingOrders } from '../../engine/jobs/pending-or
 import { RedisConversations } from '../../engine/messaging/conversations.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { withWaitingOrders } from '../../orders/waiting/waiting-jobs.ts'
+import { withWaitingOrders } from '../../orders/flow/waiting-jobs.ts'
 import { explainLine } from '../../proxmox/explain.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import { limitHostsTo } from '../cluster-entries.ts'

@@ -95,7 +95,7 @@ export const kindOfSid = (sid: string): 'qemu' | 'lxc' => (sid.startsWith('ct:')
 
 export const vmidOfSid = (sid: string): number => Number(sid.slice(sid.indexOf(':') + 1))
 
-export interface ManagedGuest {
+export interface FoundHaGuest {
   sid: string
   name: string
   vmid: number
@@ -109,7 +109,7 @@ export interface ManagedGuest {
  * The guest managed by HA that a person named.
  * @throws UserError `ha-not-under`, and as `findGuest`
  */
-export function findManaged(snapshot: HaSnapshot, input: string, cluster: string): ManagedGuest {
+export function findManaged(snapshot: HaSnapshot, input: string, cluster: string): FoundHaGuest {
   const typed = input.trim().toLowerCase()
   const namedById = snapshot.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
   const guest = namedById
@@ -126,7 +126,7 @@ export function findManaged(snapshot: HaSnapshot, input: string, cluster: string
     throw new UserError('ha-not-under', { name, guest: vmid, ...wordUnmanaged(snapshot) })
   }
 
-  const managed: ManagedGuest = { sid, name, vmid, title: titleOfSid(sid, name), resource }
+  const managed: FoundHaGuest = { sid, name, vmid, title: titleOfSid(sid, name), resource }
   if (guest) managed.guest = guest
   return managed
 }

@@ -13,12 +13,12 @@ import { readVmidEvents } from '../../core/guests/guest-history.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
-import type { CardClick, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { executeOrder } from '../../orders/execute.ts'
+import type { CardClick, CardClicks, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import { executeOrder } from '../../orders/flow/execute.ts'
 import { readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { readOutcome } from '../../orders/waiting/order-outcome.ts'
-import { answerError } from '../answers.ts'
+import { answerError } from '../conversation/answers.ts'
 import { beginTurn, rememberOrder } from '../conversation/history.ts'
 import { toLinesOfBlock, toRequest } from './block-lines.ts'
 
@@ -38,12 +38,12 @@ const texts = defineTexts({
 /** Lines are ordered by their time, so those of one click get fractions of a millisecond. */
 const timeStepMs = 1 / 1024
 
-export function findBlockClick(
-  card: Card,
-  click: Click,
-  locale: Locale,
-  services: DispatchServices,
-): CardClick | undefined {
+export const blockClicks: CardClicks = async (click, locale, services) => {
+  const card = await services.outbox.find(click.card)
+  return card && findBlockClick(card, click, locale, services)
+}
+
+function findBlockClick(card: Card, click: Click, locale: Locale, services: DispatchServices): CardClick | undefined {
   const { block, message } = card
   const isBlockAction = [continueAction, 'confirm', 'cancel'].includes(click.action)
   if (!block || !isBlockAction || !message.actions?.some(({ id }) => id === click.action)) return undefined

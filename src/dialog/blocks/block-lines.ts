@@ -6,7 +6,7 @@ import type { Message } from '../../core/message.ts'
 import { redact } from '../../core/redact.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
-import { putAnswer, type UserRequest } from '../answers.ts'
+import { putAnswer, type UserRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
 
 const texts = defineTexts({

@@ -19,7 +19,7 @@ import { argumentFaults, assignArguments, convertArguments, readArguments } from
 import { toBareLine } from '../../syntax/pasted.ts'
 import { maxBlockLines } from '../../syntax/pasted-block.ts'
 import { listCompleteLines, repairHint } from '../../syntax/repair-hint.ts'
-import { auditRefusal, putAnswer, type UserRequest } from '../answers.ts'
+import { auditRefusal, putAnswer, type UserRequest } from '../conversation/answers.ts'
 import { readLocaleForLine } from '../resolver/guess-line.ts'
 import { answerAsNotRun, type BlockVerdict, toRequest } from './block-lines.ts'
 

@@ -13,12 +13,13 @@ import { findMeantCandidate, interpret } from '../resolver/interpret.ts'
 
 export function splitSentences({ text, target }: TypedLine, catalogue: Catalogue): string[] {
   // Discord turns line breaks into spaces, so there a question mark ends a row too.
-  const rowEnd = target.startsWith('discord:') ? /\s*\n\s*|(?<=\?)\s+/ : /\s*\n\s*/
+  const rowEnd = target.startsWith('discord:') ? /\n|(?<=\?)\s/ : /\n/
   if (text.length > maxLineLength || !rowEnd.test(text)) return [text]
 
   const rows = unwrapLine(text)
     .replace(/^chat\n/, '')
     .split(rowEnd)
+    .map((row) => row.trim())
     .filter((row) => row !== '')
   if (rows.length < 2 || rows.length > maxBlockLines) return [text]
   return rows.every((row, i) => isRequest(row, rows[i - 1] ?? '', catalogue)) ? rows : [text]

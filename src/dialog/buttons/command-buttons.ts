@@ -16,19 +16,15 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { CardClicks, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { executeOrder } from '../../orders/execute.ts'
+import { executeOrder } from '../../orders/flow/execute.ts'
 import { needsForm, showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder, tryReadLine } from '../../orders/read-order.ts'
 import { readArguments } from '../../syntax/parse.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
-import { findBlockClick } from '../blocks/block-buttons.ts'
 
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
-  const blockClick = card && findBlockClick(card, clicked, locale, services)
-  if (blockClick) return blockClick
-
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || buttonLine === undefined) return undefined
 

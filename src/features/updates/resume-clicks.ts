@@ -8,7 +8,7 @@
 import { UserError } from '../../core/errors.ts'
 import type { Runs } from '../../engine/jobs/runs.ts'
 import type { CardClicks } from '../../orders/events.ts'
-import { followPlan } from '../../orders/execute.ts'
+import { followPlan } from '../../orders/flow/execute.ts'
 import { planOrder } from '../../orders/planning.ts'
 
 export const resumeUpdateClicks =

@@ -149,5 +149,19 @@ test('kill -9 of the bot and the worker while lines wait, typed ahead and pasted
     const tasks = nodes[0]!.tasks.filter(({ id }) => id === String(guest!.vmid))
     expect(tasks.map(({ type }) => type)).toEqual(['qmcreate', 'qmsnapshot', 'resize', 'qmsnapshot'])
   }
+
+  // A Confirm that waits for a later line is stored with its order, and needs no second click.
+  const { vmid } = (await guests('typed'))[0]!
+  const listLaterTasks = () => nodes[0]!.tasks.filter(({ id }) => id === String(vmid)).slice(4)
+  clock.setSpeed(0)
+  const question = await bot.ask('operator', 'vm delsnapshot typed before', 'general')
+  await bot.card(({ state }, { id }) => id === question && state === 'waiting', 'the question')
+  await bot.say('operator', 'backup run typed')
+  await bot.click('operator', question, 'confirm')
+  await until(async () => (await count('waiting')) === 0 && listLaterTasks().length > 0, 'the confirmation')
+  await killAndRestart()
+
+  await until(async () => (await count('ok')) === 10, 'both lines to end')
+  expect(listLaterTasks().map(({ type }) => type)).toEqual(['vzdump', 'qmdelsnapshot'])
   await Promise.all([bot.kill9(), worker.stop()])
 })

@@ -5,15 +5,15 @@
  * now. An approval must come from a second human: two accounts on different chat platforms count as two people only if
  * Quorum knows whose they are.
  */
-import { UserError } from '../core/errors.ts'
-import type { Language } from '../core/language.ts'
-import type { ActionId } from '../core/message.ts'
-import type { Order, PendingOrder } from '../core/order.ts'
-import { type Identity, isRoleAtLeast, type Role } from '../core/roles.ts'
-import { nameApprovers } from './approvals.ts'
-import type { Click, DispatchServices } from './events.ts'
-import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from './rights.ts'
-import { runNowAction } from './waiting/wait-card.ts'
+import { UserError } from '../../core/errors.ts'
+import type { Language } from '../../core/language.ts'
+import type { ActionId } from '../../core/message.ts'
+import type { Order, PendingOrder } from '../../core/order.ts'
+import { type Identity, isRoleAtLeast, type Role } from '../../core/roles.ts'
+import { nameApprovers } from '../approvals.ts'
+import type { Click, DispatchServices } from '../events.ts'
+import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from '../rights.ts'
+import { runNowAction } from '../waiting/wait-card.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'requester or operator' | 'anybody' | 'anybody else'
 

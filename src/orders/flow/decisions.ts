@@ -9,17 +9,17 @@
  * which only the next can be stored, and it is removed only after its job is queued. A repeated click then queues the
  * same job id, which is still one job.
  */
-import { CardStage } from '../core/cards/outbox.ts'
-import type { ChangePlan } from '../core/command.ts'
-import { refuseAll, UserError } from '../core/errors.ts'
-import { interpolate, type Language } from '../core/language.ts'
-import type { Message } from '../core/message.ts'
-import { type Decision, type DeferredAnswer, jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
-import type { Strings } from '../core/ports.ts'
-import type { Access, Identity } from '../core/roles.ts'
-import { timestampMarkup } from '../core/time.ts'
-import { argumentFaults } from '../syntax/parse.ts'
-import { isAgreedPlan } from './agreed-plan.ts'
+import { CardStage } from '../../core/cards/outbox.ts'
+import type { ChangePlan } from '../../core/command.ts'
+import { refuseAll, UserError } from '../../core/errors.ts'
+import { interpolate, type Language } from '../../core/language.ts'
+import type { Message } from '../../core/message.ts'
+import { type Decision, type DeferredAnswer, jobIdOf, type Order, type PendingOrder } from '../../core/order.ts'
+import type { Strings } from '../../core/ports.ts'
+import type { Access, Identity } from '../../core/roles.ts'
+import { timestampMarkup } from '../../core/time.ts'
+import { argumentFaults } from '../../syntax/parse.ts'
+import { isAgreedPlan } from '../agreed-plan.ts'
 import {
   announceTypedName,
   approvalsNeeded,
@@ -30,22 +30,22 @@ import {
   needsTypedName,
   openApproval,
   possibleApprovers,
-} from './approvals.ts'
-import { carryOutPlan, withClaim } from './carry-out.ts'
+} from '../approvals.ts'
+import { carryOutPlan, withClaim } from '../carry-out.ts'
+import type { Click, DispatchServices } from '../events.ts'
+import { fillForm } from '../form.ts'
+import { showFormRefusal, showNameFault } from '../form-refusals.ts'
+import { type Agreement, shortTitle, showChange } from '../order-card.ts'
+import { checkWaitingOrder } from '../order-guests.ts'
+import { auditOrder, planOrder } from '../planning.ts'
+import { describeRequest, formatFormLine } from '../request.ts'
+import { locateOrder, requireRequesterRole } from '../rights.ts'
+import { findNameFault } from '../typed-name.ts'
+import { findDependencies } from '../waiting/dependencies.ts'
+import { findSecondThoughts, type SecondThoughts } from '../waiting/second-thoughts.ts'
+import { deferAnswer, runWithoutQuestion } from '../waiting/wait-clicks.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
-import type { Click, DispatchServices } from './events.ts'
 import { followPlan, planOrWait } from './execute.ts'
-import { fillForm } from './form.ts'
-import { showFormRefusal, showNameFault } from './form-refusals.ts'
-import { type Agreement, shortTitle, showChange } from './order-card.ts'
-import { checkWaitingOrder } from './order-guests.ts'
-import { auditOrder, planOrder } from './planning.ts'
-import { describeRequest, formatFormLine } from './request.ts'
-import { locateOrder, requireRequesterRole } from './rights.ts'
-import { findNameFault } from './typed-name.ts'
-import { findDependencies } from './waiting/dependencies.ts'
-import { findSecondThoughts, type SecondThoughts } from './waiting/second-thoughts.ts'
-import { deferAnswer, runWithoutQuestion } from './waiting/wait-clicks.ts'
 
 type Decider = Pick<Click, 'identity' | 'target' | 'action'>
 

@@ -5,11 +5,11 @@
 import { jobIdOf, type PendingOrder } from '../../core/order.ts'
 import type { Jobs } from '../../core/services.ts'
 import type { JobView } from '../../core/worker.ts'
-import { dropOrder } from '../decisions.ts'
 import type { DispatchServices } from '../events.ts'
 import { shortTitle } from '../order-card.ts'
 import { describeRequest } from '../request.ts'
-import { findComingJobId } from './wait-card.ts'
+import { findComingJobId } from '../waiting/wait-card.ts'
+import { dropOrder } from './decisions.ts'
 
 function toJobView({ order }: PendingOrder): JobView {
   const { cluster, requester, askedAt } = order
