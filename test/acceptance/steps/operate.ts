@@ -13,9 +13,13 @@ export async function cancelQuestion(stage: Stage): Promise<void> {
   const question = await second.watch(stopping, (card) => hasButton(card, 'confirm'))
   requireFacts({ 'a stop asks first': !hasEnded(question) }, question)
 
-  const changing = await second.type(`vm set ${name} cores:2`)
+  // The VM runs, so this line would be refused without the stop, and waits for it.
+  const starting = await second.type(`vm start ${name}`)
+  const waiting = await second.watch(starting, (card) => hasButton(card, 'cancel'))
+  requireFacts({ 'the line behind it waits': !hasEnded(waiting) }, waiting)
+
   const cancelled = await second.cancel(stopping)
-  const dropped = await second.watch(changing, hasEnded)
+  const dropped = await second.watch(starting, hasEnded)
 
   const vm = await readVm(stage, name)
   requireFacts(
@@ -24,7 +28,7 @@ export async function cancelQuestion(stage: Stage): Promise<void> {
   )
   requireFacts(
     {
-      'the line behind it was not run': Number(vm?.config.cores) === 1,
+      'the line behind it was not run': dropped.error?.code === 'line-dropped',
       'its card claims no success': !claimsSuccess(dropped),
     },
     dropped,

@@ -441,7 +441,8 @@ describe('bad input', () => {
     await other.card(({ text = '' }) => text.includes('Waits for `backup run large`'))
     nas().baseUsed = nas().total
     installation.sim.cluster.clock.setSpeed(1000)
-    expect((await change).error?.code).toBe('line-dropped')
+    // The change only had to keep out of the backup's way.
+    expect((await change).state).toBe('ok')
     expect((await backup).error).toMatchObject({
       code: 'backup-write-failed',
       raw: expect.stringContaining('Broken pipe'),

@@ -136,12 +136,19 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   }
   const pending = await order('vm delete db1', 'confirm')
   const rejected = await order('vm delete db1', 'confirm')
-  // It is asked first, so that its job waits for the lock. The same line again does not wait for that question.
-  const cancelled = await order('vm reset web1')
-  await offers(cancelled, 'confirm')
+  // These two are confirmed while a third reset runs. The first becomes a job that waits for the lock, and the second
+  // an order that waits with its click.
+  const [cancelled, deferred] = [await order('vm reset web1'), await order('vm reset web1')]
+  await Promise.all([offers(cancelled, 'confirm'), offers(deferred, 'confirm')])
   const ended = await order('vm reset web1', 'confirm')
   await until(() => effects.length === 1, 'the reset')
-  await click(cancelled, 'confirm')
+  // A click sees no earlier job if that is queued while the click is being handled.
+  const work = new Proxy(services.work, {
+    get: (all, name) => (name === 'listOrders' ? async () => [] : Reflect.get(all, name).bind(all)),
+  })
+  await new Dispatch({ ...services, work }).click({ ...from('admin'), card: cancelled, action: 'confirm' })
+  await click(deferred, 'confirm')
+  await shows(deferred, ({ state }) => state === 'queued')
   await until(() => services.pendingOrders.decisionOf(cancelled), 'the job to be queued')
   await offers(rejected, 'approve')
   const signIn = openSignIn(runtime, opened.ends)
@@ -153,8 +160,8 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   const earlier = await takeSnapshot(runtime.queueRedis)
 
   await Promise.all([enter(usedLink), signIn.issue('web:admin'), signIn.end(signedOut)])
-  await Promise.all([click(rejected, 'reject'), click(cancelled, 'cancel')])
-  for (const card of [rejected, cancelled]) await shows(card, ({ state }) => state === 'warning')
+  await Promise.all([click(rejected, 'reject'), click(cancelled, 'cancel'), click(deferred, 'cancel')])
+  for (const card of [rejected, cancelled, deferred]) await shows(card, ({ state }) => state === 'warning')
   await whileTimePasses(shows(ended, ({ state }) => state === 'ok'))
   if (!isShort) {
     // Every kind of record changes, so that its earlier copy is out of date.
