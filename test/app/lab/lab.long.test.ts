@@ -117,7 +117,7 @@ test('a reset forgets groups, drains, jobs and questions, and ends their cards',
     expect((await typeLine(chat, line)).error, line).toBeUndefined()
   const question = await chat.ask('admin', 'node reboot pve2')
   await chat.card(({ state }, { id }) => id === question && state === 'waiting', 'the question')
-  const waiting = await chat.ask('admin', 'node drain pve2')
+  const waiting = await chat.ask('admin', 'node undrain pve2')
   await chat.card(({ state }, { id }) => id === waiting && state === 'queued', 'the waiting line')
 
   expect((await chat.post('/api/lab/reset', { scenario: 'cluster' })).status).toBe(200)
