@@ -132,6 +132,7 @@ describe('a line waits', () => {
   test('in Spanish', async () => {
     await type('vm iniciar db1', 'admin', 'es')
     expect(await type('vm reiniciar db1', 'admin', 'es')).toMatchObject({ title: 'En espera: vm reiniciar db1' })
+    expect((await type('vm detener db1', 'admin', 'es')).actions![1]!.label).toBe('Cancelar vm iniciar y seguir')
   })
 
   test('as a job that can be listed and cancelled by its id', async () => {

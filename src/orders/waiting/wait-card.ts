@@ -15,6 +15,7 @@ import {
 } from '../../core/message.ts'
 import { jobIdOf, type Order, type PendingOrder } from '../../core/order.ts'
 import { toMessageError } from '../../syntax/error-message.ts'
+import { spellLine } from '../../syntax/spell-line.ts'
 import type { DispatchServices } from '../events.ts'
 import { agreementField, shortTitle } from '../order-card.ts'
 import { describeRequest } from '../request.ts'
@@ -135,7 +136,9 @@ function listCancelJobButtons(order: Order, awaited: readonly OrderOutcome[], se
     const id = pending ? findComingJobId(pending.order, services) : job?.id
     if (id === undefined || path === undefined || isQuestion || !isCancellable) return []
     if (order.follows?.includes(card)) return []
-    return commandButton(`job cancel ${id}`, interpolate(texts[order.language].cancelJob, { command: path }))
+
+    const command = spellLine(path, order.language, services.catalogue)
+    return commandButton(`job cancel ${id}`, interpolate(texts[order.language].cancelJob, { command }))
   })
 }
 
