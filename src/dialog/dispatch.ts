@@ -210,14 +210,14 @@ async function resumeQueuedOrder(card: string, services: DispatchServices): Prom
   // After a crash, an answered order may have left its wait without having reached its next card.
   if (!pending || (pending.kind !== 'wait' && !pending.answer)) return
 
-  const { requester: identity, target, thread, language, tz } = pending.order
+  const { requester: identity, target, thread, language, tz, run = 0 } = pending.order
   try {
     const isDropped = pending.kind === 'wait' && (await judgeWaitEnd(pending, services)) === 'dropped'
     if (!isDropped) await goOn(pending, services)
   } catch (thrown) {
     const line = writePendingLine(pending, undefined, services)
     const attempt = { identity, target, thread, card, line, locale: { language, tz } }
-    await answerError(thrown, { ...attempt, isPublic: true }, services)
+    await answerError(thrown, { ...attempt, run, isPublic: true }, services)
     // The order is removed last, so that a crash repeats the refusal. It is read again, since resuming may have changed it.
     await services.pendingOrders.remove((await services.pendingOrders.find(card)) ?? pending)
   }

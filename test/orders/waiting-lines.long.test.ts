@@ -261,3 +261,18 @@ test('a job that a colleague has made needless asks again, and the line behind i
   await bot.click('admin', deletion.id, 'confirm')
   expect((await cardIn(next.id, 'ok', 'refused')).state).toBe('ok')
 })
+
+test('an order that was asked again after a first job shows the refusal that ends its wait', async () => {
+  await withWorker(async () => cardIn((await type(`${create('a7')} start:true`)).id, 'ok'))
+  const reboot = await type('vm reboot a7')
+  const store = new RedisPendingOrders(installation.openKeyspace(prefix).redis, prefix, installation.recordCrypto)
+  const pending = (await store.find(reboot.id))!
+  await store.save({ ...pending, order: { ...pending.order, run: 1 }, version: pending.version + 1 })
+
+  const stop = await type('vm stop a7', 'admin')
+  await bot.click('admin', stop.id, 'confirm')
+  await cardIn(stop.id, 'queued')
+  await bot.click('operator', reboot.id, 'confirm')
+  await cardIn(reboot.id, 'queued')
+  await withWorker(async () => expect((await cardIn(reboot.id, 'refused')).error!.code).toBe('not-running'))
+})

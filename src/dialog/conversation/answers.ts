@@ -2,7 +2,7 @@
  * Answers a line or a click that has led to no order or has failed. An error is written to the audit trail, and becomes a
  * card that says why nothing was done, with buttons for what to do next.
  */
-import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import { type Action, type ActionId, opensForm, type Target } from '../../core/message.ts'
@@ -34,13 +34,15 @@ export interface UserRequest {
   locale: Locale
   /** The channel has seen the card already, so a refusal on it is not made private. */
   isPublic?: true
+  /** How many jobs the card has shown before. The answer must rank above their states, or it would be dropped. */
+  run?: number
 }
 
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
 
 export async function putAnswer(answer: Answer, attempt: UserRequest, { outbox }: DispatchServices): Promise<void> {
   const { card: key, target, thread, locale } = attempt
-  const card: Card = { ...answer, key, target, language: locale.language, order: CardStage.waiting }
+  const card: Card = { ...answer, key, target, language: locale.language, order: stageOf(attempt, CardStage.waiting) }
   if (thread !== undefined) {
     card.thread = thread
     card.message = { ...answer.message, thread }
