@@ -178,8 +178,9 @@ export default defineCommand({
     const existingRealm = realms.find((candidate) => candidate.realm === realm)
     if (existingRealm) {
       const refusal = userError('realm-taken', { realm, type: existingRealm.type })
-      const stored = await bestEffort(proxmox.realmOptions(realm, { signal }), 'the refusal stands without them', {})
-      throw existingRealm.type === type && hasSettings(stored, params) ? refusal.withMetGoal() : refusal
+      const stored = await bestEffort(proxmox.realmOptions(realm, { signal }), 'the refusal stands without them')
+      const isSameRealm = stored !== undefined && existingRealm.type === type && hasSettings(stored, params)
+      throw isSameRealm ? refusal.withMetGoal() : refusal
     }
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))

@@ -24,8 +24,10 @@ export interface OrderOutcome {
   pending: PendingOrder | undefined
   /** Its newest job. */
   job: OwnJob | undefined
-  /** Absent if its card is in somebody's direct messages. */
+  /** Where its card is shown, once it has one. */
   link: CardLink | undefined
+  /** Whether that card is in its requester's direct messages. */
+  isDirect: boolean
   /** It waits for people. */
   isQuestion: boolean
   /** A cancel would stop its job, and nobody has asked for one yet. */
@@ -72,7 +74,7 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
 
   const line = shortTitle(message?.request?.line ?? message?.title ?? '…').replaceAll('`', "'")
   const isStoppable = job?.state !== 'running' || !catalogue.worker(job.worker)?.unstoppable
-  const isPrivate = shown && job && isDirectMessage({ identity: job.requester, target: shown.target })
+  const requester = pending?.order.requester ?? job?.requester ?? ''
   return {
     card,
     state: judge(),
@@ -80,7 +82,8 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
     path: pending?.order.path ?? ownJob?.path ?? tryReadLine(line, catalogue)?.entry.path,
     pending,
     job: ownJob,
-    link: shown && !isPrivate ? { card, target: shown.target, thread: shown.thread } : undefined,
+    link: shown && { card, target: shown.target, thread: shown.thread },
+    isDirect: shown !== undefined && isDirectMessage({ identity: requester, target: shown.target }),
     isQuestion: pending !== undefined && awaitsAnswer(pending),
     isCancellable: isStoppable && !isCancelRequested,
   }

@@ -118,10 +118,11 @@ function describeDependency({ line, job, isQuestion }: OrderOutcome, { language 
   return job === undefined ? interpolate(forLine, { line }) : interpolate(forJob, { line, job: shortJobId(job.id) })
 }
 
-function linkField({ line, link, isQuestion }: OrderOutcome, { language }: Order): Field {
+function linkField({ line, link, isDirect, isQuestion }: OrderOutcome, { language, target }: Order): Field {
   const { waitsFor, waitsForAnswer } = texts[language]
   const field: Field = { name: isQuestion ? waitsForAnswer : waitsFor, value: line }
-  if (link) field.link = link
+  // Readers in another place could not open a link into somebody's direct messages.
+  if (link && (!isDirect || link.target === target)) field.link = link
   return field
 }
 
