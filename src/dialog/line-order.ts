@@ -14,14 +14,17 @@ import { readLocale, tryReadLine } from '../orders/read-order.ts'
 import { type NotePlace, startWaitingNote } from '../orders/waiting-note.ts'
 import { readArguments } from '../syntax/parse.ts'
 import { maxBlockLines, splitBlock } from '../syntax/pasted-block.ts'
-import { type BlockVerdict, nameSkippedProse, toLinesOfBlock, toSeparateLines } from './blocks/block-lines.ts'
+import {
+  type BlockVerdict,
+  nameSkippedProse,
+  timeStepMs,
+  toLinesOfBlock,
+  toSeparateLines,
+} from './blocks/block-lines.ts'
 import { refuseFaultyBlock, refuseLongBlock } from './blocks/check-block.ts'
 import { askIfStillRunning, identifyBlock } from './blocks/repeated-block.ts'
 import { splitSentences } from './blocks/split-sentences.ts'
 import { mayDependOn, waitForTurn } from './turns.ts'
-
-/** Lines are ordered by their time, so those of the same millisecond get fractions of it. */
-const timeStepMs = 1 / 1024
 
 export class LineOrder {
   readonly #arrivals: Arrivals

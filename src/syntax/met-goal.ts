@@ -4,11 +4,12 @@
  *
  * The command decides what "met" means, by `UserError.withMetGoal` or `Command.describeExisting`.
  */
+
+import { quoteLine } from '../core/cards/rest-of-block.ts'
 import { answer, type Command, type Plan } from '../core/command.ts'
 import { type MetGoal, UserError } from '../core/errors.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
 import type { Order } from '../core/order.ts'
-import { redact } from '../core/redact.ts'
 import { timestampMarkup } from '../core/time.ts'
 import { mayDestroyData } from '../core/work/precautions.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
@@ -28,8 +29,6 @@ const texts = defineTexts({
     unchanged: 'No se cambió nada.',
   },
 })
-
-const maxQuotedLength = 120
 
 type Context = Parameters<Command['plan']>[0]
 
@@ -73,9 +72,8 @@ function findEntry(line: string, catalogue: Catalogue): Entry | undefined {
 
 function answerAsDone({ line, formLine, language }: Order, findings: readonly string[]): Plan {
   const { title, unchanged } = texts[language]
-  const quoted = redact(unwrapLine(formLine ?? line)).replace(/\s+/g, ' ')
   return answer({
-    title: interpolate(title, { line: quoted.slice(0, maxQuotedLength) }),
+    title: interpolate(title, { line: quoteLine(unwrapLine(formLine ?? line)) }),
     state: 'ok',
     text: [...findings, unchanged].join(' '),
   })

@@ -20,7 +20,7 @@ import { readOrder } from '../../orders/read-order.ts'
 import { readOutcome } from '../../orders/waiting/order-outcome.ts'
 import { answerError } from '../conversation/answers.ts'
 import { beginTurn, rememberOrder } from '../conversation/history.ts'
-import { toLinesOfBlock, toRequest } from './block-lines.ts'
+import { timeStepMs, toLinesOfBlock, toRequest } from './block-lines.ts'
 
 const texts = defineTexts({
   en: {
@@ -34,9 +34,6 @@ const texts = defineTexts({
     notRepeated: 'El bloque no se ejecutó otra vez',
   },
 })
-
-/** Lines are ordered by their time, so those of one click get fractions of a millisecond. */
-const timeStepMs = 1 / 1024
 
 export const blockClicks: CardClicks = async (click, locale, services) => {
   const card = await services.outbox.find(click.card)

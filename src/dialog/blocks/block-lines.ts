@@ -14,6 +14,9 @@ const texts = defineTexts({
   es: { notRun: 'No se ejecutó: {line}', skipped: 'Texto omitido entre los comandos' },
 })
 
+/** Lines are ordered by their time, so those of the same millisecond get fractions of it. */
+export const timeStepMs = 1 / 1024
+
 /** `answered`: every line of the block has its card, and none runs. */
 export type BlockVerdict = 'may-run' | 'answered'
 

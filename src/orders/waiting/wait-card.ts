@@ -2,6 +2,7 @@
  * Writes the card of an order that waits for other work, and lists such orders on the card of the question that holds
  * them.
  */
+import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import type { UserError } from '../../core/errors.ts'
 import { shortJobId } from '../../core/job-id.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
@@ -153,8 +154,8 @@ export async function showHeldLines(
   if (card?.message.state !== 'waiting') return
 
   const name = texts[question.order.language].heldLines
-  const lines = held.slice(0, maxHeldLines).map(({ order }) => shortTitle(describeRequest(order).line))
-  const value = lines.map((line) => `\`${line.replaceAll('`', "'")}\``).join('\n')
+  const lines = held.slice(0, maxHeldLines).map(({ order }) => quoteLine(describeRequest(order).line))
+  const value = lines.map((line) => `\`${line}\``).join('\n')
   const shownValue = card.message.fields?.find((field) => field.name === name)?.value ?? ''
   if (value === shownValue) return
 
