@@ -276,6 +276,6 @@ function findMissingKeys(settings: Settings): SettingKey[] {
   return requiredKeys.filter((key) => settings[key] === undefined)
 }
 
-/** Writes the command with an example for each of these settings. Whoever shows the hint adds the typed ones. */
+/** Writes the command with an example for each of these settings. `repairHint` adds the typed settings. */
 const suggestLine = (host: string, keysToFill: readonly SettingKey[]): string =>
   [`node prepare ${host}`, ...keysToFill.map((key) => `${key}:${examples[key]}`)].join(' ')

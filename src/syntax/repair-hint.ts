@@ -48,7 +48,7 @@ export interface Suggestion {
   line: string
   /** The arguments of `line` that have real values, beginning with those of the hint. */
   values: Arguments
-  /** The names of the typed arguments that it leaves out, if it takes the place of the refused line. */
+  /** The names of the typed arguments that `line` omits. Empty unless `line` is a correction of the refused line. */
   removed: readonly string[]
   /** Whether it can be sent as it is. If not, a person has to fill in a placeholder or correct a value. */
   isComplete: boolean

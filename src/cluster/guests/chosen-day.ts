@@ -81,7 +81,7 @@ export class ChosenDay {
     return writeDueMoment(atSeconds * 1000, this.#context.caller.tz)
   }
 
-  /** Writes the command with another choice of snapshot or backup. Whoever shows the hint adds the other arguments. */
+  /** Writes the command with another choice of snapshot or backup. `repairHint` adds the other arguments. */
   #writeLine(vmid: number, choice: string): string {
     return `${this.#context.path} ${vmid} ${choice}`
   }

@@ -66,7 +66,7 @@ export interface BlockOffer {
   lines: readonly string[]
   /** The cards of the block's earlier lines. The offered lines wait for those that have not ended. */
   after?: readonly string[] | undefined
-  /** Until then the button is valid. */
+  /** When the button expires, in milliseconds since the epoch. Without this, it does not expire. */
   expiresAtMs?: number
   /** The cards of the offered lines, once the button was pressed. */
   startedCards?: readonly string[]

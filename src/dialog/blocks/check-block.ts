@@ -89,7 +89,7 @@ function findFault(line: TypedLine, locale: Locale, services: DispatchServices):
 function checkLine(line: TypedLine, locale: Locale, services: DispatchServices): void {
   const { entry, rest } = readLine(line.text, services.catalogue)
   const { command, path } = entry
-  // The course rearranges the words of a student's report before they are parsed.
+  // Skip `learn report`. The course rewrites its text into arguments first, so the typed form would not parse here.
   if (path === 'learn report') return
 
   const given = assignArguments(rest, command)

@@ -30,7 +30,7 @@ const texts = defineTexts({
   },
 })
 
-/** Returns the same id for the same commands on the same cluster, whoever pastes them and however they are spelled. */
+/** Returns an id for a block's commands and cluster. It does not depend on the user or on the spelling. */
 export function identifyBlock(lines: readonly TypedLine[], { catalogue, channels, hash }: DispatchServices): string {
   const commands = lines.map(({ text }) => {
     const read = tryReadLine(text, catalogue)

@@ -50,7 +50,8 @@ export async function findEarlierJob(
     (countsBySubjects(other) || coversManyGuests(other)) &&
     dependsOn(withoutWildcards(other.subjects))
 
-  // A retry or a scheduled job was not typed ahead, however old its line is.
+  // Use the time at which this job became ready to run, not when its line was typed. Otherwise a retry or a scheduled
+  // job would count as typed before the job on many guests began, and would wait longer than it must.
   const later = describeLaterWork({ values: record.values, askedAt: readyAtOf(record) }, entry)
   const toBlocker = (subject: string | undefined, { id }: OwnJob): Blocker => ({
     lock: `${record.cluster}:${subject}`,

@@ -33,7 +33,7 @@ export async function findNeededWork(
   { overtaken, earlier }: Dependencies,
   services: DispatchServices,
 ): Promise<EarlierWork[]> {
-  // Whoever has just sent a form or pressed a button expects the answer there.
+  // A user who has just sent a form or pressed a button expects the refusal at once.
   if (order.answeredAt !== undefined || refusal.code === 'not-allowed') return []
 
   const ownWork = overtaken.filter(({ requester }) => services.access.samePerson(requester, order.requester))

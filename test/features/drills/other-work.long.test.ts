@@ -49,7 +49,7 @@ test.each([
   ['ha disarm', 'admin'],
 ])('a queued drill holds back `%s` of the %s', expectWaiting)
 
-test('unrelated work runs beside the drill, and a guest that HA has moved stays held', async () => {
+test('unrelated work runs during the drill, and a guest that HA has moved stays held', async () => {
   const { clock } = world.installation.sim.cluster
   const cards = [
     await type('vm start db'),

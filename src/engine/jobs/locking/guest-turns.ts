@@ -39,7 +39,7 @@ export class GuestTurns {
     }
   }
 
-  /** Releases all guests but those that the job begins with. */
+  /** Stores the job's progress, and releases the lock of every guest except those that are processed first. */
   async begin(): Promise<void> {
     const current = new Set((await this.#storeProgress()).current)
     await this.#scope.locks.release(this.#locksByPart.flat().filter((lock) => !current.has(lock)))
@@ -60,7 +60,8 @@ export class GuestTurns {
         if (!cancellation.hasSent(part)) cancellation.throwIfRequested()
 
         const blocker = await locks.acquire(this.#locksByPart[part - 1]!)
-        // A cancelled part only follows the task that it has started before a crash, and needs no lock for that.
+        // If the job was cancelled after this part had started a Proxmox task, as can happen across a restart, the part
+        // only waits for that task to end. It changes nothing more, so it may continue without the lock.
         const onlyFollowsTask = cancellation.isRequested && cancellation.hasSent(part)
         if (blocker === undefined || onlyFollowsTask) return
 
@@ -73,7 +74,10 @@ export class GuestTurns {
     }
   }
 
-  /** Releases the guest of a part whose result is stored. A part that was interrupted keeps its guest. */
+  /**
+   * Marks a part as finished and releases the lock of its guest. Call it only after the part's result is stored, so
+   * that a part which is interrupted keeps the lock.
+   */
   async endTurn(part: number, { error }: PartResult): Promise<void> {
     const locks = this.#unfinished.get(part)
     if (locks === undefined) return
