@@ -70,6 +70,7 @@ test.for([
 test.for([
   ['answered late', 'drill run pve1 kind:shutdown accept:web1; vm start app1'],
   ['answered late', 'node shutdown pve3; cluster remove pve3 unplugged:yes'],
+  ['answered late', 'ceph setup; node shutdown pve3'],
   ['declined late', 'access realm add school type:ad server:dc1.lab.test domain:lab.test; access realm test school'],
   ['pasted', 'ceph setup; vm create new1 storage:ceph'],
   ['pasted', 'cluster shutdown; cluster start'],

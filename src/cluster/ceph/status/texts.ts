@@ -116,7 +116,7 @@ const checkEn = {
     next: 'Delete disks or snapshots that you do not need, or add disks: `ceph plan`',
   },
   OSD_DOWN: {
-    cause: 'OSD down: {names}. Its service has stopped, its disk has failed or its node is off.',
+    cause: 'OSD down: {names}. Possible causes: a node that is off, a stopped service or a broken disk.',
     next: 'Power on its node, or start the OSD in Proxmox: node → Ceph → OSD.',
   },
   OSD_FULL: {
@@ -224,7 +224,7 @@ const checkEs = defineTranslation(checkEn, {
     next: 'Elimina discos o snapshots que no necesites, o agrega discos: `ceph plan`',
   },
   OSD_DOWN: {
-    cause: 'OSD caído: {names}. Su servicio se detuvo, su disco falló o su nodo está apagado.',
+    cause: 'OSD caído: {names}. Causas posibles: un nodo apagado, un servicio detenido o un disco dañado.',
     next: 'Enciende su nodo, o inicia el OSD en Proxmox: nodo → Ceph → OSD.',
   },
   OSD_FULL: {
