@@ -11,6 +11,7 @@ export default defineCommand({
   aliases: { es: ['desprogramar'] },
   role: 'operator',
   risk: 'endangers',
+  absentErrors: ['unknown-backup-job'],
   subjects: { changes: ['backup-jobs'] },
   permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ id: arg.word() }),

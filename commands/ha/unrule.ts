@@ -22,6 +22,7 @@ export default defineCommand({
   aliases: { es: ['quitar-regla'] },
   role: 'operator',
   risk: 'changes',
+  absentErrors: ['ha-no-rule'],
   subjects: { changes: ['ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ rule: arg.text() }),

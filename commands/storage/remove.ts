@@ -21,6 +21,7 @@ export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'endangers',
+  absentErrors: ['no-storage'],
   subjects: { changes: ['storage:{storage}'], uses: ['guest:*'] },
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
   args: z.object({ storage: arg.storage() }),

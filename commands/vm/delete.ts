@@ -97,6 +97,7 @@ export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'operator',
   risk: 'destroys',
+  absentErrors: ['unknown-guest'],
   pools: ['guest'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest() }),

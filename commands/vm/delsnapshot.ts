@@ -22,6 +22,7 @@ export default defineCommand({
   ...bulkCommandDefaults,
   aliases: { es: ['borrar-snapshot'] },
   risk: 'endangers',
+  absentErrors: ['no-snapshots', 'unknown-snapshot'],
   args: z.object({ ...selectionArgs, name: arg.snapshot() }),
   positionals: ['guest', 'name'],
   text: {

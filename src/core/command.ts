@@ -296,6 +296,11 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
    * @param typed the arguments that the line has, as text
    */
   describeExisting?(context: PlanContext<z.output<S>, E>, typed: Order['values']): Promise<string | undefined>
+  /**
+   * For a command that deletes something: the error codes which say that the thing does not exist. In a pasted block,
+   * such a line counts as done. Leave out the codes that suggest a similar name, since those point to a typo.
+   */
+  absentErrors?: readonly string[]
   /** A read-only look at the cluster: answers, throws `UserError`, or returns the job. Chat wants it well within 3 s. */
   plan(context: PlanContext<z.output<S>, E>): Promise<Plan> | Plan
 }

@@ -2,7 +2,8 @@
  * Plans a line of a pasted block, for which a goal that is already met counts as done. That lets people paste a runbook
  * again after a failure. orders/planning.ts calls this for every plan of such a line, including the one before its job.
  *
- * The command decides what "met" means, by `UserError.withMetGoal` or `Command.describeExisting`.
+ * The command decides what "met" means, by `UserError.withMetGoal`, `Command.describeExisting` or
+ * `Command.absentErrors`.
  */
 
 import { quoteLine } from '../core/cards/rest-of-block.ts'
@@ -43,16 +44,25 @@ export async function planLineOfBlock(order: Order, command: Command, context: C
   try {
     return await command.plan(context)
   } catch (error) {
-    if (!(error instanceof UserError) || !error.metGoal || !isMet(error.metGoal, order, catalogue)) throw error
+    if (!(error instanceof UserError)) throw error
+
+    const goal = findMetGoal(error, command, context)
+    if (!goal || !isMet(goal, order, catalogue)) throw error
 
     const { language } = order
-    const { madeAtMs } = error.metGoal
+    const { madeAtMs } = goal
     const findings = [toMessageError(strings[language], command.text[language].errors, error).says]
     if (madeAtMs !== undefined) {
       findings.push(interpolate(texts[language].madeAt, { time: timestampMarkup(madeAtMs, order) }))
     }
     return answerAsDone(order, findings)
   }
+}
+
+function findMetGoal({ code, metGoal }: UserError, command: Command, { caller }: Context): MetGoal | undefined {
+  // Somebody with a role in a pool must not learn whether a guest exists outside that pool.
+  const isAbsent = caller.pools === undefined && command.absentErrors?.includes(code)
+  return isAbsent ? {} : metGoal
 }
 
 function isMet({ differsIn = [], isOldCopy }: MetGoal, order: Order, catalogue: Catalogue): boolean {

@@ -117,8 +117,24 @@ describe('a goal that is already met', () => {
     expect(again[0]!.text).toMatch(/\(r1\) exists on pve1.*The same command created it/)
   })
 
+  test('includes deleting what is absent', async () => {
+    const lines = [
+      'vm delete scratch',
+      'vm delsnapshot db1 old',
+      'ha group delete old',
+      'ha unrule old',
+      'backup unschedule old',
+      'backup test unschedule',
+      'storage remove archive',
+    ]
+    const messages = await allEnded(await paste(lines, 'admin'))
+    expect(messages.map(({ title }) => title)).toEqual(lines.map((line) => `Already done: ${line}`))
+  })
+
   test.each([
     ['vm reboot db1', 'not-running'],
+    ['vm delete web2', 'unknown-guest-near'],
+    ['vm delsnapshot scratch old', 'unknown-guest'],
     ['ha add r1 restart:1', 'ha-already'],
     ['ha add r1 guests:db1', 'ha-already'],
     ['ha remove db1 guests:r1', 'ha-not-under'],

@@ -8,6 +8,7 @@ export default defineCommand({
   aliases: { es: ['desprogramar'] },
   role: 'operator',
   risk: 'changes',
+  absentErrors: ['no-test-schedule'],
   args: z.object({ schedule: arg.text().optional() }),
   positionals: ['schedule'],
   text: {

@@ -16,6 +16,7 @@ export default defineCommand({
   aliases: { en: ['remove'], es: ['eliminar'] },
   role: 'operator',
   risk: 'changes',
+  absentErrors: ['ha-no-group'],
   subjects: { changes: ['group:{name}', 'ha'] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ name: arg.text({ names: 'group' }) }),
