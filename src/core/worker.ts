@@ -170,6 +170,11 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
     jobs: readonly JobRequest[],
     atOnce: number,
   ): Promise<PartResult[]>
+  /**
+   * Calls `work` for one guest after the other. This job must declare the locks of all of them, but from here on it
+   * holds only the current one. It keeps its other locks. A part of another job releases nothing.
+   */
+  forEachGuest(vmids: readonly number[], work: (index: number) => Promise<void>): Promise<void>
 
   /** Shows more on the card, such as the VMID once it is chosen. */
   addCardFields(fields: Field[]): Promise<void>

@@ -202,6 +202,9 @@ export async function runJob(
       return read()
     },
     runChild: (_place, request) => run(request),
+    async forEachGuest(vmids, work) {
+      for (const index of vmids.keys()) await work(index)
+    },
     secret: async () => new Secret(harness.sim.root.password),
     translate: (key, ..._values) => key,
     userError: UserError.unchecked,

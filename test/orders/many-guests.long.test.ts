@@ -159,3 +159,46 @@ test('a confirmed deletion asks again if the job has failed for its guest alone'
     expect(findGuest(110).config.snapshots.map(({ name }) => name)).toContain('s5')
   })
 })
+
+/** Confirms a drain of pve3, which gets three new guests. The first and the last of them run. */
+async function beginDrain(firstVmid: number) {
+  const vmids = [firstVmid, firstVmid + 1, firstVmid + 2]
+  for (const vmid of vmids) {
+    await runToEnd(`vm create d${vmid} vmid:${vmid} node:pve3 iso:debian-12.iso disk:1G start:${vmid !== vmids[1]}`)
+  }
+  const drain = await type('node drain pve3 local:true')
+  await bot.click('operator', drain.id, 'confirm')
+  return drain.id
+}
+
+async function confirm(line: string, user?: string): Promise<string> {
+  const { id } = await type(line, user)
+  await bot.click(user ?? 'operator', id, 'confirm')
+  return id
+}
+
+test('a drain holds only the guest that it migrates, and reports no fault for what was done to the others', async () => {
+  const answers = holdAnswers('120/migrate', '122/migrate')
+
+  await withWorker(async () => {
+    const drain = await beginDrain(120)
+    await answers.reach('120/migrate')
+    await runToEnd('vm start d121')
+    await cardIn(await confirm('vm stop d122', 'admin'), 'ok')
+    const change = await expectWaiting('vm set d120 cores:2')
+    const arrival = await expectWaiting('vm migrate db1 pve3 local:true')
+    await bot.click('operator', arrival, 'cancel')
+
+    answers.release('120/migrate')
+    await cardIn(change, 'ok')
+    await answers.reach('122/migrate')
+    await cardIn(await confirm('vm stop d120'), 'ok')
+
+    answers.release('122/migrate')
+    const result = await cardIn(drain, 'ok', 'warning', 'failed')
+    expect(result.title).toContain('2 guests migrated, 1 left')
+    expect(visibleText(result)).toContain('d121 (vm:121) was not migrated: it was started after the plan was made')
+    expect(visibleText(result)).not.toContain('not running normally')
+  })
+  expect([120, 121, 122].map((vmid) => findGuest(vmid).node === 'pve3')).toEqual([false, true, false])
+})

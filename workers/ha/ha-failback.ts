@@ -10,12 +10,7 @@
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/drain/planned-move.ts'
-import {
-  listRestarts,
-  moveGuests,
-  moveTimeoutMs,
-  warnOfMovedGuests,
-} from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { listRestarts, moveGuests, moveTimeoutMs } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
@@ -80,7 +75,7 @@ export default defineWorker({
     const { moves } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
-    const failures = await moveGuests(context, moves)
+    const { failures, warnings: guestWarnings } = await moveGuests(context, moves)
 
     return runStep('check', async () => {
       const { returned, away } = await readResult(proxmox, moves)
@@ -90,7 +85,7 @@ export default defineWorker({
       )
       if (returned.length === 0) throw userError('none-returned', { reasons: warnings.join('\n') })
 
-      warnings.push(...(await warnOfMovedGuests(context, returned)))
+      warnings.push(...guestWarnings)
 
       const fields = [...new Set(returned.map(({ target }) => target))].map((node) => ({
         name: translate('backOn', { node }),

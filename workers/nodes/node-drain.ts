@@ -18,12 +18,7 @@ import {
   isFailbackHeld,
   isMarkedByDrain,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
-import {
-  listRestarts,
-  moveGuests,
-  moveTimeoutMs,
-  warnOfMovedGuests,
-} from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { listRestarts, moveGuests, moveTimeoutMs } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -103,7 +98,7 @@ export default defineWorker({
     }
 
     const movesFromNode = moves.map((move) => ({ ...move, source: node }))
-    const failures = await moveGuests(context, movesFromNode)
+    const { failures, warnings: guestWarnings } = await moveGuests(context, movesFromNode)
 
     return runStep('check', async () => {
       const remainingGuests = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
@@ -113,7 +108,7 @@ export default defineWorker({
         const sid = sidOf(guest)
         return translate('left', { name: guest.name, sid, why: failures.get(sid) ?? translate('still') })
       })
-      warnings.push(...(await warnOfMovedGuests(context, moved)))
+      warnings.push(...guestWarnings)
 
       return {
         verified: known(leftSids),

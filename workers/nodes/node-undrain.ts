@@ -17,12 +17,7 @@ import {
   isMarkedByDrain,
   releaseFailback,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
-import {
-  listRestarts,
-  moveGuests,
-  moveTimeoutMs,
-  warnOfMovedGuests,
-} from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { listRestarts, moveGuests, moveTimeoutMs } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -107,7 +102,7 @@ export default defineWorker({
       await applyOnce('restore', enable, i + 1)
     }
 
-    const failures = await moveGuests(context, moves)
+    const { failures, warnings: guestWarnings } = await moveGuests(context, moves)
 
     return runStep('check', async () => {
       const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
@@ -125,7 +120,7 @@ export default defineWorker({
             why: failures.get(sid) ?? translate('elsewhere'),
           }),
         )
-      warnings.push(...(await warnOfMovedGuests(context, returned)))
+      warnings.push(...guestWarnings)
       for (const failback of failbacks) {
         if (!(await isFailbackReleased(proxmox, failback, node))) warnings.push(translate('left', { id: failback.id }))
       }

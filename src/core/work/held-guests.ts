@@ -1,5 +1,6 @@
 /**
- * Decides which of its guests a job on many guests, such as `backup run tag:lab`, keeps from a later line or job.
+ * Decides which of its guests a job on many guests, such as `backup run tag:lab` or `node drain pve1`, keeps from
+ * a later line or job.
  *
  * A crashed VM must not stay off for a whole night's backup. So such a job usually holds only the guests that it is
  * working on. Orders ask here before they wait, and the engine asks again before it starts their jobs.
@@ -8,27 +9,33 @@ import type { Command } from '../command.ts'
 import type { Order } from '../order.ts'
 import { byWorker, type OwnJob, type WorkFilter } from './own-work.ts'
 import { mayDestroyData } from './precautions.ts'
-import type { Subjects } from './subjects.ts'
+import { listLineSubjects, type Subjects } from './subjects.ts'
 
-export const coversManyGuests: WorkFilter = byWorker('guest-bulk')
+export const coversManyGuests: WorkFilter = byWorker('guest-bulk', 'node-drain', 'node-undrain', 'ha-failback')
 
 /** What matters about the line or job that comes after the job on many guests. */
 export interface LaterWork {
   askedAt: number
   destroysData: boolean
   renamesGuest: boolean
+  /** It chooses a node for a guest, or acts on all guests of a node. */
+  concernsNodes: boolean
 }
+
+const isNodesGuests = (subject: string): boolean => subject.startsWith('guests-on:')
 
 /** @param entry of the order's command in the catalogue. `file` is `vm set` for `ct set` too. */
 export function describeLaterWork(
   { askedAt, values }: Pick<Order, 'askedAt' | 'values'>,
   { file, command }: { file: string; command: Command },
 ): LaterWork {
+  const { changes, uses } = listLineSubjects(command, values)
   return {
     askedAt,
     // An old snapshot may be all that is left if the job fails to make a new one.
     destroysData: mayDestroyData({ file, command }) || file === 'vm delsnapshot',
     renamesGuest: file === 'vm set' && values.name !== undefined,
+    concernsNodes: [...changes, ...uses].some(isNodesGuests),
   }
 }
 
@@ -47,7 +54,11 @@ export function listHeldSubjects({ subjects, guestProgress }: OwnJob, later: Lat
   if (later.destroysData) held.push(...waiting, ...failed)
 
   const heldGuests = new Set(held)
-  const isHeld = (subject: string): boolean => !subject.startsWith('guest:') || heldGuests.has(subject)
+  const isHeld = (subject: string): boolean => {
+    if (subject.startsWith('guest:')) return heldGuests.has(subject)
+    // A drain changes which guests its node has, but that does not matter to a line about one of them.
+    return later.concernsNodes || !isNodesGuests(subject)
+  }
   return { changes: subjects.changes.filter(isHeld), uses: subjects.uses.filter(isHeld) }
 }
 

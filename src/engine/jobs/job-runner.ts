@@ -31,7 +31,7 @@ import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
 import { acquireLocks } from './locking/acquire-locks.ts'
-import { RunLocks } from './locking/run-locks.ts'
+import { isGuestLock, RunLocks } from './locking/run-locks.ts'
 import type { Locks } from './locks.ts'
 import { cancelIfOverruled, stopOverruledTasks } from './overrule.ts'
 import { mayHaveActed, type Planning, planAgain } from './plan-again.ts'
@@ -207,7 +207,10 @@ export class JobRunner {
     }
 
     const heldLock = await acquireLocks(locks.needed, record, { ...this.#options, runs: ports.runs })
-    if (heldLock) return this.#handleBlocked(run, heldLock)
+    if (heldLock) {
+      if (await this.#mayDeadlock(run, heldLock)) await jobs.releaseLocks(record)
+      return this.#handleBlocked(run, heldLock)
+    }
 
     // A colleague's earlier job on the same node or guest goes first, unless this job is already half done.
     const earlierJob = hasBegun ? undefined : await findEarlierJob(record, this.#options)
@@ -216,6 +219,18 @@ export class JobRunner {
     // The earlier job may need one of these locks, and the two would deadlock.
     await jobs.releaseLocks(record)
     return this.#handleBlocked(run, earlierJob)
+  }
+
+  /**
+   * A drain keeps the lock of HA while it takes the lock of one guest after the other. So a job that waits for HA must
+   * not keep a guest meanwhile, or each would wait for the other.
+   */
+  async #mayDeadlock(run: Run, blocker: { lock: string; holder: string }): Promise<boolean> {
+    const needsGuests = [...run.scope.locks.needed].some(isGuestLock)
+    if (!needsGuests || isGuestLock(blocker.lock)) return false
+
+    const { guestProgress } = await this.#options.ports.runs.summary(blocker.holder)
+    return guestProgress !== undefined
   }
 
   /** A blocked job waits, except in two cases in which it runs without its locks. */

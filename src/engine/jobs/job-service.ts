@@ -29,6 +29,7 @@ import { predictCourse } from './cancellation.ts'
 import type { EndedJobs } from './ended-jobs.ts'
 import { maxJobAttempts } from './job-state.ts'
 import { isJournalComplete } from './journal.ts'
+import { isGuestLock } from './locking/run-locks.ts'
 import { type Locks, listJobLocks } from './locks.ts'
 import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, readyAtOf, type View } from './runs.ts'
 
@@ -179,7 +180,9 @@ export class JobService implements Jobs {
     const job = this.#describe(record, view)
     const needsLocks = job.endedAt === undefined && !job.isScheduled
     if (needsLocks) {
-      const names = guestProgress?.current.map((name) => `${record.cluster}:${name}`) ?? this.lockNames(record)
+      const currentGuests = guestProgress?.current.map((name) => `${record.cluster}:${name}`)
+      const isReleased = (name: string): boolean => isGuestLock(name) && currentGuests?.includes(name) === false
+      const names = this.lockNames(record).filter((name) => !isReleased(name))
       job.locks = await Promise.all(names.map((name) => this.#describeLock(name)))
     }
     job.upids = await runs.upids(id)

@@ -79,13 +79,14 @@ export async function runParallelParts(
 
   const findStoredResult = (part: number): PartResult | undefined =>
     parent.scope.stored.read<{ result: PartResult }>(`step:${toStepId(stepName, part)}`)?.result
-  const turns = new GuestTurns(parent.scope, { requests, atOnce }, findStoredResult)
+  const locksByTurn = requests.map(({ worker, payload }) => worker.locks(payload))
+  const turns = new GuestTurns(parent.scope, { locksByTurn, atOnce }, findStoredResult)
   await turns.begin()
 
   const results = await mapParallel(requests, atOnce, async (request, i) => {
     const context = { ...createPartContext(parent, i + 1, request), proxmox: sharedProxmox }
     const takeTurn = async (): Promise<PartResult> => {
-      await turns.waitForTurn(i + 1)
+      await turns.waitForTurn(i + 1, i + 1)
       return tryPart(parent, request, context, i + 1)
     }
 

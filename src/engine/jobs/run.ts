@@ -35,6 +35,7 @@ import { Effects } from './effects.ts'
 import { parseStep } from './journal.ts'
 import { describeLeftovers } from './leftovers.ts'
 import { LockRetries } from './lock-retries.ts'
+import { forEachGuest } from './locking/guest-turns.ts'
 import { markUnverified, recoverFromFailedRead } from './read-back.ts'
 import { RunCard } from './run-card.ts'
 import type { RunOptions, RunScope } from './run-options.ts'
@@ -240,6 +241,7 @@ export class Run {
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       runChild: (place, job) => runPart(parent, place, job),
       runChildren: ({ name }, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
+      forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: async (name, message, options) => {
         // The person may paste the command even if the job then fails, so the journal must list it before they see it.

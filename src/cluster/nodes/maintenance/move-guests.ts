@@ -12,8 +12,10 @@
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Interruption, RunContext } from '../../../core/worker.ts'
+import type { GuestRef } from '../../../proxmox/port.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { StayingGuest } from '../../ha/drain/drain.ts'
@@ -30,39 +32,68 @@ type MoveContext = Omit<
   'translate'
 >
 
-/**
- * Migrates guests one by one, skipping those that have left their source node. One that fails does not stop the others.
- * @returns the reason for each guest that was not migrated, by HA id
- */
-export async function moveGuests(context: MoveContext, moves: readonly MoveFromNode[]): Promise<Map<string, string>> {
-  const failures = new Map<string, string>()
-  for (const [index, move] of moves.entries()) {
-    const iteration = index + 1
-    const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
-    const readNode = async (): Promise<string> =>
-      (await context.proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
-    const currentNode = await context.runStep('look', readNode, iteration)
-    if (currentNode !== move.source) continue
-
-    try {
-      if (move.ha) {
-        const reason = await migrateByHa(context, move, iteration)
-        if (reason) failures.set(move.sid, reason)
-      } else {
-        await migrateGuest(context, guest, move, iteration)
-      }
-    } catch (error) {
-      if (!(error instanceof UserError)) throw error
-      failures.set(move.sid, error.raw ?? error.code)
-    }
-  }
-  return failures
+interface MoveReport {
+  /** The reason for each guest that was not migrated, by HA id. */
+  failures: Map<string, string>
+  /** One for each guest that ran before its migration and is down or unknown after it. */
+  warnings: string[]
 }
 
-/** A warning for each guest that ran before its migration and is down or unknown after it. */
-export function warnOfMovedGuests(context: MoveContext, moves: readonly PlannedMove[]): Promise<string[]> {
-  const guests = moves.filter(({ running }) => running).map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
-  return warnUnlessWorking(context, guests)
+/** Migrates guests one by one, skipping those that have left their source node. A failure does not stop the others. */
+export async function moveGuests(context: MoveContext, moves: readonly MoveFromNode[]): Promise<MoveReport> {
+  const report: MoveReport = { failures: new Map(), warnings: [] }
+  const vmids = moves.map(({ sid }) => vmidOfSid(sid))
+
+  await context.forEachGuest(vmids, async (index) => {
+    const { failure, warnings = [] } = await moveAndCheck(context, moves[index]!, index + 1)
+    if (failure !== undefined) report.failures.set(moves[index]!.sid, failure)
+    report.warnings.push(...warnings)
+  })
+  return report
+}
+
+/** Other jobs may start or stop the guest before and after its turn, so its state is read and checked in that turn. */
+async function moveAndCheck(
+  context: MoveContext,
+  move: MoveFromNode,
+  iteration: number,
+): Promise<{ failure?: string; warnings?: string[] }> {
+  const { proxmox, runStep, strings } = context
+  const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
+  const readNode = async (): Promise<string> =>
+    (await proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
+  if ((await runStep('look', readNode, iteration)) !== move.source) return {}
+
+  // The cluster's list lags by some seconds, so ask the node. After a crash, the guest may already have left it.
+  const state = await bestEffort(proxmox.guestState(guest), 'the state in the plan is used instead')
+  // The plan has not checked whether a guest that was off can migrate live, and has not announced a restart.
+  if (state?.status === 'running' && !move.running && !move.ha) {
+    return { failure: interpolate(strings.hosts.moves.started, { guest: guest.vmid, target: move.target }) }
+  }
+
+  const failure = await tryMove(context, guest, move, iteration)
+  if (failure !== undefined) return { failure }
+
+  const wasRunning = move.running && state?.status !== 'stopped'
+  return wasRunning ? { warnings: await warnUnlessWorking(context, [{ name: move.name, vmid: guest.vmid }]) } : {}
+}
+
+/** Returns the reason if the guest was not migrated. */
+async function tryMove(
+  context: MoveContext,
+  guest: GuestRef,
+  move: PlannedMove,
+  iteration: number,
+): Promise<string | undefined> {
+  try {
+    if (move.ha) return await migrateByHa(context, move, iteration)
+
+    await migrateGuest(context, guest, move, iteration)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error
+    return error.raw ?? error.code
+  }
 }
 
 /** Returns the reason if HA did not migrate the guest. */

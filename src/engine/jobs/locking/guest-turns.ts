@@ -1,5 +1,6 @@
 /**
- * Lets a job on many guests hold only the guests that it is working on. run-parts.ts calls it around each part.
+ * Lets a job on many guests hold only the guests that it is working on. That applies to the parallel parts of
+ * run-parts.ts, and to a job that migrates guests one by one.
  *
  * The job stores how far it has come, which core/work/held-guests.ts reads for the lines and jobs that come after it.
  * A guest counts as current from the moment that the guest before it has ended, so that no line slips in between.
@@ -7,33 +8,55 @@
 import { interpolate } from '../../../core/language.ts'
 import { pause } from '../../../core/pause.ts'
 import type { GuestProgress } from '../../../core/work/own-work.ts'
-import type { JobRequest, PartResult } from '../../../core/worker.ts'
+import type { PartResult } from '../../../core/worker.ts'
+import { wholeJob } from '../cancellation.ts'
 import type { RunScope } from '../run-options.ts'
 
 const lockCheckIntervalMs = 250
+
+/** See `RunContext.forEachGuest`. After a crash every guest gets its turn again, and `work` skips its stored steps. */
+export async function forEachGuest(
+  scope: RunScope,
+  part: number,
+  vmids: readonly number[],
+  work: (index: number) => Promise<void>,
+): Promise<void> {
+  if (part !== wholeJob) {
+    for (const index of vmids.keys()) await work(index)
+    return
+  }
+
+  const turns = new GuestTurns(scope, { locksByTurn: vmids.map((vmid) => [`guest:${vmid}`]), atOnce: 1 })
+  await turns.begin()
+  for (const index of vmids.keys()) {
+    await turns.waitForTurn(index + 1, wholeJob)
+    await work(index)
+    await turns.endTurn(index + 1)
+  }
+}
 
 export class GuestTurns {
   readonly #scope: RunScope
   readonly #atOnce: number
   readonly #beganAt: number
-  /** The locks of each part that has not ended, by its number and in the order in which the parts run. */
+  /** The locks of each turn that has not ended, by its number and in the order of the turns. */
   readonly #unfinished = new Map<number, string[]>()
   readonly #failed: string[] = []
-  readonly #locksByPart: string[][]
+  readonly #locksByTurn: readonly string[][]
 
-  /** @param findStoredResult returns the result of a part that an earlier run of the job has finished */
+  /** @param findStoredResult returns the result of a turn that an earlier run of the job has finished */
   constructor(
     scope: RunScope,
-    { requests, atOnce }: { requests: readonly JobRequest[]; atOnce: number },
-    findStoredResult: (part: number) => PartResult | undefined,
+    { locksByTurn, atOnce }: { locksByTurn: readonly string[][]; atOnce: number },
+    findStoredResult?: (turn: number) => PartResult | undefined,
   ) {
     this.#scope = scope
     this.#atOnce = atOnce
     this.#beganAt = scope.stored.read<GuestProgress>('guests')?.beganAt ?? scope.ports.now()
-    this.#locksByPart = requests.map(({ worker, payload }) => worker.locks(payload))
+    this.#locksByTurn = locksByTurn
 
-    for (const [i, locks] of this.#locksByPart.entries()) {
-      const result = findStoredResult(i + 1)
+    for (const [i, locks] of locksByTurn.entries()) {
+      const result = findStoredResult?.(i + 1)
       if (result === undefined) this.#unfinished.set(i + 1, locks)
       else if (result.error) this.#failed.push(...locks)
     }
@@ -42,14 +65,15 @@ export class GuestTurns {
   /** Stores the job's progress, and releases the lock of every guest except those that are processed first. */
   async begin(): Promise<void> {
     const current = new Set((await this.#storeProgress()).current)
-    await this.#scope.locks.release(this.#locksByPart.flat().filter((lock) => !current.has(lock)))
+    await this.#scope.locks.release(this.#locksByTurn.flat().filter((lock) => !current.has(lock)))
   }
 
   /**
-   * Waits until the job holds the guest of this part.
+   * Waits until the job holds the guest of this turn.
+   * @param part the part of the job that works on the guest
    * @throws Cancelled, LostJob
    */
-  async waitForTurn(part: number): Promise<void> {
+  async waitForTurn(turn: number, part: number): Promise<void> {
     const { card, cancellation, locks, ports, record, signal } = this.#scope
     const { waitingFor } = ports.strings[record.language].common
     let note: string | undefined
@@ -59,7 +83,7 @@ export class GuestTurns {
         signal.throwIfAborted()
         if (!cancellation.hasSent(part)) cancellation.throwIfRequested()
 
-        const blocker = await locks.acquire(this.#locksByPart[part - 1]!)
+        const blocker = await locks.acquire(this.#locksByTurn[turn - 1]!)
         // If the job was cancelled after this part had started a Proxmox task, as can happen across a restart, the part
         // only waits for that task to end. It changes nothing more, so it may continue without the lock.
         const onlyFollowsTask = cancellation.isRequested && cancellation.hasSent(part)
@@ -75,15 +99,15 @@ export class GuestTurns {
   }
 
   /**
-   * Marks a part as finished and releases the lock of its guest. Call it only after the part's result is stored, so
-   * that a part which is interrupted keeps the lock.
+   * Marks a turn as finished and releases the lock of its guest. Call it only after the result is stored, so that work
+   * which is interrupted keeps the lock.
    */
-  async endTurn(part: number, { error }: PartResult): Promise<void> {
-    const locks = this.#unfinished.get(part)
+  async endTurn(turn: number, result?: PartResult): Promise<void> {
+    const locks = this.#unfinished.get(turn)
     if (locks === undefined) return
 
-    this.#unfinished.delete(part)
-    if (error) this.#failed.push(...locks)
+    this.#unfinished.delete(turn)
+    if (result?.error) this.#failed.push(...locks)
     await this.#storeProgress()
     await this.#scope.locks.release(locks)
   }

@@ -1,12 +1,15 @@
 /**
  * The locks that one run of a job needs at the moment. `JobRunner` acquires them, and `RunningJobs` extends them.
  *
- * Most jobs need all of their locks until they end. A job on many guests needs all of them only while it is planned
- * again. Afterwards run-parts.ts releases them, and acquires the lock of each guest when that guest's turn has come.
+ * Most jobs need all of their locks until they end. A job on many guests needs the locks of all guests only while
+ * it is planned again. Afterwards guest-turns.ts releases them, and acquires each when that guest's turn has come.
  */
 
 import type { JobRecord, StoredRun } from '../runs.ts'
 import { acquireLocks, type LockDependencies } from './acquire-locks.ts'
+
+/** @param lock with the cluster in front: `main:guest:100` */
+export const isGuestLock = (lock: string): boolean => /^[^:]+:guest:/.test(lock)
 
 export class RunLocks {
   /** Sorted, and with the cluster in front: `main:guest:100`. */
@@ -19,7 +22,8 @@ export class RunLocks {
     this.#dependencies = dependencies
     // After a crash such a job is not planned again, and other jobs may be working on some of its guests by now.
     const locksEachGuest = stored.hasBegun && stored.read('guests') !== undefined
-    this.needed = new Set(locksEachGuest ? [] : dependencies.jobs.lockNames(record))
+    const allLocks = dependencies.jobs.lockNames(record)
+    this.needed = new Set(locksEachGuest ? allLocks.filter((lock) => !isGuestLock(lock)) : allLocks)
   }
 
   /**
