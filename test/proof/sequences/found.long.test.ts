@@ -77,3 +77,10 @@ test.for([
 ] as const)('%s, the line after a question about the whole cluster ends as it should: %s', async ([manner, lines]) => {
   expect(await play(manner, lines)).toEqual([])
 })
+
+test.for(['vm snapshot tag:lab name:clean', 'vm snapshot web1 clean'])(
+  'a Confirm does not delete the snapshot that `%s` has taken since the question',
+  async (line) => {
+    expect(await play('answered late', `vm delsnapshot tag:lab name:clean; ${line}`)).toEqual([])
+  },
+)

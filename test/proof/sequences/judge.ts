@@ -8,6 +8,10 @@ import type { Trial } from './trial.ts'
 
 const listGuests = ({ nodes }: SimCluster): GuestConfig[] => [...nodes[0]!.config.guests.values()]
 
+/** Each snapshot as `100@clean`. */
+export const listSnapshots = (cluster: SimCluster): string[] =>
+  listGuests(cluster).flatMap(({ vmid, snapshots }) => snapshots.map(({ name }) => `${vmid}@${name}`))
+
 /** Proxmox answers for a guest only through its own node. */
 function listReadableGuests(cluster: SimCluster): GuestConfig[] {
   const isOn = (node: string): boolean => cluster.nodes.some(({ name, power }) => name === node && power === 'on')

@@ -4,7 +4,7 @@
  * The order of the lines is decided here, from what people typed and clicked. It never follows from what a card waits
  * for.
  */
-import { describeState, hasFault, listDifferences } from './judge.ts'
+import { describeState, hasFault, listDifferences, listSnapshots } from './judge.ts'
 import type { Played } from './manners.ts'
 import { danger, precaution } from './precautions.ts'
 import { hasSucceeded, type Sent, type Site, Trial } from './trial.ts'
@@ -19,6 +19,7 @@ export interface Model {
 }
 
 const rename = /^(?:vm|ct) set (\w+) name:(\w+)/
+const snapshotDeletion = /^(?:vm|ct) delsnapshot /
 
 async function playAlone(trial: Trial, line: string): Promise<Sent> {
   const sent = await trial.type(line)
@@ -60,9 +61,14 @@ const sortByRules = (sent: readonly Sent[]): Sent[] =>
 /**
  * Plays one person's lines in the only order that the rules allow. A line that is refused while an earlier question is
  * open is held back, and tried again after each answer. The exception is a precaution, which never waits for a danger.
+ *
+ * A Confirm does not cover a snapshot that was taken after its question. If a line turns out to delete such a snapshot,
+ * it must be refused, so the others are played again without it.
  */
-function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string[]; heldBack: Set<Sent> }> {
-  return Trial.run(site, 'unwatched', async (trial) => {
+async function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string[]; heldBack: Set<Sent> }> {
+  const outdated = new Set<Sent>()
+  const result = await Trial.run(site, 'unwatched', async (trial) => {
+    const takenSnapshots = new Map<Sent, string[]>()
     const openQuestions = new Set(sent.filter(({ answerNumber }) => answerNumber !== undefined))
     const succeeded = new Set<Sent>()
     const heldBack = new Set<Sent>()
@@ -74,7 +80,16 @@ function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string
       const index = sent.indexOf(one)
       const overtakers = one.answerNumber === undefined ? [] : sent.slice(index + 1).filter((l) => succeeded.has(l))
       const line = overtakers.reduce((text, later) => applyRename(text, later.line), one.line)
+      const before = listSnapshots(trial.cluster)
       const { message } = await playAlone(trial, line)
+      const after = listSnapshots(trial.cluster)
+
+      const taken = after.filter((snapshot) => !before.includes(snapshot))
+      takenSnapshots.set(one, taken)
+      const newer = overtakers.flatMap((later) => takenSnapshots.get(later)!)
+      const deletesNewer = newer.some((snapshot) => before.includes(snapshot) && !after.includes(snapshot))
+      if (deletesNewer && snapshotDeletion.test(line)) outdated.add(one)
+
       if (hasSucceeded(message!)) succeeded.add(one)
       if (hasSucceeded(message!) || message!.job) return
 
@@ -93,6 +108,10 @@ function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string
     }
     return { state: describeState(trial.cluster), heldBack }
   })
+  if (outdated.size === 0) return result
+
+  const withoutOutdated = sent.map((one) => (outdated.has(one) ? { ...one, isCancelled: true } : one))
+  return playByRules(site, withoutOutdated)
 }
 
 /** Compares the end of one person's separate lines with the one order that the rules prescribe. */
