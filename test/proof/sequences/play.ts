@@ -18,6 +18,12 @@ import { describeSent, type Site, Trial } from './trial.ts'
  * If no line follows a question, typing past questions would only repeat the model. Such lines are typed ahead instead.
  */
 function chooseManner({ manner }: Sequence, lines: readonly string[], { askingLines }: Model): Sequence['manner'] {
+  // A battery may be running out, so `cluster shutdown` neither waits for other jobs nor holds them back. Lines that
+  // are confirmed while it runs have no definite order, so people wait for each job before they answer again.
+  if (lines.includes('cluster shutdown') && manner !== 'pasted' && manner !== 'cancelled') {
+    return manner === 'declined late' ? manner : 'answered late'
+  }
+
   const followsQuestion = lines.slice(0, -1).some((line) => askingLines.includes(line))
   const needsQuestion = manner === 'answered late' || manner === 'declined late'
   return needsQuestion && !followsQuestion ? 'typed ahead' : manner
