@@ -11,6 +11,8 @@ export interface Played {
 
 /** A card may lag behind the work that it has waited for. This is long enough for it to catch up on a busy machine. */
 const catchUpMs = 10_000
+/** How long a person reads a question, on the cluster's clock. */
+const readingSeconds = 2
 
 /** Types all lines without a pause, and confirms each question when it appears. */
 async function typeWithoutPause(trial: Trial, lines: readonly string[], { manner, click }: Sequence): Promise<Played> {
@@ -78,6 +80,8 @@ async function typePastQuestions(trial: Trial, lines: readonly string[], sequenc
     played.sent.push(typed)
     played.faults.push(...(await waitForStandstill(trial, played.sent)))
     if (isWaiting(typed)) played.heldBack.push(typed)
+    // Proxmox dates a snapshot in whole seconds, so the next line must not fall into the second of this question.
+    if (isAsking(typed)) await trial.cluster.clock.advance(readingSeconds)
   }
 
   played.faults.push(...(await answerOneByOne(trial, played.sent, sequence)))
