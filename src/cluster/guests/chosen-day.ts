@@ -81,7 +81,10 @@ export class ChosenDay {
     return writeDueMoment(atSeconds * 1000, this.#context.caller.tz)
   }
 
-  /** Writes the command with another choice of snapshot or backup. `repairHint` adds the other arguments. */
+  /**
+   * Builds the line that a refusal suggests: the same command and guest, with another snapshot or backup. `repairHint`
+   * later adds the other arguments that were typed.
+   */
   #writeLine(vmid: number, choice: string): string {
     return `${this.#context.path} ${vmid} ${choice}`
   }

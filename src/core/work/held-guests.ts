@@ -56,7 +56,8 @@ export function listHeldSubjects({ subjects, guestProgress }: OwnJob, later: Lat
   const heldGuests = new Set(held)
   const isHeld = (subject: string): boolean => {
     if (subject.startsWith('guest:')) return heldGuests.has(subject)
-    // A drain changes which guests its node has, but that does not matter to a line about one of them.
+    // A drain of pve1 holds `guests-on:pve1`. That must delay `vm create node:pve1`, but not `vm start` for a guest
+    // that is already there.
     return later.concernsNodes || !isNodesGuests(subject)
   }
   return { changes: subjects.changes.filter(isHeld), uses: subjects.uses.filter(isHeld) }

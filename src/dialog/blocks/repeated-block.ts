@@ -30,7 +30,10 @@ const texts = defineTexts({
   },
 })
 
-/** Returns an id for a block's commands and cluster. It does not depend on the user or on the spelling. */
+/**
+ * Hashes a block's parsed commands and its cluster, to recognize a block that is pasted twice. The hash is the same for
+ * another user, for an alias of a command, and for another order of its arguments.
+ */
 export function identifyBlock(lines: readonly TypedLine[], { catalogue, channels, hash }: DispatchServices): string {
   const commands = lines.map(({ text }) => {
     const read = tryReadLine(text, catalogue)

@@ -52,7 +52,10 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
   return report
 }
 
-/** Other jobs may start or stop the guest before and after its turn, so its state is read and checked in that turn. */
+/**
+ * Migrates one guest and checks that it still runs. The check cannot wait for the end of the job, because other jobs
+ * may stop the guest as soon as its lock is released.
+ */
 async function moveAndCheck(
   context: MoveContext,
   move: MoveFromNode,
@@ -66,7 +69,8 @@ async function moveAndCheck(
 
   // The cluster's list lags by some seconds, so ask the node. After a crash, the guest may already have left it.
   const state = await bestEffort(proxmox.guestState(guest), 'the state in the plan is used instead')
-  // The plan has not checked whether a guest that was off can migrate live, and has not announced a restart.
+  // Leave a guest behind that was started after the plan. Nobody has checked that it can migrate live, or agreed to
+  // restart it. HA decides for its own guests.
   if (state?.status === 'running' && !move.running && !move.ha) {
     return { failure: interpolate(strings.hosts.moves.started, { guest: guest.vmid, target: move.target }) }
   }

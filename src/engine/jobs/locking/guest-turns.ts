@@ -14,13 +14,17 @@ import type { RunScope } from '../run-options.ts'
 
 const lockCheckIntervalMs = 250
 
-/** See `RunContext.forEachGuest`. After a crash every guest gets its turn again, and `work` skips its stored steps. */
+/**
+ * Calls `work` for each guest in order, and holds that guest's lock only during its call. After a crash this starts
+ * again at the first guest, so `work` must keep its changes in stored steps, which are not repeated.
+ */
 export async function forEachGuest(
   scope: RunScope,
   part: number,
   vmids: readonly number[],
   work: (index: number) => Promise<void>,
 ): Promise<void> {
+  // When a drain runs inside another job, such as `node update`, that job keeps the locks.
   if (part !== wholeJob) {
     for (const index of vmids.keys()) await work(index)
     return
@@ -35,11 +39,12 @@ export async function forEachGuest(
   }
 }
 
+/** Tracks a job's turns. A turn is the work on one guest, and turns are numbered from 1. */
 export class GuestTurns {
   readonly #scope: RunScope
   readonly #atOnce: number
   readonly #beganAt: number
-  /** The locks of each turn that has not ended, by its number and in the order of the turns. */
+  /** Maps the number of each unfinished turn to its locks. The first `atOnce` entries are the current turns. */
   readonly #unfinished = new Map<number, string[]>()
   readonly #failed: string[] = []
   readonly #locksByTurn: readonly string[][]
@@ -62,7 +67,7 @@ export class GuestTurns {
     }
   }
 
-  /** Stores the job's progress, and releases the lock of every guest except those that are processed first. */
+  /** Records that the job has begun, and unlocks the guests whose turn comes later, so that other jobs can use them. */
   async begin(): Promise<void> {
     const current = new Set((await this.#storeProgress()).current)
     await this.#scope.locks.release(this.#locksByTurn.flat().filter((lock) => !current.has(lock)))

@@ -8,7 +8,7 @@
 import type { JobRecord, StoredRun } from '../runs.ts'
 import { acquireLocks, type LockDependencies } from './acquire-locks.ts'
 
-/** @param lock with the cluster in front: `main:guest:100` */
+/** Whether a full lock name belongs to a guest: true for `main:guest:100`, false for `main:ha`. */
 export const isGuestLock = (lock: string): boolean => /^[^:]+:guest:/.test(lock)
 
 export class RunLocks {
