@@ -4,7 +4,7 @@
  * Redis remembers which findings the channels know, and a round counter. The messages go into the outbox first, under
  * keys that contain this counter, and the counter is raised last. After a crash in between, the next round uses the
  * same keys and updates those messages instead of posting new ones. A snoozed finding is posted again when its snooze
- * ends.
+ * ends. A finding that an incident or a job explains is held back; see explained.ts.
  *
  * A permanent snooze is stored by VMID. A guest that gets the VMID before the old finding is forgotten inherits it.
  */
@@ -17,6 +17,7 @@ import type { DispatchServices } from '../../orders/events.ts'
 import { checkCard, healthCard, type Summary, summarize } from './cards.ts'
 import { daySeconds } from './check.ts'
 import { failingToken } from './checks/tokens.ts'
+import { type Circumstances, isExplained } from './explained.ts'
 import type { Announced } from './health-store.ts'
 import { foreverMs, groupFindings, type ListedFinding, type Report } from './report.ts'
 import { texts } from './texts.ts'
@@ -31,21 +32,30 @@ const forgetAfterMs = 1.5 * daySeconds * 1000
 /** News of more checks share a card, as after an upgrade of Quorum that brings new checks. */
 const maxCardsPerRound = 2
 
-/**
- * Findings that were last read before `roundBeganAtMs` may have been fixed since, so they wait until they are read
- * again.
- */
+interface FinishedRound extends Circumstances {
+  /** Findings that were last read before this may have been fixed since, so they wait until they are read again. */
+  beganAtMs: number
+}
+
 export async function announceFindings(
   services: Pick<DispatchServices, 'health' | 'outbox' | 'hash'>,
   cluster: string,
   report: Report,
   channels: readonly Channel[],
-  roundBeganAtMs: number,
+  round: FinishedRound,
 ): Promise<void> {
   const { health, outbox, hash } = services
   const fullSummary = await summarize(health, cluster, report)
-  const summary = { ...fullSummary, active: fullSummary.active.filter(({ readAtMs }) => readAtMs >= roundBeganAtMs) }
   const announced = await health.announced(cluster)
+  const nowMs = health.now()
+
+  const current = fullSummary.active.filter(({ readAtMs }) => readAtMs >= round.beganAtMs)
+  const heldSinceMsById: Record<string, number> = {}
+  for (const listed of current) {
+    const heldSinceMs = announced.heldSinceMsById?.[listed.id] ?? nowMs
+    if (isExplained(listed, round, round.beganAtMs - heldSinceMs)) heldSinceMsById[listed.id] = heldSinceMs
+  }
+  const summary = { ...fullSummary, active: current.filter(({ id }) => !(id in heldSinceMsById)) }
 
   for (const channel of channels) {
     const { target, language } = channel
@@ -63,7 +73,6 @@ export async function announceFindings(
     }
   }
 
-  const nowMs = health.now()
   const postedEarlier = fullSummary.active.filter(({ id }) => id in announced.lastSeenAtMsById)
   const lastSeenAtMsById = Object.fromEntries(
     Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
@@ -71,7 +80,7 @@ export async function announceFindings(
   for (const { id } of [...summary.active, ...summary.snoozed, ...postedEarlier]) lastSeenAtMsById[id] = nowMs
 
   await removeEndedSnoozes(health, summary, report, lastSeenAtMsById)
-  await health.saveAnnounced(cluster, { roundCount: announced.roundCount + 1, lastSeenAtMsById })
+  await health.saveAnnounced(cluster, { roundCount: announced.roundCount + 1, lastSeenAtMsById, heldSinceMsById })
 }
 
 /**

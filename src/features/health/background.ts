@@ -11,6 +11,7 @@ import type { DispatchServices } from '../../orders/events.ts'
 import { listNodeWindows } from '../incidents/maintenance.ts'
 import { isPowerJob, isUnfinished } from '../power/planned-outage.ts'
 import { announceFindings, type Channel } from './announce.ts'
+import { listDisturbances, readSeenFailures } from './disturbances.ts'
 import { afterEachWait } from './gate.ts'
 import { listFindings, type Report } from './report.ts'
 import { runChecks } from './run-checks.ts'
@@ -43,6 +44,7 @@ export async function checkInBackground(
     )
 
   const beganAtMs = services.health.now()
+  const start = { atMs: beganAtMs, realAtMs: Date.now() }
   const endedBefore = await listEndedJobIds(services, cluster)
   let report = await runRound()
 
@@ -51,7 +53,10 @@ export async function checkInBackground(
   if (hasJobEnded && (await hasUnpostedFinding(services, cluster, report))) report = await runRound()
 
   if (channels.length === 0 || wasBeingMaintained || (await isBeingMaintained(services, cluster))) return
-  await announceFindings(services, cluster, report, channels, beganAtMs)
+
+  const seenFailures = await readSeenFailures(proxmox, report)
+  const disturbances = await listDisturbances(services, cluster, start)
+  await announceFindings(services, cluster, report, channels, { beganAtMs, seenFailures, disturbances })
 }
 
 async function listEndedJobIds({ work }: DispatchServices, cluster: string): Promise<string[]> {

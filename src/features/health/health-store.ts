@@ -33,6 +33,8 @@ export interface Announced {
   /** How often this was stored. The keys of the next cards follow from it. */
   roundCount: number
   lastSeenAtMsById: Record<string, number>
+  /** Since when each finding has been held back, because a failure or a job explains it. */
+  heldSinceMsById?: Record<string, number>
 }
 
 /** Which of Quorum's own tokens do not work. */

@@ -70,6 +70,20 @@ test('a node that is off degrades data until it is back, which a shutdown has an
   expect(unexpected.filter(({ kind }) => kind.startsWith('ceph.'))).toEqual([])
 })
 
+test.each(['pve1', 'pve2'])('the loss of %s gives Ceph no incident of its own', async (name) => {
+  const ceph = node(1).config.ceph!
+  const raise = (code: string) => ceph.extraChecks.push({ code, severity: 'HEALTH_WARN', message: code, details: [] })
+  lab.apply('cutPower', name)
+  await lab.pass(60)
+  for (const code of ['SLOW_OPS', 'FS_WITH_FAILED_MDS', 'MDS_ALL_DOWN']) raise(code)
+  await lab.pass(840)
+  lab.apply('powerOn', name)
+  await lab.pass(120)
+  ceph.extraChecks.length = 0
+  await lab.pass(420)
+  expect(lab.incidents).toMatchObject([{ subject: `node ${name}`, state: 'resolved' }])
+})
+
 test('OSDs that are lost in two nodes are critical within two minutes', async () => {
   for (const number of [1, 2]) pullDisk(lab.sim, node(number), '/dev/sdb')
   await lab.pass(120)

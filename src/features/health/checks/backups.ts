@@ -117,8 +117,8 @@ function judgeBackups(
   { newest, failure, maxAgeDays }: BackupFacts,
   nowSeconds: number,
 ): Finding | undefined {
-  const { vmid, name } = guest
-  const values = { guest: guestTitle(guest), name }
+  const { vmid, name, node } = guest
+  const values = { guest: guestTitle(guest), name, node }
 
   const hasLastAttemptFailed = failure !== undefined && failure.atSeconds >= (newest?.madeAt ?? 0)
   if (hasLastAttemptFailed) {

@@ -54,7 +54,7 @@ export const replication: Check = {
       if (!guest) return []
 
       const subject = `${vmid}/${target}`
-      const values = { guest: guestTitle(guest), name: guest.name, target, error: quote(error), atSeconds }
+      const values = { guest: guestTitle(guest), name: guest.name, node, target, error: quote(error), atSeconds }
       const fix = `vm replicate ${vmid} ${target}`
 
       if (run.isDisabled) return findingWithFix(disabled, subject, values, `${fix} enable:true`)

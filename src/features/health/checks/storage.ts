@@ -113,7 +113,7 @@ async function checkStorage({ proxmox, resources }: CheckContext, entry: Storage
   if (total === 0 || used === 0) return []
 
   const percent = Math.round((used / total) * 100)
-  const values = { label: storageLabel(entry), storage, node, percent }
+  const values = { label: storageLabel(entry), storage, node, percent, type: entry.type }
 
   const forecast = await readForecast(proxmox, entry)
   if (forecast.kind === 'fills') {

@@ -47,7 +47,7 @@ type Findings = CephFinding[] | 'unknown'
 /** Longer than an election of the monitors, or the peering after an OSD has stopped. */
 const urgentGraceMs = 60_000
 /** Longer than the restart of a service, and shorter than the 10 minutes after which Ceph gives an OSD up. */
-const graceMs = 5 * 60_000
+export const cephGraceMs = 5 * 60_000
 /** People set flags for maintenance. After a day they have probably forgotten them. */
 const flagGraceMs = 24 * 3600_000
 /**
@@ -60,6 +60,30 @@ const fullCodes = ['OSD_FULL', 'POOL_FULL']
 const nearlyFullCodes = ['OSD_NEARFULL', 'OSD_BACKFILLFULL', 'POOL_NEARFULL']
 /** Warnings that need a person. The others are advice, which `ceph status` shows. */
 const seriousCodes = ['MGR_DOWN', 'SLOW_OPS', 'MON_DISK_LOW', 'MON_CLOCK_SKEW', 'FS_WITH_FAILED_MDS', 'OSDMAP_FLAGS']
+
+/** The problems that stand for the other health checks that are reported. */
+const kindsByCode: Readonly<Record<string, CephProblemKind>> = {
+  NO_QUORUM: 'ceph.unavailable',
+  PG_AVAILABILITY: 'ceph.unavailable',
+  MDS_ALL_DOWN: 'ceph.unavailable',
+  PG_DEGRADED: 'ceph.degraded',
+  OSD_DOWN: 'ceph.osd-down',
+  OSD_HOST_DOWN: 'ceph.osd-down',
+  MON_DOWN: 'ceph.mon-down',
+}
+
+/**
+ * Returns the key of the problem that the watcher reports within minutes for a health check of Ceph, if there is one.
+ * The key of an OSD or a monitor lacks the name of the daemon.
+ */
+export function findProblemKey(code: string): string | undefined {
+  if (fullCodes.includes(code)) return 'ceph.full'
+  if (nearlyFullCodes.includes(code)) return 'ceph.full-soon'
+
+  // Flags are reported only after a day.
+  const isReportedSoon = seriousCodes.includes(code) && code !== 'OSDMAP_FLAGS'
+  return isReportedSoon ? `ceph.unhealthy ${code}` : kindsByCode[code]
+}
 
 const hasCheck = (status: CephStatus, codes: readonly string[]): boolean =>
   listCountedChecks(status).some(({ code }) => codes.includes(code))
@@ -91,17 +115,17 @@ export function findProblems(
       return hasCheck(status, fullCodes) ? [{ item: '', graceMs: 0 }] : []
     case 'ceph.degraded':
       if (redundancy === 'unknown') return 'unknown'
-      return redundancy === 'whole' ? [] : [{ item: '', graceMs }]
+      return redundancy === 'whole' ? [] : [{ item: '', graceMs: cephGraceMs }]
     case 'ceph.osd-down':
       if (downOsds === 'unknown') return 'unknown'
       return downOsds.map(({ id, node }): CephFinding => {
-        const finding = { item: `osd.${id}`, graceMs, values: { id } }
+        const finding = { item: `osd.${id}`, graceMs: cephGraceMs, values: { id } }
         return node === undefined ? finding : { ...finding, node, isMinor: isOffline(node) }
       })
     case 'ceph.mon-down':
       return status.monitors
         .filter(({ isInQuorum }) => !isInQuorum)
-        .map(({ name }) => ({ item: `mon.${name}`, graceMs, isMinor: isOffline(name) }))
+        .map(({ name }) => ({ item: `mon.${name}`, graceMs: cephGraceMs, isMinor: isOffline(name) }))
     case 'ceph.full-soon':
       return findLackOfSpace(status, storages)
     case 'ceph.unhealthy':
@@ -109,7 +133,7 @@ export function findProblems(
         .filter(needsAttention)
         .map(({ code, message }) => ({
           item: code,
-          graceMs: code === 'OSDMAP_FLAGS' ? flagGraceMs : graceMs,
+          graceMs: code === 'OSDMAP_FLAGS' ? flagGraceMs : cephGraceMs,
           values: { summary: message },
         }))
   }
@@ -122,8 +146,9 @@ function needsAttention(check: CephCheck): boolean {
 
 function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages']): Findings {
   // A forecast would only repeat what is reported as full, or what somebody has muted.
-  if (status.checks.some(({ code }) => fullCodes.includes(code))) return [{ item: '', graceMs, isMinor: true }]
-  if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs }]
+  if (status.checks.some(({ code }) => fullCodes.includes(code)))
+    return [{ item: '', graceMs: cephGraceMs, isMinor: true }]
+  if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs: cephGraceMs }]
   if (status.checks.some(({ code }) => nearlyFullCodes.includes(code))) return []
 
   if (storages === 'unknown') return 'unknown'
@@ -131,7 +156,7 @@ function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages'])
   const [soonest] = forecasts.filter((forecast) => forecast.kind === 'fills').sort((a, b) => a.daysLeft - b.daysLeft)
   if (soonest && soonest.daysLeft <= fullSoonDays.ends) {
     const isMinor = soonest.daysLeft > fullSoonDays.begins
-    return [{ item: '', graceMs, values: { fullAtMs: soonest.fullAtMs }, isMinor }]
+    return [{ item: '', graceMs: cephGraceMs, values: { fullAtMs: soonest.fullAtMs }, isMinor }]
   }
 
   const isHistoryUnreadable = forecasts.some(
