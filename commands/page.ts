@@ -4,22 +4,35 @@
  * `page ana the NAS is down` sends one page to all of Ana's accounts and devices. A page that is typed in the thread of
  * an incident is about that incident. Repeats and too many pages to one person are refused when the page is sent, not
  * when it is planned.
+ *
+ * With `handover:true` the page also offers the incident to the colleague, who accepts it with a button.
  */
 import { z } from 'zod'
 import { answer, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
+import { UserError } from '../src/core/errors.ts'
 import { defineTexts, type Language } from '../src/core/language.ts'
-import { commandButton, optionalField } from '../src/core/message.ts'
+import { type Action, commandButton, type Message, optionalField } from '../src/core/message.ts'
 import { formatDuration, timestampsAsText } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
+import { applyAction } from '../src/features/incidents/actions.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-title.ts'
-import { findIncident } from '../src/features/incidents/incident-commands.ts'
+import {
+  changeIncident,
+  explainRefusal,
+  findIncident,
+  findIncidentToChange,
+  visibleIncidents,
+} from '../src/features/incidents/incident-commands.ts'
+import type { Incident } from '../src/features/incidents/incidents.ts'
 import {
   findRecipient,
   listColleagues,
   listOncall,
+  type Recipient,
   toPlainText,
 } from '../src/features/incidents/oncall/pages/find-recipient.ts'
+import { listOperatorAccounts, preferOwnIncidents } from '../src/features/incidents/oncall/pages/handover-rules.ts'
 import { pageErrors } from '../src/features/incidents/oncall/pages/page-errors.ts'
 import { writeStatusCard } from '../src/features/incidents/oncall/pages/page-messages.ts'
 import { isReachable, type PageRequest, pageLimit } from '../src/features/incidents/oncall/pages/pages.ts'
@@ -30,9 +43,12 @@ const args = z.object({
   person: arg.text({ longest: 100 }).optional(),
   text: arg.text({ longest: 300 }).optional(),
   incident: arg.incident().optional(),
+  handover: arg.boolean().optional(),
 })
 
 const maxOffered = 4
+/** A handover has no other way to choose a colleague by button, so it offers more of them. */
+const maxHandoverChoices = 10
 
 const text = defineTexts({
   en: {
@@ -41,6 +57,7 @@ const text = defineTexts({
       person: 'A name, a mention, or oncall for the person on call',
       text: 'Why you need them, in at most 300 characters',
       incident: 'Id. Default: the incident in whose thread you write',
+      handover: 'Ask them to take the incident over. It stays yours until they accept',
     },
     strings: {
       title: 'Page {person}',
@@ -49,6 +66,11 @@ const text = defineTexts({
       oncall: '{person} is on call.',
       noOncall: 'Nobody is on call.',
       how: 'To page somebody and say why, write `page NAME` and the reason.',
+      handOver: 'Hand over to {person}',
+      whichIncident: 'Which incident do you want to hand over?',
+      toWhom: 'Who should take over: {title}?',
+      howHandover: 'They are paged, and the incident stays yours until they accept.',
+      noOperators: 'Quorum knows no other operator by name. To name one, write `page NAME handover:true`.',
     },
     errors: pageErrors.en,
   },
@@ -58,6 +80,7 @@ const text = defineTexts({
       person: 'Un nombre, una mención, o guardia para quien está de guardia',
       text: 'Para qué lo necesitas, en 300 caracteres como máximo',
       incident: 'Id. Por defecto: el incidente en cuyo hilo escribes',
+      handover: 'Pedirle que asuma el incidente. Sigue a tu cargo hasta que acepte',
     },
     strings: {
       title: 'Avisar a {person}',
@@ -66,12 +89,24 @@ const text = defineTexts({
       oncall: '{person} está de guardia.',
       noOncall: 'Nadie está de guardia.',
       how: 'Para avisar a alguien y decirle por qué, escribe `page NAME` y el motivo.',
+      handOver: 'Traspasar a {person}',
+      whichIncident: '¿Qué incidente quieres traspasar?',
+      toWhom: '¿Quién debe asumir: {title}?',
+      howHandover: 'Recibirá un aviso, y el incidente sigue a tu cargo hasta que acepte.',
+      noOperators: 'Quorum no conoce por nombre a otro operador. Para indicar uno, escribe `page NAME handover:true`.',
     },
     errors: pageErrors.es,
   },
 })
 
 type Context = PlanContext<z.output<typeof args>, typeof text.en>
+
+/** The resolver reads "admin" and "operator" as roles and never as names, so each needs a phrase of its own. */
+const listHandoverPhrases = (beginning: string): [string, string][] => [
+  [`${beginning} {colleague}`, 'person:{colleague} handover:true'],
+  [`${beginning} admin`, 'person:admin handover:true'],
+  [`${beginning} operator`, 'person:operator handover:true'],
+]
 
 export default defineCommand({
   aliases: { es: ['avisar'] },
@@ -91,85 +126,189 @@ export default defineCommand({
       ['(notify|alert) {colleague} that {text}', 'person:{colleague} text:{text}'],
       ['(notify|wake up|escalate to) the on call', 'person:oncall'],
       '(notify|wake up) (somebody|someone|a colleague)',
+      ...listHandoverPhrases('(hand|pass) (|the incident) (|over|off) to'),
+      ...listHandoverPhrases('(give|assign|transfer|reassign|delegate) the incident to'),
+      ...listHandoverPhrases('(handover|handoff) to'),
+      ['(hand over|hand off|reassign|delegate) the incident', 'handover:true'],
     ],
     es: [
       ['(avísale a|avisa a|despierta a|llama a|notifica a|escalar a) {person}', 'person:{person}'],
       ['(avísale a|avisa a) {person} que {text}', 'person:{person} text:{text}'],
       ['(avisa a|despierta a|notifica a) la guardia', 'person:oncall'],
       '(avisa a|despierta a) (alguien|un colega)',
+      ...listHandoverPhrases('(pásale|pásaselo|entrégale|déjale) a'),
+      ...listHandoverPhrases('(pásale|traspasa|entrégale|delega|asigna|transfiere) el incidente a'),
+      ['(traspasa|delega) el incidente', 'handover:true'],
     ],
   },
   examples: [
     { input: 'page ana the storage is full and I need help', answers: true },
     { input: 'page oncall incident:i-4f2a9c', answers: true },
+    { input: 'page admin handover:true incident:i-4f2a9c', answers: true },
     { input: 'page', answers: true },
     { input: 'page anna', refuses: 'unknown-person-near' },
   ],
   async plan(context) {
-    const { args, caller, channel, translate, services, userError } = context
-    const { pages, access, strings } = services
+    const { args, channel, translate, services, userError } = context
     if (services.student) throw userError('no-colleagues')
+    if (args.handover) return planHandover(context)
 
-    const incident = await findSubject(context)
+    const incidentId = await findIncidentId(context)
+    const incident = incidentId === undefined ? undefined : await findIncident(context, incidentId)
     if (args.person === undefined) return offerPeople(context, incident?.id)
 
     const { person, reason } = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services)
-    const personName = access.nameOf(person)
-    const reach = pages.reachOf(person)
-    if (!isReachable(reach)) throw userError('cannot-be-paged', { person: personName })
-
-    const shownReason = toPlainText(reason) || undefined
+    const draft = draftPage(context, { person, reason }, incident)
     return planAction({
-      title: translate('title', { person: personName }),
-      fields: optionalField(translate('reason'), shownReason),
+      title: translate('title', { person: draft.personName }),
+      fields: optionalField(translate('reason'), draft.text),
       explain: { shell: [], clicks: [] },
-      async act(id) {
-        const sender = { by: caller.identity, byName: access.nameOf(caller.identity) }
-        const request: PageRequest = {
-          id,
-          ...sender,
-          person,
-          personName,
-          ...reach,
-          text: shownReason,
-          incident,
-          atMs: Date.now(),
-        }
-
-        const admission = await pages.send(request)
-        if (admission.kind === 'repeated') throw userError('just-paged', { person: personName })
-        if (admission.kind === 'limited') {
-          const { count, withinMinutes: minutes } = pageLimit
-          const wait = formatDuration(admission.waitMs / 1000)
-          throw userError('paged-too-often', { person: personName, count, minutes, wait })
-        }
-
-        return writeStatusCard(
-          { request, notifications: [] },
-          { language: caller.language, strings: strings[caller.language] },
-        )
-      },
+      act: (id) => sendPage(context, { ...draft, id, atMs: Date.now() }),
     })
   },
 })
 
-/** The incident that is named, else the one in whose thread the command is typed. */
-async function findSubject(context: Context): Promise<PageRequest['incident']> {
-  const { args, caller, channel, thread, services } = context
-  const conversation = { identity: caller.identity, target: channel, thread }
-  const id = args.incident ?? (await services.alerts?.incidentOfThread(conversation))
-  if (id === undefined) return undefined
+async function planHandover(context: Context) {
+  const { args, caller, channel, translate, services, userError } = context
+  const { access } = services
 
-  const incident = await findIncident(context, id)
-  const writeTitle = (language: Language): string => {
-    const context = createRenderContext(services.strings, services.access, { language, tz: caller.tz })
-    return nameClusterInTitle(
-      timestampsAsText(incidentTitle(incident, context)),
-      incident.cluster,
-      services.clusterNames,
-    )
+  let incidentId = await findIncidentId(context)
+  if (incidentId === undefined) {
+    const candidates = preferOwnIncidents(await visibleIncidents(context, { live: true }), caller.identity, services)
+    if (candidates.length === 0) throw userError('nothing-to-hand-over')
+    if (candidates.length > 1) return offerIncidents(context, candidates)
+    incidentId = candidates[0]!.id
   }
-  return { id: incident.id, titles: { en: writeTitle('en'), es: writeTitle('es') } }
+
+  // Try the offer without storing it, so that nobody is woken for an incident that the caller cannot hand over.
+  const incident = await findIncidentToChange(context, incidentId)
+  const offer = { kind: 'offer', by: caller.identity, page: '', to: '', accounts: [] } as const
+  const trial = applyAction(incident, offer, {
+    now: services.oncall.now(),
+    samePerson: (a, b) => access.samePerson(a, b),
+  })
+  if (!trial.done && trial.why !== 'unknown') throw explainRefusal(trial, caller, services)
+  if (args.person === undefined) return offerOperators(context, incident)
+
+  // A name that fits nobody, as in "hand this to an admin", leads to the choice of colleagues.
+  const recipient = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services).catch(
+    (error) => {
+      if (error instanceof UserError && error.code.startsWith('unknown-person')) return undefined
+      throw error
+    },
+  )
+  if (!recipient) return offerOperators(context, incident)
+
+  const draft = draftPage(context, recipient, incident)
+  const { cluster } = incident
+  const accounts = await listOperatorAccounts(recipient.person, { cluster, channel }, services)
+  if (accounts.some((account) => access.samePerson(account, caller.identity))) throw userError('handover-to-self')
+  if (accounts.length === 0) throw userError('cannot-take-over', { person: draft.personName, cluster })
+
+  return planAction({
+    title: translate('handOver', { person: draft.personName }),
+    fields: optionalField(translate('reason'), draft.text),
+    explain: { shell: [], clicks: [] },
+    async act(id) {
+      // The page goes first because its limits may refuse it, and the incident must not show an offer that nobody got.
+      const card = await sendPage(context, { ...draft, accounts, isHandover: true, id, atMs: Date.now() })
+      const action = { ...offer, once: id, page: id, to: draft.personName, accounts }
+      await changeIncident(incident.id, action, { target: channel }, caller, services)
+      return card
+    },
+  })
+}
+
+/** @throws UserError `cannot-be-paged` */
+function draftPage(
+  context: Context,
+  { person, reason }: Recipient,
+  incident: Incident | undefined,
+): Omit<PageRequest, 'id' | 'atMs'> {
+  const { caller, services, userError } = context
+  const { access, pages } = services
+  const personName = access.nameOf(person)
+  const reach = pages.reachOf(person)
+  if (!isReachable(reach)) throw userError('cannot-be-paged', { person: personName })
+
+  return {
+    by: caller.identity,
+    byName: access.nameOf(caller.identity),
+    person,
+    personName,
+    ...reach,
+    text: toPlainText(reason) || undefined,
+    incident: incident && {
+      id: incident.id,
+      titles: { en: writeTitle(incident, 'en', context), es: writeTitle(incident, 'es', context) },
+    },
+  }
+}
+
+/**
+ * Sends the page and returns its status card.
+ * @throws UserError `just-paged`, `paged-too-often`
+ */
+async function sendPage({ caller, services, userError }: Context, request: PageRequest): Promise<Message> {
+  const person = request.personName
+  const admission = await services.pages.send(request)
+  if (admission.kind === 'repeated') throw userError('just-paged', { person })
+  if (admission.kind === 'limited') {
+    const { count, withinMinutes: minutes } = pageLimit
+    throw userError('paged-too-often', { person, count, minutes, wait: formatDuration(admission.waitMs / 1000) })
+  }
+
+  const { language } = caller
+  return writeStatusCard({ request, notifications: [] }, { language, strings: services.strings[language] })
+}
+
+/** The incident that is named, else the one in whose thread the command is typed. */
+async function findIncidentId({ args, caller, channel, thread, services }: Context): Promise<string | undefined> {
+  return args.incident ?? services.alerts?.incidentOfThread({ identity: caller.identity, target: channel, thread })
+}
+
+function writeTitle(incident: Incident, language: Language, { caller, services }: Context): string {
+  const renderContext = createRenderContext(services.strings, services.access, { language, tz: caller.tz })
+  const title = timestampsAsText(incidentTitle(incident, renderContext))
+  return nameClusterInTitle(title, incident.cluster, services.clusterNames)
+}
+
+/** Returns a button that repeats the handover with the chosen incident or person. */
+function createHandoverButton({ args }: Context, choice: Record<string, string>, label: string): Action {
+  const values: Record<string, string> = {}
+  if (args.person !== undefined) values.person = args.person
+  if (args.text !== undefined) values.text = toPlainText(args.text)
+  return commandButton(formatFormLine({ path: 'page', values: { ...values, ...choice, handover: 'true' } }), label)
+}
+
+function offerIncidents(context: Context, incidents: readonly Incident[]) {
+  const { caller, translate } = context
+  const actions = incidents
+    .slice(0, maxHandoverChoices)
+    .map((incident) =>
+      createHandoverButton(context, { incident: incident.id }, writeTitle(incident, caller.language, context)),
+    )
+  return answer({ title: translate('whichIncident'), actions })
+}
+
+/** Offers the colleagues who could accept the incident, those on call first. */
+async function offerOperators(context: Context, incident: Incident) {
+  const { caller, channel, translate, services } = context
+  const actions: Action[] = []
+  for (const person of await listColleagues(caller.identity, services)) {
+    const accounts = await listOperatorAccounts(person, { cluster: incident.cluster, channel }, services)
+    if (accounts.length === 0) continue
+
+    const label = translate('handOver', { person: services.access.nameOf(person) })
+    actions.push(createHandoverButton(context, { person, incident: incident.id }, label))
+    if (actions.length === maxHandoverChoices) break
+  }
+
+  return answer({
+    title: translate('toWhom', { title: writeTitle(incident, caller.language, context) }),
+    text: translate(actions.length > 0 ? 'howHandover' : 'noOperators'),
+    actions,
+  })
 }
 
 /** Without a name nobody is paged. The buttons offer the person on call first. */

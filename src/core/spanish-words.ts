@@ -66,6 +66,7 @@ export const spanishKeys = wordsOf({
   full: 'completo',
   group: 'grupo',
   handoff: 'relevo',
+  handover: 'traspaso',
   head: 'hash',
   iface: 'interfaz',
   image: 'imagen',

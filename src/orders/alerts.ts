@@ -28,6 +28,8 @@ export interface Alerts {
   clustersAlerting(speaker: Speaker): Promise<string[]>
   /** The alert of the thread. Outside of threads, the unresolved ones that were sent to this channel or direct message. */
   subjectsAbove(conversation: Conversation): Promise<AlertSubject[]>
+  /** The person on call, then those who come after. */
+  listPeopleOnCall(): Promise<string[]>
   /** Shows a change that is asked for in a direct message in the thread of the incident, where it follows the order's card. */
   traceChange(order: Order): Promise<void>
 }

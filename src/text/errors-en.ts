@@ -84,6 +84,10 @@ export const errorsEn = {
   },
   'already-resolved': { says: 'Already resolved by {who}, {at}.', hint: 'incident show {incident}' },
   'which-incident': { says: 'Several incidents are open: {ids}.', hint: '{command} {newest}' },
+  'not-offered': {
+    says: 'No handover of this incident is waiting for you, so nothing was changed.',
+    hint: 'See who has it: incident show {incident}',
+  },
   'card-changed': {
     says: 'The card changed just before your click, so the click did nothing.',
     hint: 'Check the card and click again, or: incident show {incident}',

@@ -72,6 +72,10 @@ export const errorsEs = translateErrors(errorsEn, {
   'already-acknowledged': '{who} ya lo reconoció: {at}, hasta {until}.',
   'already-resolved': '{who} ya lo resolvió, {at}.',
   'which-incident': 'Hay varios incidentes abiertos: {ids}.',
+  'not-offered': {
+    says: 'No tienes ningún traspaso pendiente de este incidente, así que no se cambió nada.',
+    hint: 'Mira quién lo atiende: incident show {incident}',
+  },
   'card-changed': {
     says: 'La tarjeta cambió justo antes de tu clic, así que el clic no hizo nada.',
     hint: 'Revisa la tarjeta y haz clic otra vez, o: incident show {incident}',

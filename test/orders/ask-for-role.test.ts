@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest
 import type { Card } from '../../src/core/cards/outbox.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
+import { until } from '../until.ts'
 
 let site: CommandHarness
 let harness: CommandHarness
@@ -89,4 +90,52 @@ test('an admin in another chat is mentioned there, with the cluster, but not for
   const message = { quote: 'node reboot pve3 cluster:main' }
   expect(listRequests()).toMatchObject([{ target: 'slack:C1', mentions: ['slack:U7'], message }])
   expect((await harness.say('node reboot pve3', 'stranger')).actions).toBeUndefined()
+})
+
+const listPaged = () => harness.pages.sent.map(({ request }) => [request.person, request.incident?.id])
+
+test('during an incident the request pages an admin, and only once', async () => {
+  await ask('node reboot pve3', 'operator')
+  expect(listPaged()).toEqual([])
+
+  harness.incidents.begin('i-000001', { kind: 'node.lost', node: 'pve2' })
+  const refusal = await harness.say('node reboot pve3', 'operator')
+  expect(refusal.text).toBe('An incident is open, so "Ask an admin" pages admin.')
+  const { reply } = await harness.click(refusal.key, 'run.ask.admin')
+  expect(reply?.title).toBe('Paging admin: not acknowledged yet')
+  expect(harness.pages.sent[0]?.request.text).toContain('node reboot pve3. My request is in web:general')
+  expect((await ask('node reboot pve3', 'operator')).title).toMatch(/already asked/)
+
+  const laterMs = Date.now() + 20 * 60_000
+  harness.services.now = () => laterMs
+  await harness.click(refusal.key, 'run.ask.admin')
+  expect(listPaged()).toEqual([['web:admin', 'i-000001']])
+})
+
+test('a viewer, who may not page, wakes nobody during an incident either', async () => {
+  harness.incidents.begin('i-000001', { kind: 'node.lost', node: 'pve2' })
+  expect((await ask('node reboot pve3')).text).toMatch(/notifies nobody/)
+  expect(listPaged()).toEqual([])
+})
+
+test('if the page is refused, the request still stands and the answer says that nobody was paged', async () => {
+  harness.incidents.begin('i-000001', { kind: 'node.lost', node: 'pve2' })
+  harness.services.pages.send = async () => ({ kind: 'limited', waitMs: 60_000 })
+  expect((await ask('node reboot pve3', 'operator')).text).toMatch(/^No page was sent to admin/)
+  expect(listRequests()).toHaveLength(1)
+})
+
+test("a dead node's steps offer an operator to page an admin for the move", async () => {
+  await site.machine(101, 'db1', { node: 'pve3' })
+  site.sim.cluster.powerOff('pve3')
+  const readSteps = (who: string) => harness.say('node recover pve3', who)
+  await until(async () => (await readSteps('operator')).actions?.length === 1, 'the steps')
+
+  harness.incidents.begin('i-000001', { kind: 'node.lost', node: 'pve3' })
+  expect((await readSteps('admin')).actions).toHaveLength(1)
+  const steps = await readSteps('operator')
+  expect(steps.actions?.[1]?.label).toBe('Ask an admin: Move the guests without HA')
+  await harness.click(steps.key, 'run.ask.admin')
+  expect(listPaged()).toEqual([['web:admin', 'i-000001']])
+  expect(listRequests()[0]?.message.quote).toBe('node rescue pve3')
 })

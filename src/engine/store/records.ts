@@ -157,6 +157,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   }),
   'page-notification': defineRecord({ how: text, to: text, result: text }),
   'page-ack': defineRecord({ via: text, atMs: number }),
+  'page-outcome': defineRecord({ outcome: text }),
 
   // People, roles and the rotation that were set in the chat.
   team: defineRecord({

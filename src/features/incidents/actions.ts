@@ -1,13 +1,14 @@
 /**
- * What people do to an incident (acknowledge, take over, add a note, resolve), as pure functions that return its next
- * version.
+ * What people do to an incident (acknowledge, hand over, take over, add a note, resolve), as pure functions that
+ * return its next version.
  *
  * An acknowledgement means "I am working on it": it stops the escalation until it expires, after an hour by default, or
  * until the incident alerts again (alerts.ts). A click can be delivered again after a crash, so each action carries an
  * id, `once`, which is stored in the timeline. An action whose id is already there changes nothing.
  */
 import type { Identity } from '../../core/roles.ts'
-import type { Act, ActionResult, Incident, Notification, PersonAction } from './incidents.ts'
+import { findPendingHandover } from './handover.ts'
+import type { Act, ActionResult, Handover, Incident, Notification, PersonAction } from './incidents.ts'
 import { appendToTimeline, raiseVersion } from './timeline.ts'
 
 /** How long an acknowledgement is valid unless the person says otherwise. */
@@ -39,11 +40,40 @@ export function applyAction(
   const { ack, firstAckAt = at } = incident
   const hasValidAck = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
   const colleague = hasValidAck && !samePerson(ack.by, by) ? ack.by : undefined
-  if (colleague !== undefined && action.kind === 'ack') return { done: false, why: 'acknowledged', incident }
+  const pending = findPendingHandover(incident)
+  const outcome = pending && judgeAnswer(pending, action, samePerson)
 
-  const until = new Date(now + (action.forMs ?? defaultAckDurationMs)).toISOString()
-  const recorded = record({ kind: 'ack', until, from: colleague })
-  return { done: true, incident: { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt } }
+  if (action.kind === 'offer') {
+    if (colleague !== undefined) return { done: false, why: 'acknowledged', incident }
+    const { page, to, accounts } = action
+    const handover: Handover = { page, from: by, to, accounts, at }
+    return { done: true, incident: { ...record({ kind: 'offer', to }), handover } }
+  }
+  if (action.kind === 'accept' && (outcome !== 'accepted' || pending?.page !== action.page)) {
+    return { done: false, why: 'not-offered', incident }
+  }
+  if (action.kind === 'ack' && colleague !== undefined && outcome !== 'accepted') {
+    return { done: false, why: 'acknowledged', incident }
+  }
+
+  const forMs = action.kind === 'accept' ? undefined : action.forMs
+  const until = new Date(now + (forMs ?? defaultAckDurationMs)).toISOString()
+  const from = outcome === 'accepted' ? pending?.from : colleague
+  const recorded = record({ kind: 'ack', until, from, handover: outcome })
+  const acknowledged: Incident = { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt }
+  if (pending && outcome) acknowledged.handover = { ...pending, outcome }
+  return { done: true, incident: acknowledged }
+}
+
+/** Returns how an acknowledgement ends a pending handover. The sender can renew their own without ending it. */
+function judgeAnswer(
+  { from, accounts }: Handover,
+  { kind, by }: PersonAction,
+  samePerson: (a: Identity, b: Identity) => boolean,
+): Handover['outcome'] {
+  if (accounts.some((account) => samePerson(account, by))) return 'accepted'
+  if (!samePerson(from, by)) return 'taken'
+  return kind === 'take' ? 'withdrawn' : undefined
 }
 
 /** Whether the same click or command was applied before, by a process that crashed afterwards. */

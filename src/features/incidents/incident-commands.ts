@@ -14,7 +14,7 @@ import type { Services } from '../../core/services.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { requireRole } from '../../orders/rights.ts'
 import { createRenderContext, type RenderContext } from './cards/incident-lines.ts'
-import { type Incident, isUnresolved, type PersonAction } from './incidents.ts'
+import { type ActionResult, type Incident, isUnresolved, type PersonAction } from './incidents.ts'
 
 type Context = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'channel' | 'cluster' | 'path' | 'services'>
 
@@ -94,23 +94,38 @@ export async function changeIncident(
   action: PersonAction,
   where: { target: Target; card?: string },
   locale: Locale,
-  { incidents, strings, access }: Pick<Services, 'incidents' | 'strings' | 'access'>,
+  services: Pick<Services, 'incidents' | 'pages' | 'strings' | 'access'>,
 ): Promise<Incident> {
-  const result = await incidents.act(id, action, where)
+  const result = await services.incidents.act(id, action, where)
+  if (!result.done && result.why === 'unknown') throw new UserError('unknown-incident', { given: id })
+
+  // Workers follow a page for an hour only, and a handover can end later than that.
+  const { handover } = result.incident
+  if (handover) await services.pages.followHandover(handover.page)
   if (result.done) return result.incident
-  if (result.why === 'unknown') throw new UserError('unknown-incident', { given: id })
+  throw explainRefusal(result, locale, services)
+}
+
+/** Returns the error for an action that the incident's state does not allow. */
+export function explainRefusal(
+  result: Extract<ActionResult, { done: false; incident: Incident }>,
+  locale: Locale,
+  { strings, access }: Pick<Services, 'strings' | 'access'>,
+): UserError {
+  const { id } = result.incident
+  if (result.why === 'not-offered') return new UserError('not-offered', { incident: id })
 
   const { nameOf } = createRenderContext(strings, access, locale)
   const formatTime = (at: string) => timestampMarkup(Date.parse(at), locale)
   const { ack, resolved, lastAt } = result.incident
   if (result.why === 'acknowledged' && ack) {
     const values = { incident: id, who: nameOf(ack.by), at: formatTime(ack.at), until: formatTime(ack.until) }
-    throw new UserError('already-acknowledged', values)
+    return new UserError('already-acknowledged', values)
   }
 
   const at = formatTime(resolved?.at ?? lastAt)
-  if (resolved?.by === undefined) throw new UserError('incident-over', { incident: id, at })
-  throw new UserError('already-resolved', { incident: id, who: nameOf(resolved.by), at })
+  if (resolved?.by === undefined) return new UserError('incident-over', { incident: id, at })
+  return new UserError('already-resolved', { incident: id, who: nameOf(resolved.by), at })
 }
 
 /** For `--explain`: the button that does the same. */

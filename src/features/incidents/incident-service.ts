@@ -28,6 +28,8 @@ interface Options {
 const auditKinds: Record<PersonAction['kind'], AuditKind> = {
   ack: 'acknowledged',
   take: 'acknowledged',
+  accept: 'acknowledged',
+  offer: 'noted',
   note: 'noted',
   resolve: 'resolved',
 }

@@ -21,18 +21,38 @@ export type IncidentEvent = Omit<ClusterEvent, 'kind' | 'seenAt'> & { kind: stri
 
 /** Something that was done to the incident, as its timeline shows it. */
 export interface Act {
-  /** `recovered`: all problems are over. `expired`: nobody renewed the acknowledgement. */
-  kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered'
+  /** `recovered`: all problems are over. `expired`: nobody renewed the acknowledgement. `offer`: a handover. */
+  kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered' | 'offer'
   /** The person who did it, unless it happened automatically. */
   by?: Identity | undefined
   /** The person from whom an acknowledgement took the incident over. */
   from?: Identity | undefined
+  /** The name of the colleague to whom the incident was offered. */
+  to?: string | undefined
+  /** Set if an acknowledgement has ended a handover. */
+  handover?: Handover['outcome']
   /** The note, or the reason for resolving. */
   text?: string | undefined
   /** ISO 8601: when an acknowledgement ends. */
   until?: string | undefined
   /** Id of the click or command, so that it is applied only once. */
   once?: string | undefined
+}
+
+/** `taken`: by a third person. `withdrawn`: the sender took the incident back, or made another offer. */
+export type HandoverOutcome = 'accepted' | 'taken' | 'withdrawn' | 'resolved'
+
+/** One person's offer of the incident to a colleague; see handover.ts. */
+export interface Handover {
+  /** The id of the page that delivers the offer. */
+  page: string
+  from: Identity
+  /** The colleague's name, and the accounts that can accept. */
+  to: string
+  accounts: readonly Identity[]
+  /** ISO 8601, our clock. */
+  at: string
+  outcome?: Exclude<HandoverOutcome, 'resolved'> | undefined
 }
 
 /** Somebody was notified outside of the incident's card, or could not be. */
@@ -203,6 +223,8 @@ export interface Incident {
   manualPowerNodes?: readonly string[] | undefined
   /** The current or the last acknowledgement. */
   ack?: { by: Identity; at: string; until: string } | undefined
+  /** The newest offer to a colleague, which may have ended. */
+  handover?: Handover | undefined
   /** ISO 8601, our clock: the first acknowledgement, for MTTA. */
   firstAckAt?: string
   /** HA should have restarted its guests by now, and has not. */
@@ -238,9 +260,14 @@ export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
   return events.find(({ kind }) => kind === 'node.lost') ?? opening
 }
 
-/** What a person can do. `take` acknowledges even if a colleague has. `forMs`: how long an acknowledgement is valid. */
+/**
+ * What a person can do. `take` acknowledges even if a colleague has. `forMs`: how long an acknowledgement is valid.
+ * `accept` is like `take`, but only while the offer of that page waits for this person.
+ */
 export type PersonAction = { by: Identity; once?: string | undefined } & (
   | { kind: 'ack' | 'take'; forMs?: number }
+  | ({ kind: 'offer' } & Pick<Handover, 'page' | 'to' | 'accounts'>)
+  | { kind: 'accept'; page: string }
   | { kind: 'note'; text: string }
   | { kind: 'resolve'; text?: string | undefined }
 )
@@ -248,7 +275,7 @@ export type PersonAction = { by: Identity; once?: string | undefined } & (
 /** `acknowledged`: by somebody else, see `incident.ack`. `resolved`: it can no longer be changed, except by notes. */
 export type ActionResult =
   | { done: true; incident: Incident }
-  | { done: false; why: 'acknowledged' | 'resolved'; incident: Incident }
+  | { done: false; why: 'acknowledged' | 'resolved' | 'not-offered'; incident: Incident }
   | { done: false; why: 'unknown' }
 
 /** What commands, buttons and on-call can do with incidents. */

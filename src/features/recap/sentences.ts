@@ -16,6 +16,7 @@ import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import { toWallClock } from '../../core/values/wall-clock.ts'
 import { shownTaskId } from '../../proxmox/tasks/task-history.ts'
 import { joinSentences } from '../incidents/cards/guest-sentences.ts'
+import { describePendingHandover } from '../incidents/cards/incident-card.ts'
 import { causeText, eventText, plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
 import { formatProblemDuration, incidentTitle } from '../incidents/cards/incident-title.ts'
 import { faultTitle } from '../incidents/faults/fault-card.ts'
@@ -156,7 +157,13 @@ export function describeOpenIncident(incident: Incident, recap: Recap, context: 
     const template = incident.state === 'acknowledged' ? strings.acknowledged : strings.expired
     response = interpolate(template, { who: context.nameOf(incident.ack.by) })
   }
-  return joinSentences([beginning, unseenBeginning, describeCause(incident, recap, context), response])
+  return joinSentences([
+    beginning,
+    unseenBeginning,
+    describeCause(incident, recap, context),
+    response,
+    describePendingHandover(incident, context),
+  ])
 }
 
 export function describePastIncident(incident: Incident, recap: Recap, context: RenderContext): string {

@@ -5,7 +5,7 @@
  * runs the line as if the person who presses it had typed it, so the asker gains nothing, and a risky change still needs
  * its confirmation and approvals.
  *
- * A `page` would not do: it wakes people, which a viewer may not, and cannot reach a group that holds a role.
+ * During an incident the button also pages one holder of the role; page-for-role.ts decides when and whom.
  */
 
 import { answerCardKey, originalCard, replyCardKey } from '../../core/cards/card-keys.ts'
@@ -14,25 +14,26 @@ import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { isDirectMessage, type Speaker } from '../../core/direct-messages.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
-import { defineTexts, interpolate, type Language, type Locale } from '../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { type ActionId, type Message, runAction, type Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
-import { type Identity, isRoleAtLeast, type Role, roles, roleToRequest } from '../../core/roles.ts'
+import { type Identity, isRoleAtLeast, roles, roleToRequest } from '../../core/roles.ts'
 import { assignArguments } from '../../syntax/parse.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { isComplete } from '../../syntax/repair-hint.ts'
 import type { Conversation } from '../alerts.ts'
 import { chooseCluster, takesCommands } from '../choose-cluster.ts'
-import type { CardClicks, Click, DispatchServices } from '../events.ts'
+import type { CardClicks, Click, DispatchServices, TypedLine } from '../events.ts'
 import { canMention } from '../notify.ts'
 import { readLine, readOrder } from '../read-order.ts'
+import { formatFormLine } from '../request.ts'
 import { toRoleScope } from '../rights.ts'
-import { executeLine } from './execute.ts'
+import { executeLine, executeOrder } from './execute.ts'
+import { askLabels, findRolePage, type RolePage, toAskAction, type Wish } from './page-for-role.ts'
 
 const texts = defineTexts({
   en: {
-    ask: { viewer: 'Ask a colleague', operator: 'Ask an operator', admin: 'Ask an admin' },
     request: '{asker} asks for help: {summary}',
     requestText: 'For {who}: this needs the role {role}. It runs in your name, and a risky change asks you first.',
     run: 'Run this command',
@@ -43,9 +44,11 @@ const texts = defineTexts({
     repeated: 'You have already asked for this, so nobody is asked again',
     urgent: 'If it is urgent, call them too.',
     silent: 'It notifies nobody. If it is urgent, call them too.',
+    pageReason: 'I need the role {role} for: {line}. My request is in {channel}.',
+    pageReasonDirect: 'I need the role {role} for: {line}. My request went to {who} as a direct message.',
+    notPaged: 'No page was sent to {person}, who may have been paged too often just now. If it is urgent, call them.',
   },
   es: {
-    ask: { viewer: 'Pedir a un colega', operator: 'Pedir a un operador', admin: 'Pedir a un administrador' },
     request: '{asker} pide ayuda: {summary}',
     requestText:
       'Para {who}: esto necesita el rol {role}. Se ejecuta a tu nombre, y un cambio riesgoso te pregunta antes.',
@@ -57,6 +60,10 @@ const texts = defineTexts({
     repeated: 'Ya pediste esto, así que no se vuelve a pedir',
     urgent: 'Si es urgente, llama también por teléfono.',
     silent: 'No genera ninguna notificación. Si es urgente, llama también por teléfono.',
+    pageReason: 'Necesito el rol {role} para: {line}. Mi solicitud está en {channel}.',
+    pageReasonDirect: 'Necesito el rol {role} para: {line}. Mi solicitud fue a {who} como mensaje directo.',
+    notPaged:
+      'No se avisó a {person}, que quizá acaba de recibir demasiados avisos. Si es urgente, llama por teléfono.',
   },
 })
 
@@ -65,8 +72,9 @@ const requestLimit = { count: 3, minutes: 15 } as const
 /** A request shows its whole line, so that nobody runs a part that they have not seen. */
 const maxLineLength = 300
 const maxNamedCount = 5
+/** The reason of a page has at most 300 characters, so it quotes only the beginning of a long line. */
+const maxPagedLineLength = 120
 
-const toAskAction = (role: Role): ActionId => runAction(`ask ${role}`)
 const takeAction = runAction('ask take')
 
 /** What somebody typed or clicked. For a click, `thread` is the card of the button. */
@@ -74,13 +82,6 @@ interface Attempt extends Conversation {
   line: string
   action?: ActionId
   locale: Locale
-}
-
-interface Wish {
-  /** It means the same in every channel. */
-  line: string
-  cluster: string | undefined
-  role: Role
 }
 
 type Refusal = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>
@@ -100,13 +101,14 @@ export async function withAskButton(
 
   const { action, thread = '', locale } = attempt
   const { line, cluster, role } = wish
-  const label = texts[locale.language].ask[role]
+  const labels = askLabels[locale.language]
+  const label = labels[role]
   const clickedCard = action && (await services.outbox.find(thread))
-  return {
-    message: { ...refusal.message, actions: [{ id: toAskAction(role), label, line, style: 'primary' }] },
-    cluster,
-    seenAtSeconds: clickedCard?.seenAtSeconds,
-  }
+  const message: Message = { ...refusal.message, actions: [{ id: toAskAction(role), label, line, style: 'primary' }] }
+
+  const page = await bestEffort(findRolePage(wish, attempt, services), 'only a remark is lost')
+  if (page) message.text ??= interpolate(labels.pages, { ask: label, person: services.access.nameOf(page.person) })
+  return { message, cluster, seenAtSeconds: clickedCard?.seenAtSeconds }
 }
 
 async function readWish(error: UserError, attempt: Attempt, services: DispatchServices): Promise<Wish | undefined> {
@@ -197,20 +199,24 @@ export const askClicks: CardClicks = async (clicked, locale, services) => {
   if (!card || line === undefined) return undefined
 
   const take = role
-    ? () => ask(card, { line, role, cluster: card.cluster }, clicked, locale.language, services)
+    ? () => ask(card, { line, role, cluster: card.cluster }, clicked, locale, services)
     : () => takeRequest(card, line, clicked, locale, services)
   return { line, isRepeatable: true, take }
 }
 
-/** The answer says where the request goes, and not that it has arrived: the outbox delivers it later. */
+/**
+ * Posts the request, and pages somebody during an incident. The answer is then the page's card, which follows its
+ * delivery. Otherwise it says where the request goes, and not that it has arrived: the outbox delivers it later.
+ */
 async function ask(
   refusal: Card,
   wish: Wish,
   clicked: Click,
-  language: Language,
+  locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
   const { access, catalogue, clusters, conversations, outbox } = services
+  const { language } = locale
   const { line, cluster, role } = wish
   const { identity, event } = clicked
   if (refusal.onlyTo !== undefined && !access.samePerson(identity, refusal.onlyTo))
@@ -221,7 +227,14 @@ async function ask(
 
   const labels = texts[language]
   const key = await reserveRequest(identity, line, services)
-  if (!(await conversations.claim(`${key}.asked`, event)))
+  const isNew = await conversations.claim(`${key}.asked`, event)
+  const page = await findRolePage(wish, { identity, target: refusal.target, thread: refusal.thread }, services)
+  // Neither the same button nor the same request pages twice. A request from before the incident can still page once.
+  const mustPage =
+    page !== undefined &&
+    (await conversations.claim(`${refusal.key}.paged`, event)) &&
+    (await conversations.claim(`${key}.paged`, event))
+  if (!isNew && !mustPage)
     return answerAsker({ title: labels.repeated, state: 'info', text: labels.urgent }, refusal, clicked, services)
 
   const { kind, target, accounts } = audience
@@ -242,11 +255,46 @@ async function ask(
   }
   const seenAtSeconds = refusal.seenAtSeconds ?? (await readButtonTimestamp(message, () => clusters.get(cluster ?? '')))
   const mentions = accounts.filter((account) => canMention(account, target))
-  await outbox.put({ key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting })
+  if (isNew)
+    await outbox.put({ key, target, message, language, mentions, cluster, seenAtSeconds, order: CardStage.waiting })
 
   const title = interpolate(labels[kind], { who, channel: target })
-  const text = mentions.length > 0 ? labels.urgent : labels.silent
-  await answerAsker({ title, state: 'info', text }, refusal, clicked, services)
+  if (!mustPage) {
+    const text = mentions.length > 0 ? labels.urgent : labels.silent
+    return answerAsker({ title, state: 'info', text }, refusal, clicked, services)
+  }
+
+  const shortLine = line.length > maxPagedLineLength ? `${line.slice(0, maxPagedLineLength)}…` : line
+  const reasonTemplate = kind === 'direct' ? labels.pageReasonDirect : labels.pageReason
+  const reason = interpolate(reasonTemplate, { role, line: shortLine, channel: target, who })
+  try {
+    await sendPage({ ...page, text: reason }, refusal, clicked, locale, services)
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error
+    const text = interpolate(labels.notPaged, { person: access.nameOf(page.person) })
+    await answerAsker({ title, state: 'warning', text }, refusal, clicked, services)
+  }
+}
+
+/** Runs `page` in the asker's name, so that its role check, its limits and the audit trail apply. */
+async function sendPage(
+  { person, incident, text }: RolePage & { text: string },
+  { target, thread, cluster }: Card,
+  { event, identity, locales }: Click,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<void> {
+  const line = formatFormLine({ path: 'page', values: { person, text, incident } })
+  const namesCluster = cluster && services.clusterNames.length > 1
+  const typed: TypedLine = {
+    event,
+    identity,
+    target,
+    locales,
+    text: namesCluster ? `${line} cluster:${cluster}` : line,
+  }
+  if (thread !== undefined) typed.thread = thread
+  await executeOrder(await readOrder(typed, locale, services), services)
 }
 
 /**

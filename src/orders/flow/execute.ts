@@ -37,6 +37,7 @@ import { findNeededWork, refuseMistypedName } from '../waiting/needed-work.ts'
 import { readOutcomes } from '../waiting/order-outcome.ts'
 import { findSecondThoughts } from '../waiting/second-thoughts.ts'
 import { deferOrder } from '../waiting/wait.ts'
+import { withPageButton } from './page-for-role.ts'
 
 interface Planned<P extends Plan = Plan> {
   order: Order
@@ -110,7 +111,7 @@ export async function followPlan(planned: Planned, services: DispatchServices, b
   if (plan.kind === 'answer') {
     const { isPrivate, ...answer } = plan.answer
     const withNextStep = await services.nextSteps.addToResult({ state: 'info', ...answer }, order, services)
-    const message = await withLead(withNextStep, order, services)
+    const message = await withLead(await withPageButton(withNextStep, order, services), order, services)
     await showOnCard(isPrivate ? toRequesterOnly(order) : order, message, chooseStage(message, before), services)
   } else if (order.explain) {
     const message = explainedCard(order, plan, services.strings[order.language])

@@ -75,6 +75,7 @@ const labels: Wordings = {
   guests: ['Guests', 'Guests'],
   ha: ['High availability', 'Alta disponibilidad'],
   handoff: ['Handoff', 'Relevo'],
+  handover: ['Hand the incident over', 'Traspasar el incidente'],
   head: ['Head hash', 'Hash final'],
   host: ['Host', 'Equipo'],
   id: ['Name', 'Nombre'],

@@ -118,7 +118,12 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
     'the acknowledgement',
     'ops',
   )
-  expect(acked.message.actions?.map((action) => action.id)).toEqual(['note', 'resolve', 'run.incident.take'])
+  expect(acked.message.actions?.map((action) => action.id)).toEqual([
+    'note',
+    'resolve',
+    'run.page.handover',
+    'run.incident.take',
+  ])
   expect(visibleText(acked.message)).toContain('Use the power button or the BMC of pve1')
 
   expect(await bot.click('luis', web.id, 'ack')).toBe(202)

@@ -10,6 +10,7 @@ import type { ChatSender } from '../../../engine/messaging/delivery.ts'
 import { AlertThreads } from '../../../features/incidents/cards/alert-threads.ts'
 import { ChangeTraces } from '../../../features/incidents/change-traces.ts'
 import { readPageCards } from '../../../features/incidents/oncall/page-cards.ts'
+import { listOncall } from '../../../features/incidents/oncall/pages/find-recipient.ts'
 import type { Alerts } from '../../../orders/alerts.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { Runtime } from '../../runtime.ts'
@@ -39,6 +40,7 @@ export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAl
         ...new Set((await threads.alerting(speaker)).map(({ cluster }) => cluster)),
       ],
       subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
+      listPeopleOnCall: () => listOncall(services),
       traceChange: (order) => traces.begin(order),
     },
     withTraces(sender: ChatSender): ChatSender {

@@ -25,7 +25,10 @@ declare module '../../../core/services.ts' {
 }
 
 export const oncallFeature = {
-  services: ({ runtime }) => ({ oncall: openOncall(runtime), pages: openPages(runtime) }),
+  services: ({ runtime, lab }) => ({
+    oncall: openOncall(runtime),
+    pages: openPages(runtime, openIncidents(runtime, lab).incidents),
+  }),
   clicks: () => pageClicks,
   extendBot: ({ runtime }) => ({ senders: runtime.config.heartbeat ? [probeSender] : [] }),
 

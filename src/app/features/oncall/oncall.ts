@@ -34,12 +34,13 @@ export const openOncall = ({ config, queueRedis, prefix, recordCrypto, audit, no
   new OncallStore({ redis: queueRedis, prefix, recordCrypto, plan: config.oncall, team, audit: audit.log.append, now })
 
 /** Opens what `page` sends with. */
-export function openPages(runtime: Runtime): PageService {
+export function openPages(runtime: Runtime, incidents: Incidents): PageService {
   const { queueRedis: redis, prefix, recordCrypto, outbox, cards, audit } = runtime
   const store = new PageStore({ redis, prefix, recordCrypto })
   return new PageService({
     ...openRecipients(runtime),
     store,
+    incidents,
     outbox,
     cards,
     strings,
@@ -57,7 +58,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   const { loops, processReports } = runtime
   const oncall = openOncall(runtime)
   const pager = openPager(runtime, incidents, oncall)
-  const pages = openPages(runtime)
+  const pages = openPages(runtime, incidents)
   const pushes = openPushQueue(runtime, { incidents, posts }, pages)
   const { reachOf, renderContextOf } = openRecipients(runtime)
 

@@ -18,6 +18,7 @@ import { describeDegradedTime } from '../ceph-card.ts'
 import { suggestFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, listFaultEvidence } from '../faults/fault-card.ts'
 import { describeUnseenBeginning, formatGuestDowntime } from '../faults/time-ranges.ts'
+import { findPendingHandover } from '../handover.ts'
 import { type AffectedGuest, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { isOnlyAboutNodes } from '../maintenance.ts'
 import { isOpenEnded } from '../oncall/oncall.ts'
@@ -155,13 +156,18 @@ function listStartErrorLines({ timeline, affected }: Incident): string[] {
 }
 
 export const takeOverAction = runAction('incident take')
+export const handOverAction = runAction('page handover')
+export const acceptHandoverAction = runAction('page accept')
 
-function listActions({ state }: Incident, { commands }: IncidentOutlook, { strings }: RenderContext): Action[] {
+function listActions(incident: Incident, { commands }: IncidentOutlook, { strings }: RenderContext): Action[] {
+  const { state } = incident
   const actions: Action[] = []
   if (state === 'open') actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
   for (const { line, label } of commands.slice(0, maxCommands)) actions.push({ id: runAction(line), label })
   actions.push({ id: 'note', label: strings.actions.note })
   actions.push({ id: 'resolve', label: strings.actions.resolve })
+  if (state === 'acknowledged') actions.push({ id: handOverAction, label: strings.incidents.handOver })
+  if (findPendingHandover(incident)) actions.push({ id: acceptHandoverAction, label: strings.incidents.acceptHandover })
   // Last, and not in the place of Acknowledge: a colleague's late click on that button must not take the incident over.
   if (state === 'acknowledged') actions.push({ id: takeOverAction, label: strings.incidents.takeOver })
   return actions
@@ -221,6 +227,7 @@ function listResponseFields(incident: Incident, context: RenderContext): Field[]
   const notified = { name: labels.told, value: describeNotifications(incident, context) }
   return [
     incident.state === 'open' ? asDetail(state) : state,
+    { name: labels.handover, value: describePendingHandover(incident, context) },
     { name: labels.announced, value: describeMaintenance(incident, context) },
     // Before a shutdown on battery, the channel must see whether anybody was woken.
     isPowerCut(incident) ? buildOncallField(incident, notified.value, context) : asDetail(notified),
@@ -238,6 +245,15 @@ export function describeState({ state, ack, resolved, lastAt }: Incident, contex
   }
   if (state === 'open' || !ack) return isOpen
   return interpolate(isAcknowledged, { who: context.nameOf(ack.by), until: formatIsoTime(ack.until, context) })
+}
+
+/** Describes the handover that waits for an answer. The text is empty if there is none. */
+export function describePendingHandover(incident: Incident, context: RenderContext): string {
+  const handover = findPendingHandover(incident)
+  if (!handover) return ''
+
+  const values = { who: context.nameOf(handover.from), to: handover.to, at: formatIsoTime(handover.at, context) }
+  return interpolate(context.strings.incidents.pendingHandover, values)
 }
 
 function describeMaintenance({ announced: window }: Incident, context: RenderContext): string {

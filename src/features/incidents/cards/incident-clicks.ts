@@ -1,6 +1,6 @@
 /**
- * Handles the buttons on an incident's card: Acknowledge, Note, Resolve, Take over, and suggested commands such as
- * starting a guest.
+ * Handles the buttons on an incident's card: Acknowledge, Note, Resolve, Hand over, Take over, and suggested commands
+ * such as starting a guest.
  *
  * The card changes while people look at it, so a click may be outdated. A suggested command runs only if the incident
  * still suggests it, and a double click on Acknowledge does not press the button that takes its place. Each change
@@ -21,7 +21,7 @@ import { failbackLineOf } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isOngoing, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
-import { takeOverAction } from './incident-card.ts'
+import { acceptHandoverAction, handOverAction, takeOverAction } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle } from './incident-title.ts'
@@ -49,14 +49,14 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   if (!incident) return undefined
 
   const { id } = incident
-  const isTakeOver = action === takeOverAction
-  const command = isTakeOver ? undefined : lineOfAction(action)
+  const ownLine = findOwnLine(action, id)
+  const command = ownLine === undefined ? lineOfAction(action) : undefined
 
   // On a power cut's card, Abort and the commands belong to the automatic shutdown and are handled elsewhere.
   const isAbort = action === 'cancel' && !isResolveQuestion(click)
   if (isPowerCut(incident) && (isAbort || command !== undefined)) return undefined
 
-  const change = async (personAction: Pick<PersonAction, 'kind'> & { text?: string }) => {
+  const change = async (personAction: Pick<PersonAction, 'kind'> & { text?: string; page?: string }) => {
     await changeIncident(
       id,
       { ...personAction, by: identity, once: event } as PersonAction,
@@ -67,8 +67,8 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   }
 
   return {
-    line: command ?? `${toCommandPath(action)} ${id}`,
-    isRepeatable: command !== undefined,
+    line: ownLine ?? command ?? `${toCommandPath(action)} ${id}`,
+    isRepeatable: command !== undefined || action === handOverAction,
     async take() {
       await checkRole(click, incident, locale, services)
       if (isResolveQuestion(click)) {
@@ -81,7 +81,9 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
       }
 
       if (command !== undefined) return runCommand(command, click, incident, locale, services)
-      if (isTakeOver) return change({ kind: 'take' })
+      if (action === takeOverAction) return change({ kind: 'take' })
+      if (action === handOverAction) return executeLine(toHandoverLine(id), click, locale, services)
+      if (action === acceptHandoverAction) return change({ kind: 'accept', page: incident.handover?.page ?? '' })
       const text = values?.[noteField]?.trim()
       switch (action) {
         case 'ack':
@@ -98,7 +100,19 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   }
 }
 
-const toCommandPath = (action: Click['action']): string => lineOfAction(action) ?? `incident ${action}`
+const toHandoverLine = (incident: string): string => `page handover:true incident:${incident}`
+
+/** Returns the equivalent command of a button that changes who has the incident. Other buttons have none. */
+function findOwnLine(action: Click['action'], incident: string): string | undefined {
+  if (action === handOverAction) return toHandoverLine(incident)
+  return action === takeOverAction || action === acceptHandoverAction ? `incident take ${incident}` : undefined
+}
+
+function toCommandPath(action: Click['action']): string {
+  if (action === handOverAction) return 'page'
+  if (action === acceptHandoverAction) return 'incident take'
+  return lineOfAction(action) ?? `incident ${action}`
+}
 
 /** A VMID on the card means the guest that had it when the incident learnt of it, in the cluster of the incident. */
 function runCommand(

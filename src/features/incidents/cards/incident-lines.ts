@@ -246,11 +246,15 @@ function describeSharedLine(event: IncidentEvent, count: number, incident: Incid
     : interpolate(times, { count, line: eventText(event, incident, context) })
 }
 
-function describeAct({ kind, by, from, text, until }: Act, context: RenderContext): string {
+function describeAct({ kind, by, from, to = '', handover, text, until }: Act, context: RenderContext): string {
   const { acts } = context.strings.incidents
   const who = by === undefined ? '' : context.nameOf(by)
-  if (from !== undefined)
-    return interpolate(acts.take, { who, from: context.nameOf(from), until: formatIsoTime(until!, context) })
+  if (kind === 'offer') return interpolate(acts.offer, { who, to })
+  if (handover === 'withdrawn') return interpolate(acts.withdrawn, { who, until: formatIsoTime(until!, context) })
+  if (from !== undefined) {
+    const values = { who, from: context.nameOf(from), until: formatIsoTime(until!, context) }
+    return interpolate(handover === 'accepted' ? acts.accepted : acts.take, values)
+  }
   const template = kind === 'resolve' && text !== undefined ? acts.resolveWhy : acts[kind]
   return interpolate(template, {
     who,

@@ -34,6 +34,18 @@ export const pageErrors = defineTexts({
       says: 'Only {person} can acknowledge this page.',
       hint: 'Wait for the answer, or call by phone.',
     },
+    'cannot-take-over': {
+      says: '{person} has no chat account with the role operator in {cluster}, and so cannot take the incident over.',
+      hint: 'Choose another colleague. `team list` shows the roles.',
+    },
+    'handover-to-self': {
+      says: 'You cannot hand an incident to yourself.',
+      hint: 'Choose a colleague. `team list` shows the team.',
+    },
+    'nothing-to-hand-over': {
+      says: 'No incident is open, so there is nothing to hand over.',
+      hint: 'To pass on the shift, see `oncall who`.',
+    },
     'no-colleagues': { says: 'Your practice cluster has no colleagues to page.', hint: 'status' },
   },
   es: {
@@ -67,6 +79,18 @@ export const pageErrors = defineTexts({
     'not-your-page': {
       says: 'Solo {person} puede reconocer este aviso.',
       hint: 'Espera su respuesta, o llama por teléfono.',
+    },
+    'cannot-take-over': {
+      says: '{person} no tiene una cuenta de chat con el rol operator en {cluster}, así que no puede asumir el incidente.',
+      hint: 'Elige a otra persona. `team list` muestra los roles.',
+    },
+    'handover-to-self': {
+      says: 'No puedes traspasarte un incidente.',
+      hint: 'Elige a un colega. `team list` muestra el equipo.',
+    },
+    'nothing-to-hand-over': {
+      says: 'No hay incidentes abiertos, así que no hay nada que traspasar.',
+      hint: 'Para pasar el turno, mira `oncall who`.',
     },
     'no-colleagues': { says: 'Tu clúster de práctica no tiene colegas a quienes avisar.', hint: 'status' },
   },

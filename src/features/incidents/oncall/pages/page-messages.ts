@@ -13,6 +13,7 @@ import { notificationText } from '../../cards/incident-lines.ts'
 import type { Notification } from '../../incidents.ts'
 import { serviceNames } from '../push/describe-push.ts'
 import type { PushMessage } from '../push/push.ts'
+import { handoverTexts, headDirectMessage, headStatusCard } from './handover-messages.ts'
 import type { PageRequest, PageState } from './pages.ts'
 
 const en = {
@@ -78,12 +79,14 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
     { name: strings.delivery, value: deliveryLines.join('\n') },
   ]
 
-  if (ack) {
+  const hasFailed = results.every(({ result }) => result?.result === 'failed' && !result.problem?.isRetried)
+  if (request.isHandover && (page.outcome || !hasFailed)) return { ...headStatusCard(page, context.language), fields }
+
+  if (ack && !request.isHandover) {
     const text = interpolate(strings[ack.via], { time: formatDuration((ack.atMs - request.atMs) / 1000) })
     return { title: interpolate(strings.acknowledged, { person }), state: 'ok', text, fields }
   }
 
-  const hasFailed = results.every(({ result }) => result?.result === 'failed' && !result.problem?.isRetried)
   if (!hasFailed) return { title: interpolate(strings.waiting, { person }), state: 'waiting', fields }
 
   return {
@@ -113,28 +116,38 @@ function describeUnconfirmed(method: NotifyMethod, to: string, { language, strin
 const quoteReason = ({ text }: PageRequest, language: Language): string | undefined =>
   text === undefined ? undefined : interpolate(texts[language].quoted, { text })
 
-export function writeDirectMessage({ request, ack }: PageState, { language, strings }: RenderContext): Message {
+export function writeDirectMessage(page: PageState, { language, strings }: RenderContext): Message {
+  const { request, ack } = page
   const { byName: who, incident } = request
   const labels = texts[language]
 
-  const actions: Action[] = []
-  if (!ack) actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
-  if (incident) actions.push(commandButton(`incident show ${incident.id}`, labels.showIncident))
+  const reason = quoteReason(request, language)
+  const fields = optionalField(labels.incident, incident?.titles[language])
+  const actions: Action[] = incident ? [commandButton(`incident show ${incident.id}`, labels.showIncident)] : []
 
+  if (request.isHandover) {
+    const head = headDirectMessage(page, language)
+    if (reason !== undefined) head.text = reason
+    return { ...head, fields, actions: [...(head.actions ?? []), ...actions] }
+  }
+
+  if (!ack) actions.unshift({ id: 'ack', label: strings.actions.ack, style: 'primary' })
   return {
     title: interpolate(ack ? labels.answered : labels.incoming, { who }),
     state: ack ? 'ok' : 'waiting',
-    text: quoteReason(request, language) ?? labels.noReason,
-    fields: optionalField(labels.incident, incident?.titles[language]),
+    text: reason ?? labels.noReason,
+    fields,
     actions,
   }
 }
 
 /** A page is meant to wake somebody, so it always has the highest priority. */
-export function writePushMessage({ byName, text, incident }: PageRequest, language: Language): Omit<PushMessage, 'id'> {
+export function writePushMessage(request: PageRequest, language: Language): Omit<PushMessage, 'id'> {
+  const { byName, text, incident, isHandover } = request
   const strings = texts[language]
-  const lines = [text ?? strings.noReason]
+  const title = isHandover ? handoverTexts[language].toColleague.pending : strings.incoming
+  const lines = [text ?? (isHandover ? handoverTexts[language].acceptInChat : strings.noReason)]
   if (incident) lines.push(`${strings.incident}: ${incident.titles[language]}`)
 
-  return { title: interpolate(strings.incoming, { who: byName }), text: lines.join('\n'), severity: 'critical' }
+  return { title: interpolate(title, { who: byName }), text: lines.join('\n'), severity: 'critical' }
 }

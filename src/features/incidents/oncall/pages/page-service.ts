@@ -16,16 +16,20 @@ import type { Identity } from '../../../../core/roles.ts'
 import { clockSlackMs } from '../../../../core/time.ts'
 import type { CardStore } from '../../../../engine/messaging/outbox.ts'
 import type { RenderContext } from '../../cards/incident-lines.ts'
-import type { Notification } from '../../incidents.ts'
+import { judgeHandover } from '../../handover.ts'
+import type { Incidents, Notification } from '../../incidents.ts'
 import { acceptTimeoutMs } from '../oncall-notifier.ts'
 import { type Recipients, receiptTarget } from '../push/incident-subject.ts'
 import type { PushQueue } from '../push/push-queue.ts'
 import type { PushSubject } from '../push/push-steps.ts'
+import { writeSenderNotice } from './handover-messages.ts'
 import { writeDirectMessage, writePushMessage, writeStatusCard } from './page-messages.ts'
 import type { PageStore } from './page-store.ts'
 import {
   countFacts,
+  handoverReminderMinutes,
   isRecent,
+  needsAnswer,
   type PageAck,
   type PageAdmission,
   type PageRequest,
@@ -37,6 +41,7 @@ import {
 
 interface Options extends Recipients {
   store: PageStore
+  incidents: Pick<Incidents, 'get'>
   outbox: Outbox
   cards: Pick<CardStore, 'get'>
   audit: WriteAudit
@@ -80,6 +85,22 @@ export class PageService implements Pages {
     await this.#updateMessages(id)
   }
 
+  async followHandover(id: string): Promise<void> {
+    await this.#recordOutcome(id)
+    await this.#updateMessages(id)
+  }
+
+  /** Copies the end of a handover from its incident to its page. */
+  async #recordOutcome(id: string): Promise<void> {
+    const { store, incidents } = this.#options
+    const page = await store.get(id)
+    if (!page?.request.isHandover || !page.request.incident || page.outcome) return
+
+    const incident = await incidents.get(page.request.incident.id)
+    const outcome = incident ? judgeHandover(incident, id) : 'pending'
+    if (outcome !== 'pending') await store.addOutcome(id, outcome)
+  }
+
   /** Does what is due for the recent pages. Every worker calls it every second, and nothing is sent twice. */
   async follow(pushes: Pick<PushQueue, 'add'>): Promise<void> {
     const { store, now } = this.#options
@@ -92,6 +113,7 @@ export class PageService implements Pages {
       for (const service of pendingServices) await pushes.add({ cause: { kind: 'page', id }, person, service }, id)
 
       await this.#followDirectMessage(page)
+      if (page.request.isHandover) await this.#recordOutcome(id)
       await this.#updateMessages(id)
     }
   }
@@ -102,7 +124,7 @@ export class PageService implements Pages {
     if (!page) return undefined
 
     return {
-      isWaiting: page.ack === undefined && isRecent(page, now()),
+      isWaiting: needsAnswer(page) && isRecent(page, now()),
       write: async (person) => writePushMessage(page.request, (await renderContextOf(person)).language),
       record: (notification) => store.addNotification(id, notification).then(() => this.#updateMessages(id)),
       acknowledge: (person) => this.acknowledge(id, { by: identityOf(person), via: 'pushover' }, receiptTarget),
@@ -123,7 +145,7 @@ export class PageService implements Pages {
       const card = await cards.get(toPageCardKey(id, account))
       if (card?.posted) return record('delivered', `${personName} (${account.split(':')[0]})`)
     }
-    if (page.ack) return
+    if (!needsAnswer(page)) return
 
     // After the clock was set back, nobody knows how long the page has waited, so every account is tried.
     const wasClockSetBack = atMs > now() + clockSlackMs
@@ -142,6 +164,23 @@ export class PageService implements Pages {
       if (isTried) await this.#putDirectMessage(page, account)
     }
     await this.#updateStatusCard(page)
+    if (page.request.isHandover) await this.#notifySender(page)
+  }
+
+  /** Tells the sender of an acceptance or a long silence in a direct message, because an edited card notifies nobody. */
+  async #notifySender(page: PageState): Promise<void> {
+    const { outbox, cards, renderContextOf, now } = this.#options
+    const { id, by, atMs } = page.request
+    const put = async (key: string): Promise<void> => {
+      const { language } = await renderContextOf(by, by)
+      const message = writeSenderNotice(page, language)
+      await outbox.put({ key, target: by, message, language, order: getCardOrder(page) })
+    }
+
+    const reminderKey = `handover.${id}.unanswered`
+    const isOverdue = !page.outcome && now() - atMs >= handoverReminderMinutes * 60_000
+    if (isOverdue || (await cards.get(reminderKey))) await put(reminderKey)
+    if (page.outcome === 'accepted') await put(`handover.${id}.accepted`)
   }
 
   async #putDirectMessage(page: PageState, account: Identity): Promise<void> {

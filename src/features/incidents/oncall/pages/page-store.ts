@@ -1,13 +1,13 @@
 /**
  * Stores pages (one person waking another) in Redis, and limits how often somebody can be paged.
  *
- * Each page is a hash with one signed field for each fact: the request, each delivery result, and the acknowledgement.
- * Fields are only added, so processes never conflict and the first acknowledgement wins. A request whose id is already
- * stored is admitted again without counting against the limit, which makes it safe to repeat after a crash.
+ * Each page is a hash with one signed field for each fact: the request, each delivery result, the acknowledgement and
+ * a handover's outcome. Fields are only added, so processes never conflict and the first acknowledgement wins. A request
+ * whose id is already stored is admitted again without counting against the limit, which makes it safe to repeat after a crash.
  */
 import type { Keyspace } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
-import type { Notification } from '../../incidents.ts'
+import type { HandoverOutcome, Notification } from '../../incidents.ts'
 import { keepPagesSeconds } from '../page-cards.ts'
 import {
   countFacts,
@@ -57,12 +57,14 @@ export class PageStore {
 
   async admit(request: PageRequest): Promise<PageAdmission> {
     const { redis, recordCrypto } = this.#options
-    const { id, by, person, text = '', incident, atMs } = request
+    const { id, by, person, text = '', incident, isHandover, atMs } = request
+    const content = [by, person, text, incident?.id ?? '']
+    if (isHandover) content.push('handover')
     const keys = [
       this.#key(`facts:${id}`),
       this.#key('recent'),
       this.#key(`times:${recordCrypto.name(person)}`),
-      this.#key(`same:${recordCrypto.name([by, person, text, incident?.id ?? ''])}`),
+      this.#key(`same:${recordCrypto.name(content)}`),
     ]
     const sealed = recordCrypto.wrap('page-request', id, request)
     const values = [id, sealed, atMs, limitWindowMs, pageLimit.count, repeatWindowMs, keepPagesSeconds, followForMs]
@@ -84,6 +86,7 @@ export class PageStore {
     const {
       request: sealedRequest,
       ack: sealedAck,
+      outcome: sealedOutcome,
       ...sealedNotifications
     } = await redis.hgetall(this.#key(`facts:${id}`))
     const request = recordCrypto.unwrap<PageRequest>('page-request', id, sealedRequest)
@@ -92,7 +95,9 @@ export class PageStore {
     const notifications = Object.values(sealedNotifications).flatMap(
       (sealed) => recordCrypto.unwrap<Notification>('page-notification', id, sealed) ?? [],
     )
-    return { request, notifications, ack: recordCrypto.unwrap<PageAck>('page-ack', id, sealedAck) }
+    const ack = recordCrypto.unwrap<PageAck>('page-ack', id, sealedAck)
+    const outcome = recordCrypto.unwrap<{ outcome: HandoverOutcome }>('page-outcome', id, sealedOutcome)?.outcome
+    return { request, notifications, ack, outcome }
   }
 
   async addNotification(id: string, notification: Notification): Promise<void> {
@@ -107,6 +112,11 @@ export class PageStore {
   async addAck(id: string, ack: PageAck): Promise<void> {
     const { redis, recordCrypto } = this.#options
     await redis.hsetnx(this.#key(`facts:${id}`), 'ack', recordCrypto.wrap('page-ack', id, ack))
+  }
+
+  async addOutcome(id: string, outcome: HandoverOutcome): Promise<void> {
+    const { redis, recordCrypto } = this.#options
+    await redis.hsetnx(this.#key(`facts:${id}`), 'outcome', recordCrypto.wrap('page-outcome', id, { outcome }))
   }
 
   /** The ids of the pages that workers still follow. */

@@ -5,7 +5,7 @@
 import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Identity } from '../../../../core/roles.ts'
-import type { Notification } from '../../incidents.ts'
+import type { HandoverOutcome, Notification } from '../../incidents.ts'
 import type { PushService } from '../push/push.ts'
 
 /** The ways in which a person can be reached. */
@@ -28,6 +28,8 @@ export interface PageRequest extends Reach {
   personName: string
   text?: string | undefined
   incident?: { id: string; titles: Record<Language, string> } | undefined
+  /** The page asks the person to take `incident` over. */
+  isHandover?: true | undefined
   atMs: number
 }
 
@@ -42,10 +44,18 @@ export interface PageState {
   request: PageRequest
   notifications: Notification[]
   ack?: PageAck | undefined
+  /** How its handover has ended. An acknowledgement in Pushover only silences the phone, and accepts nothing. */
+  outcome?: HandoverOutcome | undefined
 }
 
 /** Facts are only ever added, so their number tells the newer of two states. */
-export const countFacts = ({ notifications, ack }: PageState): number => notifications.length + (ack ? 1 : 0)
+export const countFacts = ({ notifications, ack, outcome }: PageState): number =>
+  notifications.length + (ack ? 1 : 0) + (outcome ? 1 : 0)
+
+export const needsAnswer = ({ ack, outcome }: PageState): boolean => ack === undefined && outcome === undefined
+
+/** The sender of a handover is told if it has no answer after this time. */
+export const handoverReminderMinutes = 10
 
 /** A page that is sent later than this, as after a restore from a backup, would wake somebody for nothing. */
 export const followForMs = 3600_000
@@ -66,6 +76,8 @@ export interface Pages {
   get(id: string): Promise<PageState | undefined>
   /** The first acknowledgement counts. */
   acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void>
+  /** Brings the messages of a handover up to date with its incident. */
+  followHandover(id: string): Promise<void>
 }
 
 export const toPageCardKey = (id: string, account: Identity): string => `page.${id}.${account.replace(':', '.')}`

@@ -1,0 +1,141 @@
+/**
+ * Decides when a request for a missing role ("Ask an admin") also pages somebody, and whom.
+ *
+ * It pages during an incident, if the asker may use `page`. At any other time the request only waits in a channel; see
+ * ask-for-role.ts, which handles the button in both cases.
+ */
+import { isGroup } from '../../config/people-kinds.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
+import { type Action, type ActionId, type Message, opensForm, runAction } from '../../core/message.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Order } from '../../core/order.ts'
+import { type Identity, isRoleAtLeast, type Role, roles, roleToRequest } from '../../core/roles.ts'
+import { isComplete } from '../../syntax/repair-hint.ts'
+import type { Conversation } from '../alerts.ts'
+import type { DispatchServices } from '../events.ts'
+import { readLine, tryReadLine } from '../read-order.ts'
+import { toRoleScope } from '../rights.ts'
+
+export const askLabels = defineTexts({
+  en: {
+    viewer: 'Ask a colleague',
+    operator: 'Ask an operator',
+    admin: 'Ask an admin',
+    withStep: '{ask}: {step}',
+    pages: 'An incident is open, so "{ask}" pages {person}.',
+  },
+  es: {
+    viewer: 'Pedir a un colega',
+    operator: 'Pedir a un operador',
+    admin: 'Pedir a un administrador',
+    withStep: '{ask}: {step}',
+    pages: 'Hay un incidente abierto, así que «{ask}» le envía un aviso a {person}.',
+  },
+})
+
+export const toAskAction = (role: Role): ActionId => runAction(`ask ${role}`)
+
+/** A command that somebody wants a holder of `role` to run. */
+export interface Wish {
+  /** It means the same in every channel. */
+  line: string
+  cluster: string | undefined
+  role: Role
+}
+
+export interface RolePage {
+  /** A name of `people`, or an account that has none. */
+  person: string
+  incident: string
+}
+
+const maxIncidents = 50
+
+/** Returns whom the request pages and about which incident, or `undefined` if it pages nobody. */
+export async function findRolePage(
+  wish: Wish,
+  asker: Conversation,
+  services: DispatchServices,
+): Promise<RolePage | undefined> {
+  const { access, catalogue, student } = services
+  const pageCommand = catalogue.get('page')?.command
+  if (student || !pageCommand) return undefined
+
+  const incident = await findOpenIncident(wish.cluster, asker, services)
+  if (!incident) return undefined
+
+  const askerRole = await access.roleOf(asker.identity, { cluster: incident.cluster, channel: asker.target })
+  if (!isRoleAtLeast(askerRole, pageCommand.role)) return undefined
+
+  const person = await findHolder(wish, asker, services)
+  return person === undefined ? undefined : { person, incident: incident.id }
+}
+
+/** Returns the incident of the thread, or else the most urgent one. Planned maintenance is no reason to wake anybody. */
+async function findOpenIncident(cluster: string | undefined, asker: Conversation, services: DispatchServices) {
+  const { alerts, incidents, oncall } = services
+  const filter = { live: true, limit: maxIncidents }
+  const open = await incidents.list(cluster === undefined ? filter : { ...filter, cluster })
+  const unplanned = open.filter(({ announced }) => !announced || Date.parse(announced.until) <= oncall.now())
+  if (unplanned.length === 0) return undefined
+
+  const threadIncident = await alerts?.incidentOfThread(asker)
+  return (
+    unplanned.find(({ id }) => id === threadIncident) ??
+    unplanned.find(({ severity }) => severity === 'critical') ??
+    unplanned[0]
+  )
+}
+
+/** Returns the first reachable person who holds the role, trying the on-call rotation first. */
+async function findHolder(wish: Wish, asker: Conversation, services: DispatchServices): Promise<string | undefined> {
+  const { access, alerts, catalogue, channels, pages } = services
+  const { line, role, cluster = '' } = wish
+  const { command } = readLine(line, catalogue).entry
+
+  const holdsRole = async (account: Identity): Promise<boolean> => {
+    for (const channel of [asker.target, account, ...channels.posts(cluster)]) {
+      if (isRoleAtLeast(await access.roleOf(account, toRoleScope({ ...command, cluster }, channel)), role)) return true
+    }
+    return false
+  }
+
+  const onCall = (await alerts?.listPeopleOnCall()) ?? []
+  const grantees = access.grants.flatMap(({ who }) => who).filter((who) => !isGroup(who))
+  for (const person of new Set([...onCall, ...access.people.map(({ name }) => name), ...grantees])) {
+    for (const account of pages.reachOf(person).accounts) {
+      if (!access.samePerson(account, asker.identity) && (await holdsRole(account))) return person
+    }
+  }
+  return undefined
+}
+
+/**
+ * During an incident, adds "Ask an admin" to an answer whose first button needs a role that the reader lacks. This
+ * saves the reader from pressing that button only to be refused.
+ */
+export async function withPageButton(answer: Message, order: Order, services: DispatchServices): Promise<Message> {
+  const [step, ...otherActions] = answer.actions ?? []
+  if (!step || answer.abridged) return answer
+
+  const button = await bestEffort(createPageButton(step, order, services), 'only a button is lost')
+  return button ? { ...answer, actions: [step, button, ...otherActions] } : answer
+}
+
+async function createPageButton(step: Action, order: Order, services: DispatchServices): Promise<Action | undefined> {
+  const { access, catalogue, clusterNames } = services
+  const { cluster, language, requester: identity, target, thread } = order
+  if (step.line === undefined || opensForm(step.id) || cluster === '') return undefined
+
+  const command = tryReadLine(step.line, catalogue)?.entry.command
+  const role = command && roles.find((one) => one === roleToRequest(command))
+  if (!role || !isComplete(step.line, catalogue)) return undefined
+  if (isRoleAtLeast(await access.roleOf(identity, toRoleScope({ ...command, cluster }, target)), role)) return undefined
+
+  const needsCluster = clusterNames.length > 1 && !/\bcluster:/.test(step.line)
+  const line = needsCluster ? `${step.line} cluster:${cluster}` : step.line
+  if (!(await findRolePage({ line, cluster, role }, { identity, target, thread }, services))) return undefined
+
+  const labels = askLabels[language]
+  return { id: toAskAction(role), label: interpolate(labels.withStep, { ask: labels[role], step: step.label }), line }
+}
