@@ -103,9 +103,9 @@ type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 /** The resolver reads "admin" and "operator" as roles and never as names, so each needs a phrase of its own. */
 const listHandoverPhrases = (beginning: string): [string, string][] => [
-  [`${beginning} {colleague}`, 'person:{colleague} handover:true'],
-  [`${beginning} admin`, 'person:admin handover:true'],
-  [`${beginning} operator`, 'person:operator handover:true'],
+  [`${beginning} {colleague} (|{text})`, 'person:{colleague} text:{text} handover:true'],
+  [`${beginning} admin (|{text})`, 'person:admin text:{text} handover:true'],
+  [`${beginning} operator (|{text})`, 'person:operator text:{text} handover:true'],
 ]
 
 export default defineCommand({
@@ -237,7 +237,8 @@ function draftPage(
     person,
     personName,
     ...reach,
-    text: toPlainText(reason) || undefined,
+    // The rest of a sentence can begin with its comma: "hand this to ana, I am going to bed".
+    text: toPlainText(reason).replace(/^[,;]\s*/, '') || undefined,
     incident: incident && {
       id: incident.id,
       titles: { en: writeTitle(incident, 'en', context), es: writeTitle(incident, 'es', context) },

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { Card } from '../../src/core/cards/outbox.ts'
 import { commandButton } from '../../src/core/message.ts'
+import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../commands/fixtures/harness.ts'
-import { until } from '../until.ts'
 
 let site: CommandHarness
 let harness: CommandHarness
@@ -127,9 +127,10 @@ test('if the page is refused, the request still stands and the answer says that 
 
 test("a dead node's steps offer an operator to page an admin for the move", async () => {
   await site.machine(101, 'db1', { node: 'pve3' })
-  site.sim.cluster.powerOff('pve3')
+  cutPower(site.sim.cluster, site.sim.cluster.nodes[2]!)
+  await site.sim.cluster.clock.advance(360)
   const readSteps = (who: string) => harness.say('node recover pve3', who)
-  await until(async () => (await readSteps('operator')).actions?.length === 1, 'the steps')
+  expect((await readSteps('operator')).actions).toHaveLength(1)
 
   harness.incidents.begin('i-000001', { kind: 'node.lost', node: 'pve3' })
   expect((await readSteps('admin')).actions).toHaveLength(1)
