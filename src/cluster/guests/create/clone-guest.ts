@@ -18,7 +18,7 @@ import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
 import { type ChosenGuest, isLostRace, retryTakenVmid } from './create-guest.ts'
-import { isCreatedBy, jobMarker, listOwnTasks, verifyOwnGuest } from './own-guest.ts'
+import { isCreatedBy, jobMarker, listOwnTasks, verifyOwnGuest, withoutMarkers } from './own-guest.ts'
 
 export const ClonePayload = z.object({
   /** VMID of the VM or template to clone. */
@@ -67,7 +67,6 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
     return { node: findGuest(guests, String(payload.source), job.cluster).node }
   })
   const source = { node: sourceLocation.node, kind, vmid: payload.source }
-  const description = withExpiry(jobMarker(job.id), computeExpiry(context))
 
   async function clone({ vmid }: ChosenGuest, attempt: number): Promise<GuestRef> {
     const cloneTask = {
@@ -75,7 +74,10 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
       types: [taskType(source, 'clone')],
       id: String(payload.source),
       isOurs: (task: { upid: string; running: boolean }) => createsChosenVmid(context, source.node, vmid, task),
-      send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, source.node) }),
+      async send() {
+        const description = await buildDescription(context, source)
+        return proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, source.node) })
+      },
     }
     await waitForTask('clone', await startTaskOnce('clone', cloneTask, attempt))
     await runStep('check', () => verifyOwnGuest(context, { node, kind, vmid }), attempt)
@@ -85,6 +87,18 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   return context.inStorageTurn({ step: 'clone', load: 'copies' }, () =>
     retryTakenVmid(context, () => findStartedClone(context, source.node), clone),
   )
+}
+
+/**
+ * Builds the clone's description from the source's notes and this job's marker. Proxmox would copy the notes only if the
+ * call had no description. The source's own marker and expiry date are dropped, or the clone would count as another
+ * job's guest and expire with its source. Notes may hold passwords, so they are not stored in a step.
+ */
+async function buildDescription(context: CloneContext, source: GuestRef): Promise<string> {
+  const { description = '' } = await context.proxmox.guestConfig(source)
+  const notes = withExpiry(withoutMarkers(description), undefined)
+  // Proxmox renders notes as Markdown. The empty line keeps the marker out of a final list or table.
+  return withExpiry(`${notes}\n\n${jobMarker(context.job.id)}`, computeExpiry(context))
 }
 
 /** The options of the call, the same as in `qm clone`. */

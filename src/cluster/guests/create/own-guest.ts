@@ -30,6 +30,10 @@ const maxListedTasks = 500
 
 export const jobMarker = (job: string): string => `Quorum job ${job}`
 
+/** Removes the markers of all jobs from a description, wherever an edit has moved them. */
+export const withoutMarkers = (description: string): string =>
+  description.replace(new RegExp(`${jobMarker('j-\\S+')}\\n?`, 'g'), '')
+
 export const hasMarker = (config: GuestConfig | undefined, job: string): boolean =>
   config?.description?.includes(jobMarker(job)) ?? false
 
