@@ -12,6 +12,11 @@ import { describeBackup } from '../../src/cluster/backups/backups.ts'
 import { readGuestBackups } from '../../src/cluster/backups/ownership.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { describeConfig } from '../../src/cluster/guests/config-fields.ts'
+import {
+  describeConfiguredLogin,
+  describeUnreadAddress,
+  listConfiguredAddresses,
+} from '../../src/cluster/guests/configured-login.ts'
 import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
@@ -28,7 +33,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { isSwitchedOff, isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { findGuest, readResources } from '../../src/core/guests/find.ts'
 import { defineTexts, interpolate } from '../../src/core/language.ts'
-import { type Field, forPrograms, optionalField } from '../../src/core/message.ts'
+import { type Field, forPrograms, optionalField, withField } from '../../src/core/message.ts'
 import { bestEffort, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
@@ -146,7 +151,8 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
     if (!isNodeOffline || caller.pools !== undefined) throw error
 
-    const card = await explainGuest(context, await readGuestContext(context), args.guest)
+    const explanation = await explainGuest(context, await readGuestContext(context), args.guest)
+    const card = withField(explanation, asDetail(describeUnreadAddress(caller.language)))
     return { card: { ...card, error: forPrograms(toMessageError(strings, {}, error)) } }
   }
   const [details, muteFields, signals] = await Promise.all([
@@ -313,7 +319,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
     asDetail({ name: strings.labels.node, value: guest.node }),
     describeHa(facts, translate),
     ...optionalField(translate('lock'), config.lock),
-    ...optionalField(strings.guests.address, isRunning && describeAddresses(context, guest, details)),
+    ...describeAccess(context, facts, details),
     { name: translate('lastBackup'), value: describeLastBackup(context, details) },
     ...(details.testFields ?? optionalField(restoreTestTexts[caller.language].test, details.backups && unknown)),
     asDetail({ name: 'Snapshots', value: snapshotNames }),
@@ -328,6 +334,19 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
 function describeConsole({ proxmox, translate, services }: Context, guest: GuestRef): Field {
   if (services.isSimulated) return { name: translate('console'), value: translate('noConsole') }
   return { name: translate('console'), value: translate('open'), url: guestPageUrl(proxmox.webUrl, guest) }
+}
+
+/** Builds the fields for the address and the login. The configured address stands in if the guest reports none. */
+function describeAccess(context: Context, facts: GuestFacts, details: Details): Field[] {
+  const { services, caller } = context
+  const reported = details.addresses?.isKnown ? details.addresses.value : []
+  const configuredFields = describeConfiguredLogin(facts, reported, caller.language)
+  if (!isWorking(toCurrentGuest(facts))) return configuredFields
+
+  const name = services.strings[caller.language].guests.address
+  const reportedField: Field = { name, value: describeAddresses(context, facts.guest, details) }
+  const isReplaced = reported.length === 0 && listConfiguredAddresses(facts).length > 0
+  return [isReplaced ? forPrograms(reportedField) : reportedField, ...configuredFields]
 }
 
 function describeAddresses({ translate, services, caller }: Context, guest: Guest, { addresses }: Details): string {
