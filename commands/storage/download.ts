@@ -15,7 +15,9 @@ import {
   downloadLine,
   parseChecksum,
   parseDownloadUrl,
+  supportsDiskImages,
 } from '../../src/cluster/storage/download.ts'
+import { type Compression, decideUnpacking, toStoredName } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
 import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
@@ -26,6 +28,7 @@ import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
+import { isDiskImage } from '../../src/core/values/disk-images.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import storageDownload from '../../workers/storage/storage-download.ts'
 
@@ -38,7 +41,7 @@ const text = defineTexts({
       url: 'URL, or a template name from `storage templates`',
       storage: 'Target storage. Default: a shared one that supports the file',
       name: 'File name. Default: the name in the URL',
-      checksum: 'Expected checksum: md5, sha1, sha256 or sha512',
+      checksum: 'Checksum of the file at the URL: md5, sha1, sha256 or sha512',
       node: 'Node that downloads it',
     },
     strings: {
@@ -46,6 +49,8 @@ const text = defineTexts({
       free: 'Free space',
       file: 'File',
       sum: 'Checksum',
+      packed: 'Packed',
+      unpacks: '{compression}. Proxmox unpacks it. A checksum must be that of the packed file.',
       noSum:
         "No checksum given, so the file cannot be verified. To verify it, add checksum: with the value from the publisher's page.",
       plain: 'http is not encrypted: without a checksum, somebody could replace the file unnoticed.',
@@ -61,6 +66,22 @@ const text = defineTexts({
       'what-content': {
         says: 'Unknown file type: {name}. Supported are .iso, .img, .tar.gz, .tar.xz, .tar.zst, .qcow2, .raw, .vmdk and .ova.',
         hint: 'storage download {url} name:NAME.iso',
+      },
+      'packed-disk': {
+        says: 'This disk image is packed (.{ending}), and Proxmox unpacks only ISO images.',
+        hint: 'Use the URL of an unpacked image. Or unpack it yourself, and upload it in Proxmox under "Import".',
+      },
+      'unknown-packing': {
+        says: 'Proxmox cannot unpack .{ending}, only .gz, .bz2, .zst and .lzo. No VM boots from a packed image.',
+        hint: 'Use the URL of an unpacked image. Or unpack it yourself, and upload it in Proxmox.',
+      },
+      'unpacking-too-new': {
+        says: 'Unpacking .{ending} needs Proxmox VE {needed} or newer. No VM boots from a packed image.',
+        hint: 'Use the URL of an unpacked image. Or unpack it yourself, and upload it in Proxmox.',
+      },
+      'disk-images-too-new': {
+        says: 'Downloading a disk image needs Proxmox VE 8.4 or newer.',
+        hint: 'help storage download',
       },
       'bad-checksum': {
         says: 'A checksum cannot have {length} digits: md5 has 32, sha1 40, sha256 64, sha512 128.',
@@ -80,7 +101,7 @@ const text = defineTexts({
       url: 'URL, o un nombre de plantilla de `storage templates`',
       storage: 'Almacenamiento de destino. Por defecto: uno compartido que admita el archivo',
       name: 'Nombre del archivo. Por defecto: el de la URL',
-      checksum: 'Suma de verificación esperada: md5, sha1, sha256 o sha512',
+      checksum: 'Suma de verificación del archivo de la URL: md5, sha1, sha256 o sha512',
       node: 'Nodo que lo descarga',
     },
     strings: {
@@ -88,6 +109,8 @@ const text = defineTexts({
       free: 'Espacio libre',
       file: 'Archivo',
       sum: 'Suma de verificación',
+      packed: 'Comprimido',
+      unpacks: '{compression}. Proxmox lo descomprime. La suma de verificación debe ser la del archivo comprimido.',
       noSum:
         'No se dio una suma de verificación, así que el archivo no se puede verificar. Para verificarlo, agrega checksum: con el valor de la página de quien lo publica.',
       plain:
@@ -104,6 +127,22 @@ const text = defineTexts({
       'what-content': {
         says: 'Tipo de archivo desconocido: {name}. Se admiten .iso, .img, .tar.gz, .tar.xz, .tar.zst, .qcow2, .raw, .vmdk y .ova.',
         hint: 'storage download {url} name:NOMBRE.iso',
+      },
+      'packed-disk': {
+        says: 'Esta imagen de disco está comprimida (.{ending}), y Proxmox solo descomprime imágenes ISO.',
+        hint: 'Usa la URL de una imagen sin comprimir. O descomprímela tú y súbela en Proxmox, en «Import».',
+      },
+      'unknown-packing': {
+        says: 'Proxmox no puede descomprimir .{ending}, solo .gz, .bz2, .zst y .lzo. Ninguna VM arranca desde una imagen comprimida.',
+        hint: 'Usa la URL de una imagen sin comprimir. O descomprímela tú y súbela en Proxmox.',
+      },
+      'unpacking-too-new': {
+        says: 'Descomprimir .{ending} requiere Proxmox VE {needed} o posterior. Ninguna VM arranca desde una imagen comprimida.',
+        hint: 'Usa la URL de una imagen sin comprimir. O descomprímela tú y súbela en Proxmox.',
+      },
+      'disk-images-too-new': {
+        says: 'Descargar una imagen de disco requiere Proxmox VE 8.4 o posterior.',
+        hint: 'help storage download',
       },
       'bad-checksum': {
         says: 'Una suma de verificación no puede tener {length} dígitos: md5 tiene 32, sha1 40, sha256 64, sha512 128.',
@@ -152,6 +191,8 @@ export default defineCommand({
       plans: 'storage-download',
     },
     { input: 'storage download debian-13-standard_13.6-1_amd64.tar.zst', plans: 'storage-download' },
+    { input: 'storage download https://example.com/firewall.iso.bz2', plans: 'storage-download' },
+    { input: 'storage download https://example.com/firewall.iso.xz', refuses: 'unknown-packing' },
     { input: 'storage download https://example.com/download', refuses: 'what-content' },
     { input: 'storage download ftp://example.com/a.iso', refuses: 'bad-url' },
     { input: 'storage download https://example.com/a.iso checksum:abc', refuses: 'bad-checksum' },
@@ -170,15 +211,16 @@ export default defineCommand({
     // What is not a URL is taken as the name of a container template.
     const url = args.url.trim()
     const address = parseDownloadUrl(url)
-    const name = address
-      ? chooseFileName(address, args.name)
-      : await requireTemplate(context, url, namedNode ?? onlineNode)
+    const { name, compression }: StoredFile = address
+      ? await planStoredFile(context, address, args.name)
+      : { name: await requireTemplate(context, url, namedNode ?? onlineNode) }
     const content = address ? detectContentType(name) : 'vztmpl'
     if (!content) throw userError('what-content', { name, url })
     const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
 
     const candidates = markOfflineStorages(storages, nodes)
       .filter((storage) => storage.status === 'available' && storage.content.includes(content))
+      .filter(({ type }) => type !== 'esxi')
       .filter(({ node }) => namedNode === undefined || node === namedNode)
       .sort(compareSharedFirst)
     const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
@@ -192,6 +234,7 @@ export default defineCommand({
       { name: labels.node, value: node },
     ]
     if (total !== undefined) fields.push({ name: translate('free'), value: formatSize(total - used) })
+    if (compression) fields.push({ name: translate('packed'), value: translate('unpacks', { compression }) })
     if (checksum) fields.push({ name: translate('sum'), value: `${checksum.algorithm} ${checksum.sum}` })
 
     const warnings: string[] = []
@@ -201,7 +244,7 @@ export default defineCommand({
     }
 
     const from = address ? { url } : { template: name }
-    return planJob(storageDownload.job({ node, storage, content, name, checksum, from }), {
+    return planJob(storageDownload.job({ node, storage, content, name, checksum, compression, from }), {
       title: translate('title', { name, storage }),
       node,
       fields,
@@ -209,7 +252,7 @@ export default defineCommand({
       explain: {
         shell: [
           address
-            ? downloadLine({ node, storage, content, name, url, checksum })
+            ? downloadLine({ node, storage, content, name, url, checksum, compression })
             : shellLine`pveam download ${storage} ${name}`,
         ],
         clicks: [
@@ -221,6 +264,36 @@ export default defineCommand({
     })
   },
 })
+
+interface StoredFile {
+  name: string
+  /** Set if Proxmox has to unpack the download. */
+  compression?: Compression
+}
+
+/** Decides what a URL becomes on the storage. @throws UserError if this Proxmox cannot make a usable file of it */
+async function planStoredFile(
+  { proxmox }: CommonPlanContext,
+  url: URL,
+  typedName: string | undefined,
+): Promise<StoredFile> {
+  const { version } = await proxmox.capabilities()
+  const fileName = chooseFileName(url, typedName)
+  const name = toStoredName(fileName)
+
+  const unpacking = decideUnpacking(url, fileName, version)
+  switch (unpacking.kind) {
+    case 'not-packed':
+      if (isDiskImage(name) && !supportsDiskImages(version)) throw downloadError('disk-images-too-new')
+      return { name }
+    case 'unpacked':
+      return { name, compression: unpacking.compression }
+    case 'needs-newer-version':
+      throw downloadError('unpacking-too-new', { ending: unpacking.ending, needed: unpacking.needed })
+    default:
+      throw downloadError(unpacking.kind, { ending: unpacking.ending })
+  }
+}
 
 /** Returns the name if Proxmox offers such a container template. @throws UserError `bad-url` */
 async function requireTemplate(

@@ -2,16 +2,19 @@
  * Lets a node download an ISO image, a container template or a disk image to a storage.
  *
  * The source is a URL or an entry in Proxmox's list of templates. A URL is checked first, because Proxmox would save a
- * web page as an ISO image, and so that a file that does not fit is refused early.
+ * web page or a packed file as an ISO image, and so that a file that does not fit is refused early.
  *
  * After a crash the download task is found again by the name of the file.
  */
 import { z } from 'zod'
+import { compressions, findAnnouncedPacking } from '../../src/cluster/storage/packed-files.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { formButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
+import { isDiskImage } from '../../src/core/values/disk-images.ts'
 import { defineWorker, type Leftover, type OutcomeWith, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 
@@ -21,12 +24,14 @@ const Download = z.object({
   content: z.enum(['iso', 'vztmpl', 'import']),
   name: z.string(),
   checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
+  /** Proxmox unpacks the file after it has verified the checksum. */
+  compression: z.enum(compressions).optional(),
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 
 export const downloadEffect = (
   proxmox: ProxmoxWriter,
-  { node, storage, content, name, checksum, from }: z.output<typeof Download>,
+  { node, storage, content, name, checksum, compression, from }: z.output<typeof Download>,
 ): TaskEffect => ({
   node,
   types: ['download'],
@@ -37,6 +42,7 @@ export const downloadEffect = (
           content,
           filename: name,
           url: from.url,
+          compression,
           checksum: checksum?.sum,
           'checksum-algorithm': checksum?.algorithm,
         })
@@ -69,11 +75,16 @@ export default defineWorker({
       strings: {
         verified: 'Checksum verified',
         unverified: 'The file was not verified: no checksum was given.',
+        createVm: 'Create a VM from it',
       },
       errors: {
         'is-html': {
           says: 'The URL is a web page ({mime}), not a file.',
           hint: 'Copy the URL of the download link on that page, then: storage download URL',
+        },
+        'is-packed': {
+          says: 'The server sends a packed file (.{ending}), from which no VM boots. Nothing was downloaded.',
+          hint: 'storage download {url} name:{name}.{ending}   # unpacks it if Proxmox can',
         },
         'too-big': {
           says: 'The file has {size}, but {storage} has only {free} free.',
@@ -87,11 +98,16 @@ export default defineWorker({
       strings: {
         verified: 'Suma de verificación correcta',
         unverified: 'El archivo no se verificó: no se dio una suma de verificación.',
+        createVm: 'Crear una VM con ella',
       },
       errors: {
         'is-html': {
           says: 'La URL es una página web ({mime}), no un archivo.',
           hint: 'Copia la URL del enlace de descarga de esa página, y luego: storage download URL',
+        },
+        'is-packed': {
+          says: 'El servidor envía un archivo comprimido (.{ending}), desde el que ninguna VM arranca. No se descargó nada.',
+          hint: 'storage download {url} name:{name}.{ending}   # lo descomprime si Proxmox puede',
         },
         'too-big': {
           says: 'El archivo ocupa {size}, pero {storage} solo tiene {free} libres.',
@@ -101,13 +117,20 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate, userError }) {
-    const { node, storage, content, name, checksum, from } = payload
+    const { node, storage, content, name, checksum, compression, from } = payload
     const volid = `${storage}:${content}/${name}`
 
     await runStep('look', async () => {
       if (!('url' in from)) return
-      const { mime, size } = await proxmox.urlFacts(node, from.url)
+      const announced = await proxmox.urlFacts(node, from.url)
+      const { mime, size } = announced
       if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw userError('is-html', { mime })
+
+      // A URL such as `/download?id=7` does not show that its file is packed. A container template is meant to be.
+      const ending = findAnnouncedPacking(announced)
+      const wouldStayPacked = ending !== undefined && compression === undefined && content !== 'vztmpl'
+      if (wouldStayPacked) throw userError('is-packed', { ending, name, url: from.url })
+
       if (size === undefined) return
       await addCardFields([{ name: strings.labels.size, value: formatSize(size) }])
 
@@ -134,6 +157,13 @@ export default defineWorker({
       // Proxmox verifies a template by the checksum in its own list.
       const isVerified = checksum !== undefined || 'template' in from
       outcome.warnings = isVerified ? [] : [translate('unverified')]
+
+      if (isDiskImage(name)) {
+        // Another node's local storage may have a different file under this volume id, so the line then names the node.
+        const isShared = (await proxmox.resources()).storages.some((entry) => entry.storage === storage && entry.shared)
+        const line = isShared ? `vm create image:${volid}` : `vm create image:${volid} node:${node}`
+        outcome.actions = [formButton(line, translate('createVm'))]
+      }
       return outcome
     })
   },

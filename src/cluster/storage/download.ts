@@ -7,6 +7,7 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
+import { isVersionAtLeast, type Version } from '../../proxmox/replies/cluster.ts'
 
 /** Loopback, link-local and unspecified addresses. */
 const isLocalHost = (host: string) =>
@@ -30,10 +31,12 @@ export function parseDownloadUrl(typedUrl: string): URL | undefined {
  */
 export function chooseFileName(url: URL, typedName: string | undefined): string {
   const lastSegment = url.pathname.split('/').at(-1) ?? ''
-  return (typedName ?? decodeIfValid(lastSegment)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
+  const name = (typedName ?? decodeIfValid(lastSegment)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
+  // Proxmox accepts the ending of a disk image only in lower case.
+  return detectContentType(name) === 'import' ? name.replace(/\.\w+$/, (ending) => ending.toLowerCase()) : name
 }
 
-function decodeIfValid(text: string): string {
+export function decodeIfValid(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
@@ -47,6 +50,9 @@ export function detectContentType(name: string): 'iso' | 'vztmpl' | 'import' | u
   if (/.\.tar\.(gz|xz|zst|bz2)$/i.test(name)) return 'vztmpl'
   return /.\.(qcow2|raw|vmdk|ova)$/i.test(name) ? 'import' : undefined
 }
+
+/** Returns whether Proxmox can download a single disk image, and create a VM from it. */
+export const supportsDiskImages = (version: Version): boolean => isVersionAtLeast(version, { major: 8, minor: 4 })
 
 const algorithmByHexLength: Readonly<Record<number, string>> = {
   32: 'md5',
@@ -75,10 +81,18 @@ interface Download {
   name: string
   url: string
   checksum?: Checksum | undefined
+  compression?: string | undefined
 }
 
-export function downloadLine({ node, storage, content, name, url, checksum }: Download): string {
+export function downloadLine({ node, storage, content, name, url, checksum, compression }: Download): string {
   const path = quoteForShell(`/nodes/${node}/storage/${storage}/download-url`)
-  const params = { content, filename: name, url, 'checksum-algorithm': checksum?.algorithm, checksum: checksum?.sum }
+  const params = {
+    content,
+    filename: name,
+    url,
+    compression,
+    'checksum-algorithm': checksum?.algorithm,
+    checksum: checksum?.sum,
+  }
   return `pvesh create ${path} ${shellOptions(params)}`
 }

@@ -6,6 +6,7 @@
  * type of a file follows from its name. Files are compared by name only.
  */
 import { detectContentType, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
+import { decideUnpacking } from '../../cluster/storage/packed-files.ts'
 import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.ts'
@@ -39,6 +40,10 @@ function planDownload(download: Download, blueprint: Blueprint, current: ApplyFa
   const takesFile = planned?.type !== 'ceph' && allowedContent.includes(content)
   if (!takesFile) return impossible(title, 'not-taken', { storage, content })
 
+  const unpacking = decideUnpacking(new URL(url), name, current.version)
+  if ('ending' in unpacking) return impossible(title, 'stays-packed', { ending: unpacking.ending })
+  const compression = unpacking.kind === 'unpacked' ? unpacking.compression : undefined
+
   const node = existing?.node ?? planned?.nodes?.[0] ?? blueprint.cluster?.first ?? ''
   const checksum = download.checksum === undefined ? undefined : parseChecksum(download.checksum)
 
@@ -47,8 +52,8 @@ function planDownload(download: Download, blueprint: Blueprint, current: ApplyFa
 
   return todo(title, {
     worker: 'storage-download',
-    payload: { node, storage, content, name, from: { url }, checksum },
+    payload: { node, storage, content, name, from: { url }, checksum, compression },
     command,
-    shell: downloadLine({ node, storage, content, name, url, checksum }),
+    shell: downloadLine({ node, storage, content, name, url, checksum, compression }),
   })
 }

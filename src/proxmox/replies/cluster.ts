@@ -15,6 +15,9 @@ export interface Version {
   minor: number
 }
 
+export const isVersionAtLeast = ({ major, minor }: Version, first: Pick<Version, 'major' | 'minor'>): boolean =>
+  major > first.major || (major === first.major && minor >= first.minor)
+
 export const VersionReply: z.ZodType<Version> = z.object({ version: Text }).transform(({ version }) => {
   const [major = 0, minor = 0] = version.split(/[.-]/).map(Number)
   return { version, major, minor }

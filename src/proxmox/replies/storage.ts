@@ -138,8 +138,8 @@ export const AppliancesReply = z.array(Appliance)
 
 /** Type and bytes of a file that can be downloaded. */
 export const UrlFactsReply = z
-  .object({ mimetype: z.string().optional(), size: Num.optional() })
-  .transform(({ mimetype, size }) => omitUndefined({ mime: mimetype, size }))
+  .object({ filename: z.string().optional(), mimetype: z.string().optional(), size: Num.optional() })
+  .transform(({ filename, mimetype, size }) => omitUndefined({ filename, mime: mimetype, size }))
 
 /** What a server, an array or a node offers to become a storage. */
 export type Scan = 'nfs' | 'cifs' | 'iscsi' | 'lvm' | 'lvmthin' | 'zfs'

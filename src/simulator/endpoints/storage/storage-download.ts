@@ -1,7 +1,8 @@
 /**
  * `download-url` and `upload`. Nothing is really downloaded: the size depends on the URL only. To test errors: a host in
  * `.invalid` cannot be resolved, one in 127.0.0.0/8 refuses the connection, a path with `404` is not found, and a checksum of
- * one repeated digit does not match. A URL with `notimage` is no qcow2 image.
+ * one repeated digit does not match. A URL with `notimage` is no qcow2 image, and one with `packed` announces a
+ * file in gzip format.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
@@ -24,6 +25,7 @@ export const routes: Routes = {
 /** A line of wget's `--progress=dot:giga`: 32 dots of one MiB. */
 const BYTES_PER_LOG_LINE = 32 * MIB
 const BYTES_PER_SECOND = 110 * MIB
+const UNPACKED_SIZE_FACTOR = 2
 
 /** A file that a download or an upload is about to write. */
 export interface IncomingFile {
@@ -73,7 +75,7 @@ function download(ctx: Context): Json {
   const file = readIncomingFile(ctx)
   const url = ctx.str('url')
   const exists = file.backing.volumes.some((volume) => volume.name === file.name)
-  if (!exists) return startDownload(ctx, file, url, ctx.optStr('checksum'))
+  if (!exists) return startDownload(ctx, file, url, ctx.optStr('checksum'), ctx.optStr('compression'))
 
   return ctx.task('download', fileName(file), async (task) => {
     task.log(`downloading ${url} to ${file.path}`)
@@ -84,22 +86,40 @@ function download(ctx: Context): Json {
 const fileName = ({ name }: IncomingFile): string => name.slice(name.indexOf('/') + 1)
 
 /** The task that downloads a file. It replaces an existing one. */
-export function startDownload(ctx: Context, file: IncomingFile, url: string, checksum: string | undefined): Json {
+export function startDownload(
+  ctx: Context,
+  file: IncomingFile,
+  url: string,
+  checksum: string | undefined,
+  compression?: string,
+): Json {
   return ctx.task('download', fileName(file), async (task) => {
+    if (compression !== undefined) checkCompression(file, compression)
     task.log(`downloading ${url} to ${file.path}`)
     const size = sizeOfDownload(url)
 
     await fetchFile(ctx, task, file, url, size)
     if (checksum !== undefined) await verifyChecksum(task, checksum)
+    if (compression !== undefined) {
+      const downloaded = temporaryPath(file, task)
+      task.log(`decompressing ${downloaded} to ${downloaded.replace('.tmp_dwnl.', '.tmp_dcom.')}`)
+    }
     if (file.name.endsWith('.qcow2') && url.includes('notimage')) {
       throw fail(
         `failed to verify file: qemu-img: Could not open '${temporaryPath(file, task)}': Image is not in qcow2 format`,
       )
     }
 
-    storeFile(ctx, file, size)
+    storeFile(ctx, file, compression === undefined ? size : size * UNPACKED_SIZE_FACTOR)
     task.log(`download of '${url}' to '${file.path}' finished`)
   })
+}
+
+/** Proxmox accepts any value in the request, and checks it only in the task. */
+function checkCompression({ name }: IncomingFile, compression: string): void {
+  const [content] = name.split('/')
+  if (content !== 'iso') throw fail(`decompression not supported for ${content}`)
+  if (!['gz', 'lzo', 'zst', 'bz2'].includes(compression)) throw fail('no decompression method found')
 }
 
 /** The name ends with the process id of the task. */
@@ -211,5 +231,6 @@ function urlMetadata(ctx: Context): Json {
   const isPage = /\.html?$|\/$/.test(pathname) || pathname.includes('page')
   const filename = pathname.split('/').at(-1) ?? ''
   if (isPage) return { filename, mimetype: 'text/html', size: 18_423 }
-  return { filename, mimetype: 'application/octet-stream', size: sizeOfDownload(url) }
+  const mimetype = pathname.includes('packed') ? 'application/gzip' : 'application/octet-stream'
+  return { filename, mimetype, size: sizeOfDownload(url) }
 }

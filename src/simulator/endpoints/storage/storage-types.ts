@@ -232,8 +232,8 @@ function parseFileName(name: string): VolumeName | undefined {
   }
   if (folder === 'snippets') return { content: 'snippets', format: 'snippet' }
   if (folder === 'import') {
-    const [, kind] = /\.(ova|ovf|qcow2|raw|vmdk)$/i.exec(file) ?? []
-    return kind === undefined ? undefined : { content: 'import', format: kind.toLowerCase() }
+    const [, kind] = /\.(ova|ovf|qcow2|raw|vmdk)$/.exec(file) ?? []
+    return kind === undefined ? undefined : { content: 'import', format: kind }
   }
   if (folder !== 'backup') return undefined
 
