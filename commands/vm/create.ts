@@ -3,7 +3,7 @@
  * workers, by where the VM's system comes from:
  *
  * - `template:` vm-from-template clones an installed VM.
- * - `image:` guest-provision imports a cloud image, which cloud-init configures at the first boot.
+ * - `image:` guest-provision imports a cloud image, official or from a storage, which cloud-init configures.
  * - Otherwise vm-create makes an empty disk, on which somebody installs from `iso:`. This file has that plan.
  *
  * A preset chooses the virtual hardware. Windows has no drivers for Proxmox's VirtIO disks, so it gets a second CD-ROM
@@ -27,7 +27,7 @@ import {
   wantsDrivers,
   warnOfWindowsImage,
 } from '../../src/cluster/guests/create/presets.ts'
-import { imageErrors, planFromImage } from '../../src/cluster/guests/create/provision.ts'
+import { findImage, imageErrors, planFromImage } from '../../src/cluster/guests/create/provision.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { findDrivers, type Iso, suggestPreset } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
@@ -49,7 +49,7 @@ const argsSchema = z.object({
   memory: arg.size({ bare: 'M' }).optional(),
   disk: arg.disk().optional(),
   iso: arg.iso().optional(),
-  image: arg.choice(cloudImageNames).optional(),
+  image: arg.image(cloudImageNames).optional(),
   template: arg.vmTemplate().optional(),
   user: arg.word().optional(),
   ...newGuestArgs,
@@ -70,7 +70,7 @@ const text = defineTexts({
       memory: 'Memory. Default: 2G (Windows: 4G)',
       disk: 'Disk size, such as 32G or Storage:32G. Default: 32G (Windows: 64G)',
       iso: 'ISO image to install from',
-      image: 'Cloud image: ready without an installation',
+      image: 'Cloud image, or a disk image on a storage: ready without an installation',
       template: 'VM template to clone',
       user: 'User that cloud-init creates',
       ...guestsEn.newGuestArgs,
@@ -90,6 +90,8 @@ const text = defineTexts({
       tooSmall: 'Windows 11 cannot be installed with less than {cores} cores, {memory} of memory and a {disk} disk.',
       noAgent:
         'This image comes without a guest agent, so an address from DHCP may stay unknown. ip: sets a fixed one.',
+      unknownImage:
+        '{volid} gets its user, key and address only if it has cloud-init. Without a guest agent, an address from DHCP stays unknown.',
       clickImage:
         'Click "Create VM"; under Disks "Import" {volid}; then add a CloudInit drive and fill in "Cloud-Init"',
       rawTpm: 'Before Proxmox VE 9.1, a VM with a TPM on {storage} cannot have snapshots. Backups work.',
@@ -137,7 +139,7 @@ const text = defineTexts({
       memory: 'Memoria. Por defecto: 2G (Windows: 4G)',
       disk: 'Tamaño del disco, como 32G o Storage:32G. Por defecto: 32G (Windows: 64G)',
       iso: 'Imagen ISO desde la que se instala',
-      image: 'Imagen cloud: lista sin instalación',
+      image: 'Imagen cloud, o una imagen de disco de un almacenamiento: lista sin instalación',
       template: 'Plantilla de VM que se clona',
       user: 'Usuario que crea cloud-init',
       ...guestsEs.newGuestArgs,
@@ -159,6 +161,8 @@ const text = defineTexts({
         'Windows 11 no se puede instalar con menos de {cores} núcleos, {memory} de memoria y un disco de {disk}.',
       noAgent:
         'Esta imagen no trae guest agent, así que una dirección de DHCP puede quedar desconocida. ip: asigna una fija.',
+      unknownImage:
+        '{volid} solo recibe su usuario, clave y dirección si trae cloud-init. Sin un guest agent, una dirección de DHCP queda desconocida.',
       clickImage:
         'Clic en «Create VM»; en Disks, «Import» {volid}; luego agrega una unidad CloudInit y llena «Cloud-Init»',
       rawTpm:
@@ -263,6 +267,7 @@ export default defineCommand({
     { input: 'vm create web6 template:debian-12-template cores:2 memory:4G', plans: 'vm-from-template' },
     { input: 'vm create web6 template:web1', refuses: 'not-a-vm-template' },
     { input: 'vm create web5 image:debian-13 key:hello', refuses: 'bad-key' },
+    { input: 'vm create web5 image:missing.qcow2', refuses: 'no-such-image' },
     { input: 'vm create web5 user:ana', refuses: 'needs-image' },
     { input: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
     { input: 'vm create', asks: true },
@@ -275,13 +280,16 @@ export default defineCommand({
     if (source.kind === 'template') return planFromTemplate(context, source.template, vmFromTemplate)
 
     const defaults = presetDefaults[args.preset]
+    const image = source.kind === 'image' ? await findImage(context, source.image) : undefined
+    const stored = image?.kind === 'stored' ? image : undefined
     const planned = await planNewGuest(context, 'qemu', {
       cores: args.cores ?? defaults.cores,
       memory: args.memory ?? defaults.memoryMiB * MiB,
-      disk: args.disk ?? { bytes: defaults.diskGiB * GiB },
+      disk: args.disk ?? { bytes: Math.max(defaults.diskGiB * GiB, stored?.bytes ?? 0) },
       iso: args.iso ?? defaults.iso,
+      nodes: stored?.nodes,
     })
-    if (source.kind === 'image') return planFromImage(context, planned, source.image, guestProvision)
+    if (image) return planFromImage(context, planned, image, guestProvision)
     return planEmptyVm(context, planned)
   },
 })

@@ -241,7 +241,7 @@ function withValue(field: FormField, initialValue: string, offered: readonly Cho
   const value = offered.find(({ typed }) => typed === initialValue)?.value ?? initialValue
   if (!field.options) return { ...field, value }
 
-  const hasFixedOptions = facts.options !== undefined
+  const hasFixedOptions = facts.options !== undefined && facts.names === undefined
   const isListed = offered.some((choice) => choice.value === value)
   if (hasFixedOptions || isListed || value.length > maxOptionLength) return { ...field, value }
 
@@ -308,8 +308,10 @@ async function listOptions(
   proxmox: ProxmoxPort | undefined,
   own: OwnNames | undefined,
 ): Promise<Choice[]> {
-  if (facts.options) return facts.options.map((value) => ({ value, label: labelOption(entry, value, language) }))
+  const fixed = facts.options?.map((value) => ({ value, label: labelOption(entry, value, language) }))
+  if (fixed && facts.names === undefined) return fixed
 
   const offered = await bestEffort(choices(facts, proxmox, own), 'the value can still be typed', [])
-  return offered.length < longListLength ? offered : []
+  if (offered.length >= longListLength) return []
+  return offered.map((choice) => fixed?.find(({ value }) => value === choice.value) ?? choice)
 }

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
 import type { Values } from '../core/placeholders.ts'
-import { describeArg, findArg } from '../core/values/args.ts'
+import { describeArg, findArg, listAcceptedOptions } from '../core/values/args.ts'
 import { findAmbiguousNumber } from '../core/values/number.ts'
 import { Assignment, type GivenArguments, type ReadArguments, unknownArgument } from './assignment.ts'
 import type { Token } from './tokenize.ts'
@@ -64,7 +64,8 @@ function listValueFaults({ values }: WithValues, command: Command): UserError[] 
 }
 
 function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserError {
-  const { kind, longest, min, max, options } = describeArg(schema)
+  const facts = describeArg(schema)
+  const { kind, longest, min, max, options } = facts
   const most = kind === 'name' ? (max ?? longest) : longest
   if (typed.length > longest) return new UserError('long-argument', { arg, length: typed.length, most })
 
@@ -82,7 +83,7 @@ function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserErr
   }
   if (min !== undefined) values.min = min
   if (max !== undefined) values.max = max
-  if (options !== undefined) values.options = options.join(', ')
+  if (options !== undefined) values.options = listAcceptedOptions(facts).join(', ')
   return new UserError('bad-argument', values)
 }
 

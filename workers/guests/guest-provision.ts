@@ -8,6 +8,7 @@
  * so a person's retry of a failed job also continues with that guest instead of creating a second one.
  */
 import { z } from 'zod'
+import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { describeStartedGuest, startNewGuest, waitForAddress } from '../../src/cluster/guests/create/first-start.ts'
 import { describeCreationLeftovers } from '../../src/cluster/guests/create/left-guests.ts'
@@ -19,7 +20,8 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { createPermissions, guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { known } from '../../src/core/observed.ts'
+import { bestEffort, known } from '../../src/core/observed.ts'
+import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import storageDownload, { describeLeftFile, downloadEffect } from '../storage/storage-download.ts'
 
@@ -67,6 +69,7 @@ export default defineWorker({
         address: 'Wait for its IP address',
       },
       done: '{guest} created on {node}',
+      strings: { actualDisk: 'Actual disk size', largerImage: '{size}, the size of its image. A disk cannot shrink.' },
     },
     es: {
       steps: {
@@ -78,10 +81,14 @@ export default defineWorker({
         address: 'Esperar su dirección IP',
       },
       done: 'Se creó {guest} en {node}',
+      strings: {
+        actualDisk: 'Tamaño real del disco',
+        largerImage: '{size}, el de su imagen. Un disco no se puede reducir.',
+      },
     },
   },
   async run(context) {
-    const { payload, proxmox, runStep, startTaskOnce, waitForTask, strings } = context
+    const { payload, proxmox, runStep, startTaskOnce, waitForTask, strings, translate } = context
     const { kind, name, params, download, diskBytes, user } = payload
 
     const guest = await resumeOrCreate(context, async () => {
@@ -92,7 +99,15 @@ export default defineWorker({
     const values = { guest: guestTitle({ ...guest, name }), node }
 
     const fields = await scheduleExpiry(context, { ...guest, name })
-    if (diskBytes !== undefined) await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
+    if (diskBytes !== undefined) {
+      await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
+
+      // Proxmox lists only the size of an image's file, so the plan cannot know that the disk inside is larger.
+      const config = await bestEffort(proxmox.guestConfig(guest), 'it only adds a note to the card')
+      const bytes = parseConfig(config ?? {}).disks.find(({ key }) => key === 'scsi0')?.bytes ?? 0
+      if (bytes > diskBytes)
+        fields.push({ name: translate('actualDisk'), value: translate('largerImage', { size: formatSize(bytes) }) })
+    }
     if (!payload.start)
       return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, strings)] }
 

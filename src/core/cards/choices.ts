@@ -12,6 +12,7 @@ import { bestEffort, observe } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import type { Services } from '../services.ts'
 import type { ArgFacts } from '../values/args.ts'
+import { holdsDiskImages, isDiskImage } from '../values/disk-images.ts'
 
 /** A value that a form or the completion offers for an argument. */
 export interface Choice {
@@ -30,6 +31,7 @@ const toSortedChoices = (values: readonly string[]): Choice[] => [...new Set(val
 
 /** Lists what the cluster offers for an argument. For most kinds, such as a size, it offers nothing. */
 export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined, own?: OwnNames): Promise<Choice[]> {
+  if (facts.names === 'image') return [...(facts.options ?? []), ...(await listDiskImages(proxmox))].map(toChoice)
   if (facts.kind === 'boolean' || facts.kind === 'choice') return (facts.options ?? []).map(toChoice)
   if (!proxmox) return facts.names === 'host' ? (own?.hosts ?? []).map(({ name }) => toChoice(name)) : []
 
@@ -151,21 +153,41 @@ async function listContainerTemplates(proxmox: ProxmoxPort): Promise<string[]> {
   return appliances.filter(({ section }) => section === 'system').map(({ template }) => template.split('_')[0]!)
 }
 
+const toFileName = (volid: string): string => volid.slice(volid.lastIndexOf('/') + 1)
+
 async function listIsoImages(
   proxmox: ProxmoxPort,
   { storages }: Resources,
 ): Promise<{ names: string[]; isComplete: boolean }> {
-  const isoStorages = storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
+  const { volids, isComplete } = await listFiles(proxmox, storages, 'iso')
+  return { names: [...new Set(volids.map(toFileName))], isComplete }
+}
+
+/** Lists disk images by file name, or by volume id where storages with different names have that file. */
+async function listDiskImages(proxmox: ProxmoxPort | undefined): Promise<string[]> {
+  if (!proxmox) return []
+  const resources = await bestEffort(proxmox.resources(), 'the official cloud images are still offered')
+  const { volids } = await listFiles(proxmox, resources?.storages.filter(holdsDiskImages) ?? [], 'import')
+
+  const images = volids.filter(isDiskImage)
+  const hasNamesake = (volid: string): boolean =>
+    images.some((other) => other !== volid && toFileName(other) === toFileName(volid))
+  return images.map((volid) => (hasNamesake(volid) ? volid : toFileName(volid))).sort()
+}
+
+async function listFiles(
+  proxmox: ProxmoxPort,
+  storages: Resources['storages'],
+  contentType: 'iso' | 'import',
+): Promise<{ volids: string[]; isComplete: boolean }> {
+  const usable = storages.filter(({ content, status }) => content.includes(contentType) && status === 'available')
 
   // Every node lists a shared storage, so only the first is asked.
-  const distinct = isoStorages.filter(
-    (row) => !row.shared || row === isoStorages.find(({ storage }) => storage === row.storage),
-  )
+  const distinct = usable.filter((row) => !row.shared || row === usable.find(({ storage }) => storage === row.storage))
   const lists = await Promise.all(
-    distinct.map(({ node, storage }) => observe(proxmox.storageContents(node, storage, 'iso'))),
+    distinct.map(({ node, storage }) => observe(proxmox.storageContents(node, storage, contentType))),
   )
 
-  const volumes = lists.flatMap((list) => (list.isKnown ? list.value : []))
-  const names = new Set(volumes.map(({ volid }) => volid.slice(volid.lastIndexOf('/') + 1)))
-  return { names: [...names], isComplete: lists.every(({ isKnown }) => isKnown) }
+  const volids = lists.flatMap((list) => (list.isKnown ? list.value : [])).map(({ volid }) => volid)
+  return { volids: [...new Set(volids)], isComplete: lists.every(({ isKnown }) => isKnown) }
 }

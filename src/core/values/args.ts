@@ -9,6 +9,7 @@ import { z } from 'zod'
 import { parseBoolean } from './boolean.ts'
 import { parseChoice } from './choice.ts'
 import { parseDay } from './day.ts'
+import { diskImageEndings } from './disk-images.ts'
 import { parseDurationMs } from './duration.ts'
 import { parseLaterTime } from './later-time.ts'
 import { parseSize } from './size.ts'
@@ -59,8 +60,8 @@ interface ArgMeta {
   content?: readonly string[]
   /** Only these guests are offered. */
   only?: 'vm-templates' | 'no-templates'
-  /** What a text names: an HA group, or a host that has yet to join. */
-  names?: 'group' | 'host'
+  /** What a value names: an HA group, a host that has yet to join, or a disk image if it is none of the `options`. */
+  names?: 'group' | 'host' | 'image'
   /** What a text lists. A form offers the items to be ticked. */
   lists?: 'rankedNodes' | 'guests' | 'guestsWithoutHa'
 }
@@ -220,6 +221,16 @@ const newSize = () =>
     { kind: 'newSize' },
   )
 
+/** One of the options, or an image file. Files that cannot become a disk pass too, so that the plan can say why not. */
+const image = (options: readonly [string, ...string[]]) =>
+  withMeta(
+    token().transform((value, context): string => {
+      const isImageFile = /^\S+\.(?:qcow2|raw|vmdk|img|iso|ova)$/i.test(value)
+      return isImageFile ? value : (parseChoice(options, value) ?? refuse(context))
+    }),
+    { kind: 'choice', options, names: 'image' },
+  )
+
 /** The argument kinds, as zod schemas over typed text. `.optional()` and `.default()` work as in zod. */
 export const arg = {
   /**
@@ -249,6 +260,8 @@ export const arg = {
     ),
   /** An ISO image by file name or volume id. */
   iso: anyToken('iso'),
+  /** A cloud image by its name, or a disk image on a storage by file name or volume id. */
+  image,
   /** A resource pool by its name. */
   pool: anyToken('pool'),
   /** A container template, by the beginning of its file name. */
@@ -306,6 +319,11 @@ export interface ArgFacts extends ArgMeta {
   required: boolean
   /** The default as one would type it. */
   default?: string
+}
+
+/** Lists what a choice accepts, for its help and its refusal. */
+export function listAcceptedOptions({ options = [], names }: ArgFacts): readonly string[] {
+  return names === 'image' ? [...options, ...diskImageEndings.map((ending) => `*${ending}`)] : options
 }
 
 /** The argument with a name that somebody has sent, which may be `constructor`. */

@@ -89,6 +89,7 @@ function declareArgument(name: string, { args }: Command, values: Values): Parti
   if (guestLists.includes(name)) return changes('guest')
   if (name === 'bridge') return uses('bridge')
   if (names === 'group') return uses('group')
+  if (names === 'image') return uses('file')
   if (lists === 'rankedNodes') return uses('member')
 
   // In `vm stop pool:lab` the pool selects the guests, and in `vm create pool:lab` it only receives one.

@@ -9,7 +9,7 @@ import type { z } from 'zod'
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field, type Table } from '../../core/message.ts'
 import { isRoleAtLeast, roleToRequest } from '../../core/roles.ts'
-import { type ArgFacts, describeArg } from '../../core/values/args.ts'
+import { type ArgFacts, describeArg, listAcceptedOptions } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import { atStrings } from '../../syntax/at-texts.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
@@ -112,14 +112,20 @@ const writePlaceholder = (kind: string, context: HelpContext): string =>
 
 function buildArgumentTable({ command }: Entry, listed: readonly Argument[], context: HelpContext): Table {
   const { translate, language, services } = context
-  const rows = listed.map(({ name, kind, min, max, options, required, default: fallback }) => {
+  const rows = listed.map((facts) => {
+    const { name, kind, min, max, required, default: fallback } = facts
     const argument = { name, schema: command.args.shape[name] }
     const spelledDefault =
       fallback === undefined ? translate('optional') : spellOption(fallback, typingLanguage(context))
     return [
       spellKeyFor(name, context),
       spellDescription(argument, command.text[language].args[name] ?? '', typingLanguage(context)),
-      describeExpectedValue(services.strings[language], { kind, min, max, options: options?.join(', ') }),
+      describeExpectedValue(services.strings[language], {
+        kind,
+        min,
+        max,
+        options: listAcceptedOptions(facts).join(', '),
+      }),
       required ? translate('required') : spelledDefault,
     ]
   })

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import { interpolate, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
-import { type ArgFacts, describeArg } from '../../core/values/args.ts'
+import { type ArgFacts, describeArg, listAcceptedOptions } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { describeExpectedValue } from '../../syntax/error-message.ts'
@@ -91,9 +91,10 @@ function listArgumentRows({ command }: Entry, language: Language): string[] {
   })
 }
 
-function nameType({ kind, min, max, options = [] }: ArgFacts, language: Language): string {
+function nameType(facts: ArgFacts, language: Language): string {
+  const { kind, min, max } = facts
   const { range, types } = referenceTexts[language]
-  if (kind === 'choice') return listAsCode(options.map((option) => spellOption(option, language)))
+  if (kind === 'choice') return listAsCode(listAcceptedOptions(facts).map((option) => spellOption(option, language)))
   if (kind === 'integer' || kind === 'vmid') return interpolate(range, { min: min!, max: max! })
   return types[kind]
 }

@@ -148,6 +148,40 @@ describe('on Proxmox VE 9.2', () => {
     await channel.done('vm create homework pool:class')
   })
 
+  test.concurrent('a VM from a downloaded disk image starts with its user, key and address', async () => {
+    const channel = quorum.channel()
+    const downloaded = await channel.type('storage download https://example.com/shop.qcow2 node:pve2')
+    const offered = downloaded.actions?.find(({ label }) => label === 'Create a VM from it')?.line
+    expect(offered).toBe('vm create image:local:import/shop.qcow2 node:pve2')
+
+    const card = await channel.done(`${offered} name:shop user:ana key:"${sshKey}" ip:10.7.0.5/24 gateway:10.7.0.1`)
+    expect(fieldOf(card, 'Log in')).toBe('`ssh ana@10.7.0.5`')
+    expect(quorum.guest('shop')).toMatchObject({ node: 'pve2', process: { qmpstatus: 'running' } })
+    expect(quorum.guest('shop').process?.keys).toMatchObject({
+      ciuser: 'ana',
+      sshkeys: encodeURIComponent(sshKey),
+      ipconfig0: 'ip=10.7.0.5/24,gw=10.7.0.1',
+      scsi0: expect.stringContaining('size=32G'),
+    })
+
+    const small = await channel.done('vm create small image:shop.qcow2 disk:1G start:false')
+    expect(fieldOf(small, 'Actual disk size')).toContain('the size of its image')
+    expect(visibleText(await channel.type('storage contents content:import'))).toContain('shop.qcow2')
+  })
+
+  test.concurrent.for(['vm', 'ct'])("a %s clone keeps its source's notes, but not its job or expiry", async (group) => {
+    const channel = quorum.channel()
+    const notes = '# Shop\n\n- Ask José before a reboot'
+    await channel.done(`${group} create noted-${group} disk:1G start:false for:3d`)
+    const { keys } = quorum.guest(`noted-${group}`)
+    keys.description = `${notes}\n${keys.description}`
+
+    await channel.done(`${group} clone noted-${group} heir-${group}`)
+    const description = String(quorum.guest(`heir-${group}`).keys.description).trim()
+    expect(description).toMatch(new RegExp(`^${notes}\n\nQuorum job j-\\S+$`))
+    expect(keys.description).not.toContain(description.split('\n').at(-1))
+  })
+
   test.concurrent('a full clone onto file storage has snapshots', async () => {
     await quorum.channel().done('vm clone debian-12-template copied storage:NASAccess')
     await quorum.channel().done('vm snapshot copied first')

@@ -30,8 +30,9 @@ export const cloudImages = {
     url: 'https://repo.almalinux.org/almalinux/9/cloud/x86_64/images/AlmaLinux-9-GenericCloud-latest.x86_64.qcow2',
   },
 }
-export type CloudImage = keyof typeof cloudImages
+type CloudImage = keyof typeof cloudImages
 export const cloudImageNames = Object.keys(cloudImages) as [CloudImage, ...CloudImage[]]
+export const isCloudImage = (name: string): name is CloudImage => Object.hasOwn(cloudImages, name)
 
 /**
  * Checks that Proxmox will pass this part of the settings on. A snippet replaces all that it would generate for its part.

@@ -60,6 +60,8 @@ interface Hardware {
   memory: number
   disk: DiskArgument
   iso?: string | undefined
+  /** The nodes that can read the guest's disk image. By default any node may be chosen. */
+  nodes?: readonly string[] | undefined
 }
 
 /** Where a new guest will be, and what it gets. */
@@ -146,7 +148,7 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
 }
 
 /** Chooses the node and its storage, and warns of their drawbacks. */
-async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores, memory, disk, iso }: Hardware) {
+async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores, memory, disk, iso, nodes }: Hardware) {
   const { args, proxmox, cluster, services, caller, signal } = context
   const strings = services.strings[caller.language]
 
@@ -160,7 +162,8 @@ async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores,
   const hasTypedNetwork = args.bridge !== undefined || args.vlan !== undefined
   const hasNetworks = hasTypedNetwork ? createNetworkTest(context, (all) => [chooseConnection(all, args)]) : undefined
   const required = { cores, memoryBytes: memory, storage: disk.storage ?? args.storage, iso, hasNetworks }
-  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, cluster, closed, work })
+  const eligible = resources.nodes.filter(({ name }) => nodes === undefined || nodes.includes(name))
+  const chosen = await chooseNode(proxmox, resources, required, { given: args.node, eligible, cluster, closed, work })
   const node = chosen.node.name
   const storage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
 

@@ -5,40 +5,44 @@
  * wanted size, and cloud-init sets the user, SSH key and address at the first start. A container template is an archive
  * of a root file system.
  *
- * If the node lacks the file, the plan includes its download. Nothing is changed here: the worker `guest-provision`
+ * If the node lacks an official image or a template, the plan includes its download. Nothing is changed here: the worker `guest-provision`
  * does that.
  */
 
-import { type Plan, planJob } from '../../../core/command.ts'
+import { type CommonPlanContext, type Plan, planJob } from '../../../core/command.ts'
 import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { GiB } from '../../../core/values/args.ts'
+import { holdsDiskImages } from '../../../core/values/disk-images.ts'
 import type { JobRequest } from '../../../core/worker.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
-import { downloadLine } from '../../storage/download.ts'
+import { downloadLine, supportsDiskImages } from '../../storage/download.ts'
 import { readVolumes } from '../../storage/volumes.ts'
 import { printOptions } from '../config/grammar.ts'
 import type { WithStrings } from '../guest-command.ts'
 import { addressOptions } from '../network.ts'
 import { storagesFor } from './choose-storage.ts'
-import { type CloudImage, cloudImages, describeSshKeys } from './cloud-init.ts'
+import { cloudImages, describeSshKeys, isCloudImage } from './cloud-init.ts'
 import { shellNextVmid } from './create-guest.ts'
 import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
 import { newVolume, vmOptions } from './presets.ts'
+import { findStoredImage, type StoredImage, storedImageErrors } from './stored-image.ts'
 
-/** A command that calls `planFromImage` has these among its errors. */
+/** A command that calls `findImage` has these among its errors. */
 export const imageErrors = defineTexts({
   en: {
+    ...storedImageErrors.en,
     'no-import': {
       says: 'Importing a cloud image through the API needs Proxmox VE 8.4 or newer.',
       hint: 'vm create NAME iso:FILE',
     },
   },
   es: {
+    ...storedImageErrors.es,
     'no-import': {
       says: 'Importar una imagen cloud por la API requiere Proxmox VE 8.4 o posterior.',
       hint: 'vm create NOMBRE iso:ARCHIVO',
@@ -67,29 +71,49 @@ interface NodeFiles {
 
 type ProvisionOrder = ReturnType<typeof planProvisioning>['order']
 
+/** The image of a new VM: an official one that may have to be downloaded, or a file on a storage. */
+export type SystemImage = { kind: 'official'; facts: OfficialImage } | ({ kind: 'stored' } & StoredImage)
+
+type OfficialImage = (typeof cloudImages)[keyof typeof cloudImages]
+
+/** Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending. */
+const toImportName = ({ url }: OfficialImage): string => basename(url).replace(/\.img$/, '.qcow2')
+
+/**
+ * Finds the image that `image:` names. A file name always has an ending, so it never equals an official image's name.
+ * @throws UserError `no-import`, and as `findStoredImage`
+ */
+export async function findImage(context: CommonPlanContext<NewGuestArgs>, name: string): Promise<SystemImage> {
+  const { version } = await context.proxmox.capabilities()
+  if (!supportsDiskImages(version)) throw imageError('no-import')
+
+  if (isCloudImage(name)) return { kind: 'official', facts: cloudImages[name] }
+  return { kind: 'stored', ...(await findStoredImage(context, name)) }
+}
+
 /**
  * The plan of a VM from a cloud image.
  * @param worker `guest-provision`
- * @throws UserError `no-import`, `no-storage-for`
+ * @throws UserError `no-storage-for`
  */
 export async function planFromImage(
-  context: WithStrings<'noAgent' | 'clickImage', 'volid', NewGuestArgs & { user?: string | undefined }>,
+  context: WithStrings<
+    'noAgent' | 'unknownImage' | 'clickImage',
+    'volid',
+    NewGuestArgs & { user?: string | undefined }
+  >,
   planned: PlannedGuest,
-  imageName: CloudImage,
+  image: SystemImage,
   worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number }): JobRequest },
 ): Promise<Plan> {
   const { args, proxmox, translate, services, caller } = context
   const { storage, sshKeys, diskGiB } = planned
   const { version } = await proxmox.capabilities()
-  const canImport = version.major > 8 || (version.major === 8 && version.minor >= 4)
-  if (!canImport) throw imageError('no-import')
+  const file = await locateImage(proxmox, planned, image)
 
-  const image = cloudImages[imageName]
-  // Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending.
-  const fileName = basename(image.url).replace(/\.img$/, '.qcow2')
-  const file = findOrPlanDownload(await readFiles(proxmox, planned, 'import'), fileName, { url: image.url })
-
-  const user = args.user ?? image.user
+  // The default user and the agent are known only for an official image, also if it is named by its file.
+  const official = Object.values(cloudImages).find((facts) => toImportName(facts) === basename(file.volid))
+  const user = args.user ?? official?.user
   const spec = { ...planned, version, name: args.name, pool: args.pool, iso: undefined }
   const params = {
     ...vmOptions(spec),
@@ -111,10 +135,11 @@ export async function planFromImage(
     { ...file, user },
     services.strings[caller.language],
   )
-  if (!image.hasAgent && !order.address) warnings.push(translate('noAgent', { volid: file.volid }))
+  if (!official) warnings.push(translate('unknownImage', { volid: file.volid }))
+  else if (!official.hasAgent && !order.address) warnings.push(translate('noAgent', { volid: file.volid }))
 
   const shell: string[] = []
-  if (file.download) shell.push(downloadLine({ ...file.download, url: image.url }))
+  if (file.download && official) shell.push(downloadLine({ ...file.download, url: official.url }))
   shell.push(
     `qm create ${args.vmid ?? shellNextVmid} ${shellOptions({ ...params, sshkeys: sshKeys && 'FILE' })}   # ${planned.node}`,
   )
@@ -129,11 +154,19 @@ export async function planFromImage(
   })
 }
 
+async function locateImage(proxmox: Proxmox, planned: PlannedGuest, image: SystemImage): Promise<SystemFile> {
+  if (image.kind === 'stored') return { volid: image.volid }
+
+  const storages = planned.storages.filter(holdsDiskImages)
+  const files = await readFiles(proxmox, { ...planned, storages }, 'import')
+  return findOrPlanDownload(files, toImportName(image.facts), { url: image.facts.url })
+}
+
 /** What both kinds of guest have in common: the start of the payload for `guest-provision`, and of the card. */
 export function planProvisioning(
   args: NewGuestArgs,
   { kind, node, sshKeys, plan }: PlannedGuest,
-  { volid, download, user }: SystemFile & { user: string },
+  { volid, download, user }: SystemFile & { user: string | undefined },
   { guests: texts }: Strings,
 ) {
   const { name, vmid, ip = 'dhcp', start = true } = args

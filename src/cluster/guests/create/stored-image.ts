@@ -1,0 +1,141 @@
+/**
+ * Finds the disk image that `vm create image:FILE` names among the files on the storages of a cluster.
+ *
+ * Only files of the content type `import` count. Proxmox refuses to import a file from among the ISO images. It would
+ * import the disk of another guest, but that would let a person copy a guest that their role does not cover.
+ */
+import { closestMatches } from '../../../core/closest-matches.ts'
+import type { CommonPlanContext } from '../../../core/command.ts'
+import { createErrorFactory, type UserError } from '../../../core/errors.ts'
+import { findNode, markOfflineStorages, readResources } from '../../../core/guests/find.ts'
+import { defineTexts } from '../../../core/language.ts'
+import { holdsDiskImages, isDiskImage } from '../../../core/values/disk-images.ts'
+import { getFileName } from '../../storage/iso.ts'
+import { isSameStorage, readVolumes } from '../../storage/volumes.ts'
+import { cloudImageNames } from './cloud-init.ts'
+
+/** A command that calls `findStoredImage` has these among its errors. */
+export const storedImageErrors = defineTexts({
+  en: {
+    'not-a-disk-image': {
+      says: '{given} is not a .qcow2, .raw or .vmdk file. An ISO image belongs in iso:. Proxmox keeps an .img file among the ISO images, so download it again with a name: that ends in .qcow2 or .raw, whichever its format is.',
+      hint: 'help storage download',
+    },
+    'no-such-image': {
+      says: 'No storage has the disk image "{given}" among its content of type import.',
+      hint: 'storage contents content:import',
+    },
+    'no-such-image-near': {
+      says: 'No storage has the disk image "{given}". Did you mean {near}?',
+      hint: 'storage contents content:import',
+    },
+    'image-unread': {
+      says: 'The disk image "{given}" may be on {storages}, which cannot be read now. No other storage has it.',
+      hint: 'storage list',
+    },
+    'image-elsewhere': {
+      says: 'Node {node} does not reach the disk image {given}. It is available on: {nodes}.',
+      hint: 'Choose that node: node:{first}',
+    },
+    'ambiguous-image': {
+      says: 'Several disk images are called {given}, and they may differ: {volids}.',
+      hint: 'Name one with its storage: image:{first}',
+    },
+  },
+  es: {
+    'not-a-disk-image': {
+      says: '{given} no es un archivo .qcow2, .raw ni .vmdk. Una imagen ISO va en iso:. Proxmox guarda un archivo .img entre las imágenes ISO, así que descárgalo otra vez con name: terminado en .qcow2 o .raw, según su formato.',
+      hint: 'help storage download',
+    },
+    'no-such-image': {
+      says: 'Ningún almacenamiento tiene la imagen de disco «{given}» entre su contenido de tipo import.',
+      hint: 'storage contents content:import',
+    },
+    'no-such-image-near': {
+      says: 'Ningún almacenamiento tiene la imagen de disco «{given}». ¿Quisiste decir {near}?',
+      hint: 'storage contents content:import',
+    },
+    'image-unread': {
+      says: 'La imagen de disco «{given}» puede estar en {storages}, que ahora no se puede leer. Ningún otro almacenamiento la tiene.',
+      hint: 'storage list',
+    },
+    'image-elsewhere': {
+      says: 'El nodo {node} no alcanza la imagen de disco {given}. Está disponible en: {nodes}.',
+      hint: 'Elige ese nodo: node:{first}',
+    },
+    'ambiguous-image': {
+      says: 'Varias imágenes de disco se llaman {given}, y pueden ser distintas: {volids}.',
+      hint: 'Indica una con su almacenamiento: image:{first}',
+    },
+  },
+})
+const imageError = createErrorFactory(storedImageErrors.en)
+
+export interface StoredImage {
+  volid: string
+  /** The size of the file. The disk inside a `.qcow2` or `.vmdk` file can be much larger. */
+  bytes: number
+  /** The online nodes that can read the file. */
+  nodes: string[]
+}
+
+/**
+ * Returns the disk image with this file name or volume id. If the user has named a node, only its images count.
+ * @throws UserError one of `storedImageErrors`, and as `findNode`
+ */
+export async function findStoredImage(
+  { args, proxmox, cluster, signal }: CommonPlanContext<{ node?: string | undefined }>,
+  given: string,
+): Promise<StoredImage> {
+  if (!isDiskImage(given.toLowerCase())) throw imageError('not-a-disk-image', { given })
+
+  const resources = await readResources(proxmox, signal)
+  const node = args.node === undefined ? undefined : findNode(resources.nodes, args.node, cluster).name
+  const storages = markOfflineStorages(resources.storages, resources.nodes).filter(holdsDiskImages)
+  const { volumes, unread } = await readVolumes(proxmox, storages, { content: 'import', signal })
+
+  // A shared storage was read through one node, but every node that has it can use the image.
+  const available = storages.filter(({ status }) => status === 'available')
+  const images = volumes
+    .filter(({ volume }) => isDiskImage(volume.volid))
+    .map(({ storage, volume }): StoredImage => {
+      const nodes = available.filter((other) => isSameStorage(storage, other)).map((other) => other.node)
+      return { volid: volume.volid, bytes: volume.size, nodes }
+    })
+
+  const matches = filterByName(images, given)
+  if (matches.length === 0) throw explainMissingImage(given, images, [...unread.keys()])
+
+  const reachable = matches.filter(({ nodes }) => node === undefined || nodes.includes(node))
+  const [first] = reachable
+  if (!first) {
+    const nodes = listNodes(matches)
+    throw imageError('image-elsewhere', { given, node: node!, nodes: nodes.join(', '), first: nodes[0]! })
+  }
+
+  // Local storages of several nodes give their files the same volume id. Those count as copies of one image.
+  const volids = [...new Set(reachable.map(({ volid }) => volid))].sort()
+  if (volids.length > 1) throw imageError('ambiguous-image', { given, volids: volids.join(', '), first: volids[0]! })
+  return { ...first, nodes: listNodes(reachable) }
+}
+
+const listNodes = (images: readonly StoredImage[]): string[] =>
+  [...new Set(images.flatMap(({ nodes }) => nodes))].sort()
+
+/** Ignores case, unless an image has exactly the typed spelling. */
+function filterByName(images: readonly StoredImage[], given: string): StoredImage[] {
+  const listNames = (image: StoredImage): string[] => [image.volid, getFileName(image)]
+  const exact = images.filter((image) => listNames(image).includes(given))
+  if (exact.length > 0) return exact
+
+  return images.filter((image) => listNames(image).some((name) => name.toLowerCase() === given.toLowerCase()))
+}
+
+function explainMissingImage(given: string, images: readonly StoredImage[], unread: readonly string[]): UserError {
+  if (unread.length > 0) return imageError('image-unread', { given, storages: unread.join(', ') })
+
+  const names = new Set(images.map((image) => (given.includes(':') ? image.volid : getFileName(image))))
+  const similar = closestMatches(given, [...names, ...cloudImageNames])
+  if (similar.length > 0) return imageError('no-such-image-near', { given, near: similar.join(', ') })
+  return imageError('no-such-image', { given })
+}
