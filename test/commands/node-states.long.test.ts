@@ -168,7 +168,14 @@ describe('five minutes after a node went off', () => {
     async (line) => {
       const card = await say(line)
       expect(card.error).toMatchObject({ code: 'node-offline', says: expect.stringContaining('pve3') })
-      expect({ ...forPeople(card), key: '' }).toEqual({ ...forPeople(await say('why 103')), key: '' })
+
+      // The last field says why the guest's address is unknown, which `why` does not mention.
+      const shown = forPeople(card)
+      expect(shown.fields?.at(-1)?.name).toBe('Configured address')
+      expect({ ...shown, fields: shown.fields?.slice(0, -1), key: '' }).toEqual({
+        ...forPeople(await say('why 103')),
+        key: '',
+      })
     },
   )
 
