@@ -6,8 +6,12 @@ import { forPrograms, optionalField } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { incidentCard, measureResponseTimes } from '../../src/features/incidents/cards/incident-card.ts'
-import { createRenderContext, entryText } from '../../src/features/incidents/cards/incident-lines.ts'
+import { measureResponseTimes, wholeIncidentCard } from '../../src/features/incidents/cards/incident-card.ts'
+import {
+  createRenderContext,
+  entryText,
+  plainNotificationText,
+} from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 
 /** Shows an incident with its timeline. This card has no buttons and is not updated; the alert card is. */
@@ -41,15 +45,15 @@ export default defineCommand({
     const { args, caller, services } = context
     const incident = await findIncident(context, args.incident)
     const renderContext = createRenderContext(services.strings, services.access, caller)
-    const { actions: _, event: __, ...card } = incidentCard(incident, renderContext)
+    const { actions: _, event: __, ...card } = wholeIncidentCard(incident, renderContext)
 
     const { time, event, omitted } = renderContext.strings.incidents.timeline
     const timesMs = incident.timeline.map(({ at }) => Date.parse(at))
     const times = timeCells(timesMs, caller, 'second')
-    const rows: (string | Cell)[][] = incident.timeline.map((entry, i) => [
-      times[i]!,
-      entryText(entry, incident, renderContext),
-    ])
+    const rows: (string | Cell)[][] = incident.timeline.map((entry, i) => {
+      const text = entryText(entry, incident, renderContext)
+      return [times[i]!, entry.told ? { text, short: plainNotificationText(entry.told, renderContext) } : text]
+    })
     if (incident.left) rows.push(['', interpolate(omitted, { count: incident.left })])
 
     // People read these in the card's colour and its timeline.

@@ -24,6 +24,8 @@ export interface Message {
   progress?: Progress
   /** The last lines of a Proxmox task log, oldest first. */
   log?: string[]
+  /** People do not see `log`, because the card has a button that shows it. */
+  isLogForPrograms?: true
   actions?: Action[]
   form?: Form
   image?: { alt: string; url: string }
@@ -61,6 +63,7 @@ export function forPeople(message: Message): Message {
   const shown: Message = abridged ? { ...rest, ...abridged } : { ...message }
 
   if (shown.fields) shown.fields = shown.fields.filter(({ isForPrograms }) => !isForPrograms)
+  if (shown.isLogForPrograms) delete shown.log
   if (shown.error?.isForPrograms) delete shown.error
   if (shown.isPartlyUnknown && shown.state === 'ok') shown.state = 'info'
   return shown

@@ -70,6 +70,7 @@ describe('the cluster of a direct message', () => {
       clusterOfThread: async () => undefined,
       clustersAlerting: async () => alerting,
       subjectsAbove: async () => [],
+      listPeopleOnCall: async () => [],
       traceChange: async () => {},
     },
   })

@@ -8,7 +8,7 @@
  */
 import type { Identity } from '../../core/roles.ts'
 import { findPendingHandover } from './handover.ts'
-import type { Act, ActionResult, Handover, Incident, Notification, PersonAction } from './incidents.ts'
+import type { Act, ActionResult, Incident, IncidentHandover, Notification, PersonAction } from './incidents.ts'
 import { appendToTimeline, raiseVersion } from './timeline.ts'
 
 /** How long an acknowledgement is valid unless the person says otherwise. */
@@ -46,7 +46,7 @@ export function applyAction(
   if (action.kind === 'offer') {
     if (colleague !== undefined) return { done: false, why: 'acknowledged', incident }
     const { page, to, accounts } = action
-    const handover: Handover = { page, from: by, to, accounts, at }
+    const handover: IncidentHandover = { page, from: by, to, accounts, at }
     return { done: true, incident: { ...record({ kind: 'offer', to }), handover } }
   }
   if (action.kind === 'accept' && (outcome !== 'accepted' || pending?.page !== action.page)) {
@@ -67,10 +67,10 @@ export function applyAction(
 
 /** Returns how an acknowledgement ends a pending handover. The sender can renew their own without ending it. */
 function judgeAnswer(
-  { from, accounts }: Handover,
+  { from, accounts }: IncidentHandover,
   { kind, by }: PersonAction,
   samePerson: (a: Identity, b: Identity) => boolean,
-): Handover['outcome'] {
+): IncidentHandover['outcome'] {
   if (accounts.some((account) => samePerson(account, by))) return 'accepted'
   if (!samePerson(from, by)) return 'taken'
   return kind === 'take' ? 'withdrawn' : undefined

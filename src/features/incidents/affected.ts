@@ -201,8 +201,34 @@ function applyEvent(
   }
 }
 
-/** A guest's uptime and the end of its start task differ by up to this much. */
-const sameDowntimeSeconds = 5
+/** A downtime by the guest's uptime and one by its start task differ by up to this much, as uptimes are listed late. */
+const sameDowntimeSeconds = 15
+
+/** Takes the downtime that the guest's line in the thread gives, if that measures the same outage more exactly. */
+export function adoptReportedDowntime(guest: AffectedGuest, { timeline }: Incident): AffectedGuest {
+  const report = timeline.findLast(({ event }) => event?.guest === guest.guest && event.downSeconds !== undefined)
+  const downSeconds = report?.event?.downSeconds
+  if (downSeconds === undefined) return guest
+
+  const isSameDowntime = Math.abs((guest.downSeconds ?? downSeconds) - downSeconds) <= sameDowntimeSeconds
+  return isSameDowntime ? { ...guest, downSeconds } : guest
+}
+
+/**
+ * Writes the incident's own downtime of a guest into the newest line of the timeline, where the watcher's differs. The
+ * watcher knows only the last of several downtimes, and not that a guest was down before its node failed.
+ */
+export function alignReportedDowntime(incident: Incident): Incident {
+  const entry = incident.timeline.at(-1)
+  if (entry?.event?.downSeconds === undefined) return incident
+
+  const { event } = entry
+  const guest = incident.affected.find((affected) => affected.guest === event.guest)
+  if (guest?.state !== 'running' || guest.downSeconds === undefined) return incident
+
+  const aligned = { ...entry, event: { ...event, downSeconds: guest.downSeconds } }
+  return { ...incident, timeline: incident.timeline.with(-1, aligned) }
+}
 
 function applyState(
   guest: AffectedGuest,
@@ -237,9 +263,8 @@ function applyStart(
   const running = markRunning(guest, Date.parse(at), incident)
   if (downSeconds === undefined) return running
 
-  // The watcher has the exact times of the tasks, but knows only the last of several downtimes.
-  const isSameDowntime = Math.abs((running.downSeconds ?? downSeconds) - downSeconds) <= sameDowntimeSeconds
-  return planned || isSameDowntime ? { ...running, downSeconds } : running
+  // Only the watcher knows when a planned shutdown stopped the guest.
+  return planned ? { ...running, downSeconds } : adoptReportedDowntime(running, incident)
 }
 
 function toState(observed: ObservedGuest | undefined): AffectedGuest['state'] {

@@ -10,7 +10,15 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
-import { addGuests, guestsStillDown, markDown, markRunning, type ObservedGuest, updateGuest } from './affected.ts'
+import {
+  addGuests,
+  alignReportedDowntime,
+  guestsStillDown,
+  markDown,
+  markRunning,
+  type ObservedGuest,
+  updateGuest,
+} from './affected.ts'
 import { alertAgain, inheritAcknowledgement, mustAlert, reopen } from './alerts.ts'
 import { correctDowntime, markLost } from './cut-off.ts'
 import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
@@ -102,7 +110,7 @@ function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line:
   // Guests run on for a while on a node that is only cut off. `correctDowntime` takes that time out of their downtime.
   incident = appendToTimeline(incident, { at, event: correctDowntime(event, before) }, line)
   if (placement.kind === 'reopens') incident = reopen(incident, now)
-  incident = updateGuest(incident, event, guests)
+  incident = alignReportedDowntime(updateGuest(incident, event, guests))
 
   if (isUnresolved(incident) && event.severity !== 'info') {
     const problem = findNewProblem(incident, event)

@@ -8,7 +8,15 @@
  * So each guest becomes `running`, `down` or `off` (stopped on purpose) by what its node shows. Its downtime is dated
  * from its uptime and the predicted reset where these are known, instead of the time of the reading.
  */
-import { findTrouble, isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
+import {
+  adoptReportedDowntime,
+  findTrouble,
+  isSettled,
+  isStoppedByHa,
+  markDown,
+  markRunning,
+  type ObservedGuest,
+} from './affected.ts'
 import { markLost } from './cut-off.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
 import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
@@ -139,7 +147,11 @@ function followRunning(guest: AffectedGuest, { uptime }: ObservedGuest, incident
   // Its node may have reset itself and started it again between two readings.
   const stoppedAt = estimateStopTime(guest, incident, at)
   const hasRestarted = guest.state === 'running' && guest.node === guest.from && startedAtMs > Date.parse(stoppedAt)
-  return markRunning(hasRestarted ? markDown(guest, stoppedAt) : guest, startedAtMs, incident)
+  const running = markRunning(hasRestarted ? markDown(guest, stoppedAt) : guest, startedAtMs, incident)
+
+  // The watcher may have reported this start before any reading showed the guest running.
+  const isFirstDowntime = guest.downSeconds === undefined && running.downSeconds !== undefined
+  return isFirstDowntime ? adoptReportedDowntime(running, incident) : running
 }
 
 /** When a guest that was running has stopped: when its node reset itself, or else when that was noticed. */

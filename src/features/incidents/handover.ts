@@ -5,10 +5,10 @@
  * so an offer that nobody answers cannot leave an incident unattended. The incident holds the newest offer; actions.ts
  * changes it, and a page (oncall/pages/) delivers it.
  */
-import type { Handover, HandoverOutcome, Incident } from './incidents.ts'
+import type { HandoverOutcome, Incident, IncidentHandover } from './incidents.ts'
 
 /** Returns the offer that waits for an answer, if there is one. */
-export function findPendingHandover(incident: Incident): Handover | undefined {
+export function findPendingHandover(incident: Incident): IncidentHandover | undefined {
   const { handover } = incident
   return handover && judgeHandover(incident, handover.page) === 'pending' ? handover : undefined
 }

@@ -11,9 +11,11 @@ import { interpolate, type Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import { isRoleAtLeast } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
-import { timestampMarkup } from '../../core/time.ts'
+import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
+import { nameClusterInTitle } from '../../orders/name-cluster.ts'
 import { requireRole } from '../../orders/rights.ts'
 import { createRenderContext, type RenderContext } from './cards/incident-lines.ts'
+import { incidentTitle } from './cards/incident-title.ts'
 import { type ActionResult, type Incident, isUnresolved, type PersonAction } from './incidents.ts'
 
 type Context = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'channel' | 'cluster' | 'path' | 'services'>
@@ -73,8 +75,12 @@ export async function findIncidentToChange(context: Context, typedId: string | u
   const { services, caller, channel, path } = context
   const open = typedId === undefined ? await visibleIncidents(context, { live: true }) : []
   if (open.length > 1) {
-    const ids = open.map(({ id }) => id)
-    throw new UserError('which-incident', { ids: ids.join(', '), command: path, newest: ids[0]! })
+    const renderContext = createRenderContext(services.strings, services.access, caller)
+    const titles = open.map((incident) => {
+      const title = timestampsAsText(incidentTitle(incident, renderContext))
+      return `${nameClusterInTitle(title, incident.cluster, services.clusterNames)} (${incident.id})`
+    })
+    throw new UserError('which-incident', { ids: titles.join('; '), command: path, newest: open[0]!.id })
   }
   const incident = open[0] ?? (await findIncident(context, typedId))
 

@@ -30,7 +30,7 @@ export interface Act {
   /** The name of the colleague to whom the incident was offered. */
   to?: string | undefined
   /** Set if an acknowledgement has ended a handover. */
-  handover?: Handover['outcome']
+  handover?: IncidentHandover['outcome']
   /** The note, or the reason for resolving. */
   text?: string | undefined
   /** ISO 8601: when an acknowledgement ends. */
@@ -43,7 +43,7 @@ export interface Act {
 export type HandoverOutcome = 'accepted' | 'taken' | 'withdrawn' | 'resolved'
 
 /** One person's offer of the incident to a colleague; see handover.ts. */
-export interface Handover {
+export interface IncidentHandover {
   /** The id of the page that delivers the offer. */
   page: string
   from: Identity
@@ -224,7 +224,7 @@ export interface Incident {
   /** The current or the last acknowledgement. */
   ack?: { by: Identity; at: string; until: string } | undefined
   /** The newest offer to a colleague, which may have ended. */
-  handover?: Handover | undefined
+  handover?: IncidentHandover | undefined
   /** ISO 8601, our clock: the first acknowledgement, for MTTA. */
   firstAckAt?: string
   /** HA should have restarted its guests by now, and has not. */
@@ -266,7 +266,7 @@ export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
  */
 export type PersonAction = { by: Identity; once?: string | undefined } & (
   | { kind: 'ack' | 'take'; forMs?: number }
-  | ({ kind: 'offer' } & Pick<Handover, 'page' | 'to' | 'accounts'>)
+  | ({ kind: 'offer' } & Pick<IncidentHandover, 'page' | 'to' | 'accounts'>)
   | { kind: 'accept'; page: string }
   | { kind: 'note'; text: string }
   | { kind: 'resolve'; text?: string | undefined }

@@ -4,7 +4,6 @@
  * It pages during an incident, if the asker may use `page`. At any other time the request only waits in a channel; see
  * ask-for-role.ts, which handles the button in both cases.
  */
-import { isGroup } from '../../config/people-kinds.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { type Action, type ActionId, type Message, opensForm, runAction } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -101,7 +100,7 @@ async function findHolder(wish: Wish, asker: Conversation, services: DispatchSer
   }
 
   const onCall = (await alerts?.listPeopleOnCall()) ?? []
-  const grantees = access.grants.flatMap(({ who }) => who).filter((who) => !isGroup(who))
+  const grantees = access.grants.flatMap(({ who }) => who)
   for (const person of new Set([...onCall, ...access.people.map(({ name }) => name), ...grantees])) {
     for (const account of pages.reachOf(person).accounts) {
       if (!access.samePerson(account, asker.identity) && (await holdsRole(account))) return person

@@ -74,6 +74,7 @@ export function alertAbout({ services, sim }: CommandHarness, vmid: number): str
     incidentOfThread: async () => undefined,
     clustersAlerting: async () => [],
     subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
+    listPeopleOnCall: async () => [],
     traceChange: async () => {},
   }
   return cardKey('i-crash1', 'web:general')

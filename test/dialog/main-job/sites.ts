@@ -95,6 +95,7 @@ async function loseFirstNode({ sim: { cluster }, incidents, services }: CommandH
     incidentOfThread: async (conversation) => (await threads.incidentOfThread(conversation))?.id,
     clustersAlerting: async (speaker) => (await threads.alerting(speaker)).map((incident) => incident.cluster),
     subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
+    listPeopleOnCall: async () => [],
     traceChange: async () => {},
   }
   return cardKey(incidentId, 'web:general')

@@ -316,7 +316,7 @@ describe('people', () => {
     const second = await incidents.changed(first.seq, 10)
     expect(second.incidents).toMatchObject([{ id, version: 2 }])
     expect(await incidents.changed(second.seq, 10)).toEqual({ seq: second.seq, incidents: [] })
-    expect((await installation.shownCards())[`${keysOf(id)[0]}.2`]).toBe('info Notified: the pager (pager)')
+    expect((await installation.shownCards())[`${keysOf(id)[0]}.2`]).toBe('info Notified the pager')
   })
 })
 

@@ -107,7 +107,7 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   await discord.until(() => discord.calls('create_dm').length > 0, 20_000)
   const luisMessage = await discord.until(() => discord.messages('dm-luis')[0], 20_000)
   expect(textOf(luisMessage)).toContain('Node pve1 offline')
-  for (const proof of ['ana (slack)', 'luis (discord)']) await cardWith(slack, 'ops', proof)
+  for (const proof of ['ana en Slack', 'luis en Discord']) await cardWith(slack, 'ops', proof)
   await slack.click({ user: 'ana', target: anaMessage, actionId: 'ack' })
   await discord.until(() => textOf(inDiscord).includes('acknowledged by ana'))
   await discord.until(() => textOf(luisMessage).includes('acknowledged by ana'))

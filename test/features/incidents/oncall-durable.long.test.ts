@@ -196,10 +196,10 @@ describe('notifying people', () => {
     }
     expect(await installation.pages()).toEqual(['1.0.ana.discord.7', '1.0.ana.slack.UANA'])
     const shown = async () => visibleText(incidentCard((await incidents.get(id))!, renderContext))
-    expect(await shown()).toContain('NOT notified: ana')
+    expect(await shown()).toContain('Could NOT notify ana')
     await installation.deliver(/discord.7$/)
     await one.notify()
-    expect(await shown()).toContain('Notified: ana (discord) (direct message)')
+    expect(await shown()).toContain('Notified ana in Discord')
     expect(await shown()).not.toContain('NOT')
   })
 

@@ -105,14 +105,14 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
   await advanceUntil(() => lastHeartbeatAt > 0, 'the first heartbeat: the watcher has looked')
   await bot.say('luis', 'language es', 'ops')
   cutNetwork(installation.sim.cluster, nodeNamed('pve3'))
-  const first = await card('pve3', /Notified: pager/)
+  const first = await card('pve3', /Notified the pager/)
   const id = first.message.incident!
   await worker.kill9()
   // Until the next one starts, there is no heartbeat either.
   await heartbeatStops('the worker died')
   await installation.expireLocks('oncall')
   await startWorker()
-  for (const person of ['ana', 'luis']) await card('pve3', new RegExp(`Notified: ${person} \\(web\\)`))
+  for (const person of ['ana', 'luis']) await card('pve3', new RegExp(`Notified ${person} in the web chat`))
   const ackOf = async (person: string) => (await directMessages(person, id))[0]?.message.actions?.[0]?.label
   expect([await ackOf('ana'), await ackOf('luis')]).toEqual([en.actions.ack, es.actions.ack])
   expect(actions(id)).toEqual(['trigger'])
@@ -135,7 +135,7 @@ test('an unacknowledged incident reaches the pager and two people, each once, al
 
 test('an acknowledgement in the pager is shown on the card if it is signed', async () => {
   cutNetwork(installation.sim.cluster, nodeNamed('pve2'))
-  const { message } = await card('pve2', /Notified: pager/)
+  const { message } = await card('pve2', /Notified the pager/)
   const say = (agent: string, secret: string) => {
     const data = { incident_key: `quorum-${message.incident}` }
     const by = { id: agent, type: 'user_reference' }

@@ -125,7 +125,7 @@ test("a page in the incident's thread says who asks, why and about what, and the
 
   const emergency = await findEmergency('ana', /^luis te necesita$/)
   expect(emergency.message).toBe('the switch is dead\nIncidente: Nodo pve3 fuera de línea')
-  const sent = await waitForCard(/Paging ana.*Notified: ana.*ntfy\): accepted.*Pushover\): accepted/s)
+  const sent = await waitForCard(/Paging ana.*Notified ana.*ntfy\): accepted.*Pushover\): accepted/s)
   expect(sent).toMatchObject({ threadId: incidentCard.id, message: { request: { by: 'luis' } } })
 
   const direct = await waitForCard(/luis te necesita/, 'ana')

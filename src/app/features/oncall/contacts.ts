@@ -5,6 +5,7 @@
  * Every process knows which push services (ntfy, Pushover) somebody has, but only workers have the secrets to use them.
  */
 import { readFileSync } from 'node:fs'
+import { isGroup } from '../../../config/people-kinds.ts'
 import type { Config } from '../../../config.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { RedisPreferences } from '../../../engine/messaging/preferences.ts'
@@ -21,7 +22,7 @@ const findPerson = ({ people }: Config, person: string): Config['people'][number
 /** A person's accounts on the platforms that are configured, and their push services. Every process knows these. */
 export function findReach(config: Config, person: string): Reach {
   const configured = findPerson(config, person)
-  const isAccount = person.includes(':')
+  const isAccount = person.includes(':') && !isGroup(person)
   const ids = configured?.ids ?? (isAccount ? [person] : [])
 
   return {

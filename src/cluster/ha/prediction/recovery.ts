@@ -17,13 +17,16 @@ export interface PredictedRecovery extends Pick<Prediction, 'outcome' | 'code'> 
   rule?: string
   /** The nodes that HA may choose although the guest cannot start there, while it could on another one. */
   unfitNodes?: string
+  /** The node to which HA moves it back once the failed node has returned. */
+  home?: string
 }
 
 /** Returns what keeps a guest of `node` from starting on other nodes, or undefined if that was never read. */
 export type FindStartBlockers = (sid: string, node: string) => readonly StartBlocker[] | undefined
 
-export function toRecovery({ outcome, code, values }: Prediction): PredictedRecovery {
+export function toRecovery({ outcome, code, values, home }: Prediction): PredictedRecovery {
   const recovery: PredictedRecovery = { outcome, code }
+  if (home !== undefined) recovery.home = home
   if (values.rule !== undefined) recovery.rule = String(values.rule)
 
   const unfitNodes = values.dead ?? values.tried

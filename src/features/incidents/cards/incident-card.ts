@@ -10,7 +10,7 @@
 import { asDetail } from '../../../core/cards/marks.ts'
 import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate } from '../../../core/language.ts'
-import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
+import { type Action, commandButton, type Field, type Message, runAction, type State } from '../../../core/message.ts'
 import { describeReason } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -19,14 +19,28 @@ import { suggestFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, listFaultEvidence } from '../faults/fault-card.ts'
 import { describeUnseenBeginning, formatGuestDowntime } from '../faults/time-ranges.ts'
 import { findPendingHandover } from '../handover.ts'
-import { type AffectedGuest, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
+import {
+  type AffectedGuest,
+  type Incident,
+  type IncidentEvent,
+  isActive,
+  mainEvent,
+  type Notification,
+} from '../incidents.ts'
 import { isOnlyAboutNodes } from '../maintenance.ts'
 import { isOpenEnded } from '../oncall/oncall.ts'
 import { findCurrentOutageEvent, followsGuests, isOutage } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups } from './failed-backups.ts'
 import { findSighting, formatGuestSentence, getGuestName, joinSentences } from './guest-sentences.ts'
-import { causeText, formatIsoTime, notificationText, type RenderContext, toMessageEvent } from './incident-lines.ts'
+import {
+  causeText,
+  formatIsoTime,
+  notificationText,
+  plainNotificationText,
+  type RenderContext,
+  toMessageEvent,
+} from './incident-lines.ts'
 import { describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle, titleWithAck } from './incident-title.ts'
 
@@ -39,7 +53,37 @@ const maxNotified = 6
 type Sentence = string | undefined
 type CardBody = { sentences: Sentence[]; log: string[]; fields: Field[]; actions: Action[] }
 
+/** Renders the card for a chat, where the buttons follow "What to do" and the log is behind a button. */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
+  const card = wholeIncidentCard(incident, context)
+  if (card.log) {
+    card.isLogForPrograms = true
+    card.actions = [...(card.actions ?? []), commandButton(toShowLine(incident), context.strings.incidents.showLog)]
+  }
+  return moveAdviceLast(card, context)
+}
+
+export const toShowLine = ({ id }: Incident): string => `incident show ${id}`
+
+/**
+ * Rearranges the card for people so that nothing stands between "What to do" and the buttons. Chats print details
+ * after all other fields, so the details become a line of the text. Programs still read the fields as they were.
+ */
+function moveAdviceLast(card: Message, { strings }: RenderContext): Message {
+  const { next, action } = strings.ha.outlook.labels
+  const { text = '', fields = [] } = card
+  if (!fields.some(({ name }) => name === action)) return card
+
+  const advice = fields.filter(({ name }) => name === next || name === action)
+  const facts = fields.filter((field) => field.weight !== 'detail' && !advice.includes(field))
+  const details = fields
+    .filter(({ weight }) => weight === 'detail')
+    .map(({ name, value, short = value }) => `${name}: ${short.replaceAll('\n', '; ')}`)
+  return { ...card, abridged: { text: `${text}\n${details.join(' · ')}`.trim(), fields: [...facts, ...advice] } }
+}
+
+/** Renders every part of the card, including the log, for `incident show`. */
+export function wholeIncidentCard(incident: Incident, context: RenderContext): Message {
   const card: Message = { title: titleWithAck(incident, context), state: incidentCardState(incident) }
   // Programs that read the chat's API get the event, the id and the state as data.
   const event = mainEvent(incident)
@@ -224,13 +268,18 @@ function describeFirstAck(incident: Incident, context: RenderContext): Sentence 
 function listResponseFields(incident: Incident, context: RenderContext): Field[] {
   const labels = context.strings.incidents.fields
   const state = { name: labels.state, value: describeState(incident, context) }
-  const notified = { name: labels.told, value: describeNotifications(incident, context) }
+  const notifications = listNewestNotifications(incident)
+  const value = notifications.map((notification) => notificationText(notification, context)).join('\n')
+  const short = notifications.map((notification) => plainNotificationText(notification, context)).join('\n')
+  const notified = isPowerCut(incident)
+    ? buildOncallField(incident, value, context)
+    : asDetail({ name: labels.told, value })
+  if (short !== value) notified.short = short
   return [
     incident.state === 'open' ? asDetail(state) : state,
     { name: labels.handover, value: describePendingHandover(incident, context) },
     { name: labels.announced, value: describeMaintenance(incident, context) },
-    // Before a shutdown on battery, the channel must see whether anybody was woken.
-    isPowerCut(incident) ? buildOncallField(incident, notified.value, context) : asDetail(notified),
+    notified,
   ]
 }
 
@@ -266,17 +315,17 @@ function describeMaintenance({ announced: window }: Incident, context: RenderCon
 }
 
 /** Who was notified, each with the newest result. */
-function describeNotifications({ timeline }: Incident, context: RenderContext): string {
-  const newest = new Map<string, string>()
+function listNewestNotifications({ timeline }: Incident): Notification[] {
+  const newest = new Map<string, Notification>()
   for (const { told: notification } of timeline) {
     if (!notification) continue
     // The platform is cut from `ana (discord)`, so that this delivery replaces an earlier failure to reach `ana`.
     const who = `${notification.how} ${notification.to.replace(/ \(.*\)$/, '')}`
     // Deleting moves the person to the end of the map, which is the part that is shown.
     newest.delete(who)
-    newest.set(who, notificationText(notification, context))
+    newest.set(who, notification)
   }
-  return [...newest.values()].slice(-maxNotified).join('\n')
+  return [...newest.values()].slice(-maxNotified)
 }
 
 /** Seconds from the creation of the incident until it was acknowledged (MTTA) and resolved (MTTR). */

@@ -21,7 +21,7 @@ import { failbackLineOf } from '../failback/displaced-guests.ts'
 import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isOngoing, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
-import { acceptHandoverAction, handOverAction, takeOverAction } from './incident-card.ts'
+import { acceptHandoverAction, handOverAction, takeOverAction, toShowLine } from './incident-card.ts'
 import { createRenderContext } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle } from './incident-title.ts'
@@ -47,6 +47,9 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   const { card, action, identity, event, target, values } = click
   const incident = await services.incidents.ofCard(card)
   if (!incident) return undefined
+
+  // The log's button is an ordinary command button, which viewers may press too.
+  if (lineOfAction(action) === toShowLine(incident)) return undefined
 
   const { id } = incident
   const ownLine = findOwnLine(action, id)

@@ -89,7 +89,7 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
   if (verdict) return { ...verdictMessage(verdict, context), incident: incident.id }
 
   const message: Message = {
-    title: entryText(first, incident, context),
+    title: first.told ? plainNotificationText(first.told, context) : entryText(first, incident, context),
     state: event ? chooseLineState(event) : 'info',
   }
   if (!incident.isNotice) message.incident = incident.id
@@ -261,6 +261,29 @@ function describeAct({ kind, by, from, to = '', handover, text, until }: Act, co
     text: text ?? '',
     until: until === undefined ? '' : formatIsoTime(until, context),
   })
+}
+
+const chatNames: Readonly<Record<string, string>> = { slack: 'Slack', discord: 'Discord' }
+
+/** Words a notification for people. Fields and exports keep the wording of `notificationText`, which programs read. */
+export function plainNotificationText(
+  notification: Notification,
+  context: Pick<RenderContext, 'strings' | 'language'> & Partial<Pick<RenderContext, 'nameOf'>>,
+): string {
+  const { how, to, result, detail } = notification
+  if (isPushService(how) || detail !== undefined) return notificationText(notification, context)
+
+  const texts = context.strings.incidents.toldPlainly
+  if (how === 'pager') return result === 'delivered' ? texts.pager : notificationText(notification, context)
+
+  // A delivery is stored as `ana (slack)`, and a person without a name as their account.
+  const [, person = to, platform] = /^(.*) \((slack|discord|web)\)$/.exec(to) ?? []
+  const who = context.nameOf?.(person) ?? person
+  if (result === 'failed') return interpolate(texts.failed, { who })
+  if (platform === undefined) return notificationText(notification, context)
+  return platform === 'web'
+    ? interpolate(texts.web, { who })
+    : interpolate(texts.chat, { who, chat: chatNames[platform]! })
 }
 
 export function notificationText(

@@ -116,7 +116,10 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
   if (incident.awaitedBoots) return outlook
 
   const isAllRunning = isOnline && guestsStillDown(incident).length === 0
-  return isAllRunning ? { ...outlook, next: interpolate(incidents.failingBack, values) } : outlook
+  const canFailBack = incident.affected.some(
+    (guest) => guest.state === 'running' && guest.node !== node.name && guest.failover?.recovery?.home === node.name,
+  )
+  return isAllRunning && canFailBack ? { ...outlook, next: interpolate(incidents.failingBack, values) } : outlook
 }
 
 /** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */

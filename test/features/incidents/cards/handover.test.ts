@@ -1,13 +1,13 @@
 /** Handovers through the real commands, buttons and page service. Only the incidents and the chat are in memory. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
-import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
-import { pageClicks } from '../../../src/features/incidents/oncall/pages/page-clicks.ts'
-import { PageService } from '../../../src/features/incidents/oncall/pages/page-service.ts'
-import { PageStore } from '../../../src/features/incidents/oncall/pages/page-store.ts'
-import { visibleText } from '../../card-text.ts'
-import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
-import { TestRedis } from '../../fixtures/test-redis.ts'
+import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
+import { createRenderContext } from '../../../../src/features/incidents/cards/incident-lines.ts'
+import { pageClicks } from '../../../../src/features/incidents/oncall/pages/page-clicks.ts'
+import { PageService } from '../../../../src/features/incidents/oncall/pages/page-service.ts'
+import { PageStore } from '../../../../src/features/incidents/oncall/pages/page-store.ts'
+import { visibleText } from '../../../card-text.ts'
+import { CommandHarness, strings } from '../../../commands/fixtures/harness.ts'
+import { TestRedis } from '../../../fixtures/test-redis.ts'
 
 const id = 'i-000001'
 const channelCard = `${id}.web.general`
@@ -158,4 +158,11 @@ test.each([
 ])('"%s" offers the handover', async (line) => {
   const card = await harness.say(line)
   expect(card.actions?.[0]?.line ?? visibleText(card)).toMatch(/^page (?:person:)?(?:admin|ana) .*handover:true/)
+})
+
+test('a command that needs one of several incidents lists their titles', async () => {
+  harness.incidents.begin('i-000002', { kind: 'node.lost', node: 'pve2' })
+  expect((await harness.say('incident take')).error?.says).toBe(
+    'Several incidents are open: Node pve3 offline (i-000001); Node pve2 offline (i-000002).',
+  )
 })
