@@ -26,8 +26,11 @@ export interface Person {
   ): Promise<Delivery & { choices: { name: string; value: string | number }[] }>
   /** Presses a button: `button` is its custom_id, the beginning of it, or its label. */
   click(at: { user: string; message: DiscordMessage; button: string }): Promise<Delivery>
-  /** Picks options, by their values, in the menu of a message. */
-  pick(at: { user: string; message: DiscordMessage; values: string[] }): Promise<Delivery>
+  /**
+   * Picks options, by their values, in the menu of a message. The menu keeps a person's pick until the message is edited,
+   * and Discord drops the same pick meanwhile (discord-api-docs, issues 3441 and 4801).
+   */
+  pick(at: { user: string; message: DiscordMessage; values: string[] }): Promise<Delivery | 'dropped'>
   /** The modal this person has in front. */
   modal(user: string): Modal | undefined
   /** Fills in the modal in front and submits it; throws where Discord's client would not let it be sent. */
@@ -105,6 +108,9 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
   /** A new bot registers its commands just after its start, and a person can pick none before. */
   const waitForCommands = (at: Place) => until(() => offeredAt(at).length > 0, 'commands in the picker')
 
+  /** The last pick of each person in each drawing of a message. */
+  const picks = new Map<string, string>()
+
   return {
     redeliver: ({ payload }) => dispatch(payload),
     modal: (user) => interactions.modals.get(guild.user(user).id),
@@ -131,6 +137,12 @@ export function createPerson({ guild, interactions, newId, registered, dispatch 
       const menu = flat(message.components).find(({ type }) => type === Component.stringSelect)
       if (message.deleted || !menu) throw new Error('there is no menu')
       const { type: component_type, ...picked } = submitted(menu, values.join())
+
+      const drawnMenu = `${guild.user(user).id} ${message.id} ${message.edits}`
+      const choice = JSON.stringify(picked.values)
+      if (picks.get(drawnMenu) === choice) return 'dropped'
+
+      picks.set(drawnMenu, choice)
       return send(Interaction.component, { user, channel: message.channel }, { ...picked, component_type }, message)
     },
     async submitModal({ user, values = {} }) {

@@ -56,8 +56,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const deliverer = createDeliverer(() => sender, transcript, ackTimeoutMs)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
   const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
-  const { tokenExpiresInSeconds, unsupportedBlocks = [] } = options
-  const webApi = createWebApi({ ...front, closures, tokenExpiresInSeconds, unsupportedBlocks })
+  const { tokenExpiresInSeconds, isSocketModeOff = false, unsupportedBlocks = [] } = options
+  const webApi = createWebApi({ ...front, closures, tokenExpiresInSeconds, isSocketModeOff, unsupportedBlocks })
 
   async function respondTo(id: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { status, body } = await responseUrls.handle(id, readArgs(await text(request), 'json'))

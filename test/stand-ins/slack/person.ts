@@ -26,8 +26,11 @@ export interface Person {
   slash(command: string, text: string, at: { user: string; channel: string }): Promise<Delivery>
   /** Presses a button: `actionId` is its action_id, the beginning of it, or its label. A confirm dialog is confirmed. */
   click(at: { user: string; target: Target; actionId: string }): Promise<Delivery>
-  /** Picks from a menu in a message (in a modal, `submit` with the value). */
-  select(at: { user: string; target: Target; actionId: string; value: FieldValue }): Promise<Delivery>
+  /**
+   * Picks from a menu in a message (in a modal, `submit` with the value). A menu keeps a person's pick until its message
+   * is drawn again, and the same pick is dropped meanwhile. An overflow menu keeps none.
+   */
+  select(at: { user: string; target: Target; actionId: string; value: FieldValue }): Promise<Delivery | 'dropped'>
   /** Types into an external menu; `options` is what the bot offered. */
   suggest(at: {
     user: string
@@ -107,6 +110,18 @@ export function createPerson(parts: PersonParts): Person {
     picked.set(target, { ...values, [blockId]: inBlock })
   }
 
+  /** The last pick of each person in each menu. An edit replaces the elements of a message, which resets its menus. */
+  const picksByMenu = new WeakMap<Fields, Map<string, string>>()
+
+  function keepPick(user: string, menu: Fields, choice: Fields): 'changed' | 'unchanged' {
+    const { id } = workspace.user(user)
+    const picks = picksByMenu.get(menu) ?? new Map<string, string>()
+    if (picks.get(id) === JSON.stringify(choice)) return 'unchanged'
+
+    if (menu.type !== 'overflow') picksByMenu.set(menu, picks.set(id, JSON.stringify(choice)))
+    return 'changed'
+  }
+
   async function act(user: string, target: Target, placed: PlacedElement, choice: Fields): Promise<Delivery> {
     const { id } = workspace.user(user)
     const { element, block, actionId } = placed
@@ -164,9 +179,11 @@ export function createPerson(parts: PersonParts): Person {
       const placed = findElement(target, actionId)
       return act(user, target, placed, { text: placed.element.text, value: placed.element.value })
     },
-    select({ user, target, actionId, value }) {
+    async select({ user, target, actionId, value }) {
       const placed = findElement(target, actionId)
       const choice = chosen(placed.element, value)
+      if (keepPick(user, placed.element, choice) === 'unchanged') return 'dropped'
+
       pick(target, placed, choice)
       return act(user, target, placed, choice)
     },

@@ -26,6 +26,8 @@ export interface SlackStandInOptions {
   strictScopes?: boolean
   /** For tests of an app that does not answer. @default see ../ack-timeout.ts */
   ackTimeoutMs?: number
+  /** The app has Socket Mode turned off: `apps.connections.open` succeeds with a warning. */
+  isSocketModeOff?: boolean
   /** The app has token rotation: `auth.test` gives this as `expires_in`. */
   tokenExpiresInSeconds?: number
   /** Types of block that `blocks.validate` refuses. */

@@ -26,6 +26,7 @@ export interface WebApiParts {
   appToken: string
   unsupportedBlocks: readonly string[]
   tokenExpiresInSeconds: number | undefined
+  isSocketModeOff: boolean
   publicUrl: () => string
   now: () => number
 }
@@ -99,10 +100,16 @@ export function createWebApi(parts: WebApiParts) {
     return { ok: true, channel, permalink: link }
   }
 
+  function openConnection(): Fields {
+    const answer = parts.socketMode.open()
+    if (parts.isSocketModeOff) answer.response_metadata = { messages: ['[WARN] Socket Mode is not turned on.'] }
+    return answer
+  }
+
   async function perform(method: string, args: Fields, token: string): Promise<Fields> {
     const expected = method === 'apps.connections.open' ? parts.appToken : BOT_TOKEN
     if (token !== expected) return { ok: false, error: token === '' ? 'not_authed' : 'invalid_auth' }
-    if (method === 'apps.connections.open') return parts.socketMode.open()
+    if (method === 'apps.connections.open') return openConnection()
     if (method.startsWith('usergroups.')) return usergroups(method, args)
     if (method === 'blocks.validate') return validationAnswer(args, parts.unsupportedBlocks)
     if (method === 'chat.getPermalink') return permalink(String(args.channel), String(args.message_ts))
