@@ -36,8 +36,9 @@ test('register slack prints the manifest into a pipe, and with --link the link t
     oauth_config: { scopes: { bot: botScopes } },
     settings: { socket_mode_enabled: true },
   })
-  const link = new URL((await quorum('register', 'slack', '--link')).stdout)
-  expect(JSON.parse(link.searchParams.get('manifest_json')!)).toEqual(manifest)
+  const { stdout, stderr } = await quorum('register', 'slack', '--link')
+  expect(JSON.parse(new URL(stdout).searchParams.get('manifest_json')!)).toEqual(manifest)
+  expect(stderr.split('\n')).toContain(JSON.stringify(manifest))
 })
 
 test('register discord prints the link also while the bot is in no server', async () => {

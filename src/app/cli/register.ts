@@ -1,6 +1,6 @@
 /** `quorum register` prints the link that creates the Slack app or adds the Discord bot, and registers Discord's commands. */
 import { Argument, type Command } from 'commander'
-import { newAppLink, manifest as slackManifest } from '../../chat/slack/manifest.ts'
+import { newAppLink, manifest as slackManifest, usesSocketMode } from '../../chat/slack/manifest.ts'
 import { type Config, ConfigFaults, loadConfig } from '../../config.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { languageOption } from './terminal-language.ts'
@@ -15,7 +15,7 @@ export function configure(command: Command): void {
       ]),
     )
     .addOption(languageOption())
-    .option('--manifest', 'slack: print the manifest for an app that exists already; the default into a pipe')
+    .option('--manifest', 'slack: print only the manifest, to paste into Slack; the default into a pipe')
     .option('--link', 'slack: print the link that creates the app, also into a pipe')
     .action(async (platform: string | undefined, { language, manifest, link }: Options) => {
       if (platform === 'slack') {
@@ -36,10 +36,16 @@ interface Options {
 }
 
 const en = {
-  slackNext: `Open this link, choose the workspace and press "Create". Then, in the new app:
+  slackNext: `Open this link. If Slack has not filled in the app Quorum, choose "From a manifest", press "Continue",
+and paste this line as JSON in place of the example:
+
+{manifest}
+
+Choose the workspace and press "Next", then "Create and Install" (or "Create").
+Copy what the last page shows under "Your app credentials". You get the rest in the new app:
   1. {first}
   2. Install App → Install to Workspace → SLACK_BOT_TOKEN (xoxb-…)
-For an app that exists already: quorum register slack --manifest, and paste it under App Manifest.`,
+For an app that exists already, paste the manifest under App Manifest, save it and reinstall the app.`,
   discordNext: 'Open this link to add the bot to your server.',
   noToken: 'Discord has no token: set chat.discord.token in quorum.yaml.',
   refused:
@@ -55,10 +61,16 @@ For an app that exists already: quorum register slack --manifest, and paste it u
 const texts = defineTexts({
   en,
   es: {
-    slackNext: `Abre este enlace, elige el workspace y presiona «Create». Luego, en la app nueva:
+    slackNext: `Abre este enlace. Si Slack no muestra la app Quorum ya completada, elige «From a manifest»,
+presiona «Continue» y pega esta línea como JSON en lugar del ejemplo:
+
+{manifest}
+
+Elige el workspace y presiona «Next», luego «Create and Install» (o «Create»).
+Copia lo que la última página muestre en «Your app credentials». Lo demás lo obtienes en la app nueva:
   1. {first}
   2. Install App → Install to Workspace → SLACK_BOT_TOKEN (xoxb-…)
-Para una app que ya existe: quorum register slack --manifest, y pégalo en App Manifest.`,
+Para una app que ya existe, pega el manifiesto en App Manifest, guárdalo y reinstala la app.`,
     discordNext: 'Abre este enlace para agregar el bot a tu servidor.',
     noToken: 'Discord no tiene token: define chat.discord.token en quorum.yaml.',
     refused:
@@ -81,8 +93,7 @@ const copySigningSecret = 'Basic Information → App Credentials → Signing Sec
 /** Works without a configuration: the app must exist before there are tokens to configure. */
 function readSlackDelivery(): { publicUrl: string | undefined; socketMode: boolean } {
   const config = tryLoadConfig()
-  const { signingSecret, appToken } = config?.chat.slack ?? {}
-  return { publicUrl: config?.http.publicUrl, socketMode: signingSecret === undefined || appToken !== undefined }
+  return { publicUrl: config?.http.publicUrl, socketMode: usesSocketMode(config?.chat.slack) }
 }
 
 function printSlackManifest(): void {
@@ -91,8 +102,11 @@ function printSlackManifest(): void {
 
 function printSlackLink(texts: Texts): void {
   const delivery = readSlackDelivery()
-  console.log(newAppLink(slackManifest(delivery)))
-  console.error(interpolate(texts.slackNext, { first: delivery.socketMode ? createAppToken : copySigningSecret }))
+  const app = slackManifest(delivery)
+  const first = delivery.socketMode ? createAppToken : copySigningSecret
+
+  console.log(newAppLink(app))
+  console.error(interpolate(texts.slackNext, { first, manifest: JSON.stringify(app) }))
 }
 
 function tryLoadConfig(): Config | undefined {

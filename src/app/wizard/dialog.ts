@@ -39,7 +39,7 @@ export interface Dialog {
   /** Waits while the person does something elsewhere. Without a terminal the setup ends with `refusal`. */
   waitForPerson(message: string, refusal: string): Promise<void>
   info(text: string): void
-  /** Prints a link in one piece, so that it can be clicked or copied. */
+  /** Prints a link or another long line in one piece, so that it can be clicked or copied. */
   link(url: string): void
   success(text: string): void
   warn(text: string): void

@@ -33,6 +33,7 @@ export interface Installation {
   config: Pick<Config, 'clusters' | 'channels' | 'people' | 'roles'> & {
     chat: Partial<Config['chat']>
     oncall: Partial<Config['oncall']>
+    http?: Config['http']
   }
 }
 

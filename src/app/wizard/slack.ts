@@ -1,5 +1,5 @@
 /** The step of `quorum setup` that connects Slack: the app's tokens, the people and the channel. */
-import { manifest, newAppLink } from '../../chat/slack/manifest.ts'
+import { manifest, newAppLink, usesSocketMode } from '../../chat/slack/manifest.ts'
 import { inspectTokens } from '../../chat/slack/scopes.ts'
 import { listCandidates, postText, type SlackWorkspace } from '../../chat/slack/setup.ts'
 import { Secret } from '../../core/secret.ts'
@@ -20,13 +20,11 @@ import type { WizardTranslate } from './texts.ts'
 const rotatingTokenPrefix = /^xoxe(?:\.xoxb)?-/
 
 export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
-  const { flags, dialog, translate, installation } = context
+  const { dialog, translate } = context
   const workspace = await askForBotToken(context)
   const secrets = [{ key: 'botToken', variable: 'SLACK_BOT_TOKEN', value: workspace.botToken.reveal() }]
 
-  const saved = installation.config.chat.slack
-  const usesSocketMode = flags.slackAppToken || saved?.appToken || !saved?.signingSecret
-  if (usesSocketMode) {
+  if (needsAppToken(context)) {
     secrets.push({ key: 'appToken', variable: 'SLACK_APP_TOKEN', value: await askForAppToken(workspace, context) })
   }
   dialog.success(translate('slackConnected'))
@@ -45,14 +43,43 @@ export async function askForSlack(context: SetupContext): Promise<ChatAnswers> {
   return { platform: 'slack', settings: { apiUrl: workspace.apiUrl }, secrets, ...people, channelId }
 }
 
-function askForBotToken({ flags, dialog, translate, installation }: SetupContext): Promise<SlackWorkspace> {
+function needsAppToken({ flags, installation }: SetupContext): boolean {
+  return Boolean(flags.slackAppToken) || usesSocketMode(installation.config.chat.slack)
+}
+
+function buildManifest(context: SetupContext): object {
+  return manifest({ socketMode: needsAppToken(context), publicUrl: context.installation.config.http?.publicUrl })
+}
+
+/** Prints the steps for both of Slack's dialogs: the older one reads the manifest from the link, the newer may not. */
+function explainNewApp(context: SetupContext): void {
+  const { dialog, translate } = context
+  const app = buildManifest(context)
+
+  dialog.info(translate('slackCreate'))
+  dialog.link(newAppLink(app))
+  dialog.info(translate('slackManifest'))
+  dialog.link(JSON.stringify(app))
+  dialog.info(translate('slackInstall'))
+}
+
+/**
+ * Prints the manifest and refuses the token of an app that differs from it. Repairing only the visible `problem` would
+ * leave an app that passes setup, but has no `/pve` and no events.
+ */
+function refuseApp(problem: string, context: SetupContext): never {
+  const { dialog, translate } = context
+  dialog.info(translate('slackRepair'))
+  dialog.link(JSON.stringify(buildManifest(context)))
+  throw new CliError(translate('slackApplyManifest', { problem }))
+}
+
+function askForBotToken(context: SetupContext): Promise<SlackWorkspace> {
+  const { flags, dialog, translate, installation } = context
   const saved = installation.config.chat.slack
   const apiUrl = flags.slackApiUrl ? readApiUrl(flags.slackApiUrl, '/api/', translate) : saved?.apiUrl
   const answer = flags.slackBotToken || saved?.botToken?.reveal() || installation.env.SLACK_BOT_TOKEN
-  if (!answer) {
-    dialog.info(translate('slackCreate'))
-    dialog.link(newAppLink(manifest({ socketMode: true })))
-  }
+  if (!answer) explainNewApp(context)
 
   const question = { message: translate('slackBotToken'), flag: '--slack-bot-token (SLACK_BOT_TOKEN)', answer }
 
@@ -62,15 +89,15 @@ function askForBotToken({ flags, dialog, translate, installation }: SetupContext
     const workspace = { botToken: readSlackToken(pasted, 'xoxb-', translate), apiUrl }
     const scopes = await inspectTokens(workspace).catch(refuseWith(translate, 'chatTokenFailed'))
     if (scopes.expiresInSeconds !== undefined) throw new CliError(translate('slackTokenRotation'))
-    requireAllGranted(scopes, 'slackScopesMissing', translate)
+
+    const missing = scopes.wanted.filter((scope) => !scopes.held.includes(scope)).join(', ')
+    if (missing !== '') refuseApp(translate('slackScopesMissing', { missing }), context)
     return workspace
   })
 }
 
-function askForAppToken(
-  workspace: SlackWorkspace,
-  { flags, dialog, translate, installation }: SetupContext,
-): Promise<string> {
+function askForAppToken(workspace: SlackWorkspace, context: SetupContext): Promise<string> {
+  const { flags, dialog, translate, installation } = context
   const answer =
     flags.slackAppToken || installation.config.chat.slack?.appToken?.reveal() || installation.env.SLACK_APP_TOKEN
   const question = { message: translate('slackAppToken'), flag: '--slack-app-token (SLACK_APP_TOKEN)', answer }
@@ -78,6 +105,7 @@ function askForAppToken(
     const appToken = readSlackToken(pasted, 'xapp-', translate)
     const scopes = await inspectTokens({ ...workspace, appToken }).catch(refuseWith(translate, 'chatTokenFailed'))
     requireAllGranted(scopes, 'slackAppScopeMissing', translate)
+    if (scopes.isSocketModeOff) refuseApp(translate('slackSocketModeOff'), context)
     return appToken.reveal()
   })
 }

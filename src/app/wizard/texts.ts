@@ -77,14 +77,22 @@ const en = {
   channel: 'Channel for alerts and commands: name, link or ID. It gets a test message',
   testMessage: 'Test message from quorum setup: Quorum can post alerts in this channel.',
   testMessageSent: 'Test message sent',
-  slackCreate: 'Open this link, choose your workspace, and press Next and Create:',
-  slackBotToken: 'Bot token (xoxb-…): Install App → Install to Workspace',
+  slackCreate: 'Open this link to create the Slack app:',
+  slackManifest:
+    'If Slack has not filled in the app Quorum, choose From a manifest, press Continue, and paste this line as JSON in place of the example:',
+  slackInstall:
+    'Choose your workspace and press Next, then Create and Install (or Create). If the last page shows both tokens under Your app credentials, copy them from there.',
+  slackBotToken: 'Bot token (xoxb-…): Your app credentials, or Install App → Install to Workspace',
   slackAppToken:
-    'App-level token (xapp-…): Basic Information → App-Level Tokens → Generate, with the scope connections:write',
+    'App-level token (xapp-…): Basic Information → App-Level Tokens. If there is none yet, generate one with the scope connections:write',
   slackTokenPrefix: 'This is another token. Copy the one that begins with {prefix}',
   slackTokenRotation:
     'This app has token rotation: its tokens expire after 12 hours, and Quorum does not renew them. Rotation cannot be turned off, so create a new app without it: quorum register slack',
-  slackScopesMissing: 'The app lacks the scopes {missing}. Add them under OAuth & Permissions, and reinstall the app.',
+  slackScopesMissing: 'The app lacks the scopes {missing}.',
+  slackSocketModeOff: 'The app has Socket Mode turned off, so Quorum would receive nothing.',
+  slackRepair: 'This manifest repairs the app (quorum register slack --manifest prints it too):',
+  slackApplyManifest:
+    '{problem} Paste the manifest under App Manifest at api.slack.com/apps, save it and reinstall the app. That also adds /pve and the events. Then give the token again.',
   slackAppScopeMissing: 'The token lacks the scope {missing}. Generate another one with it.',
   slackConnected: 'Slack tokens tested',
   slackAdmin: 'Who is the admin? Name in Slack, or member ID',
@@ -224,15 +232,22 @@ const es = defineTranslation(en, {
   channel: 'Canal para alertas y comandos: nombre, enlace o ID. Recibirá un mensaje de prueba',
   testMessage: 'Mensaje de prueba de quorum setup: Quorum puede publicar alertas en este canal.',
   testMessageSent: 'Mensaje de prueba enviado',
-  slackCreate: 'Abre este enlace, elige tu workspace y presiona Next y Create:',
-  slackBotToken: 'Token del bot (xoxb-…): Install App → Install to Workspace',
+  slackCreate: 'Abre este enlace para crear la app de Slack:',
+  slackManifest:
+    'Si Slack no muestra la app Quorum ya completada, elige From a manifest, presiona Continue y pega esta línea como JSON en lugar del ejemplo:',
+  slackInstall:
+    'Elige tu workspace y presiona Next, luego Create and Install (o Create). Si la última página muestra los dos tokens en Your app credentials, cópialos de ahí.',
+  slackBotToken: 'Token del bot (xoxb-…): Your app credentials, o Install App → Install to Workspace',
   slackAppToken:
-    'Token de la app (xapp-…): Basic Information → App-Level Tokens → Generate, con el scope connections:write',
+    'Token de la app (xapp-…): Basic Information → App-Level Tokens. Si aún no hay uno, genéralo con el scope connections:write',
   slackTokenPrefix: 'Este es otro token. Copia el que empieza con {prefix}',
   slackTokenRotation:
     'Esta app tiene rotación de tokens: vencen a las 12 horas, y Quorum no los renueva. La rotación no se puede desactivar, así que crea una app nueva sin ella: quorum register slack',
-  slackScopesMissing:
-    'A la app le faltan los scopes {missing}. Agrégalos en OAuth & Permissions y vuelve a instalar la app.',
+  slackScopesMissing: 'A la app le faltan los scopes {missing}.',
+  slackSocketModeOff: 'La app tiene Socket Mode desactivado, así que Quorum no recibiría nada.',
+  slackRepair: 'Este manifiesto repara la app (quorum register slack --manifest también lo muestra):',
+  slackApplyManifest:
+    '{problem} Pega el manifiesto en App Manifest de api.slack.com/apps, guárdalo y reinstala la app. Eso también agrega /pve y los eventos. Luego indica el token otra vez.',
   slackAppScopeMissing: 'Al token le falta el scope {missing}. Genera otro que lo tenga.',
   slackConnected: 'Tokens de Slack probados',
   slackAdmin: '¿Quién es admin? Nombre en Slack o ID de miembro',

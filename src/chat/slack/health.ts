@@ -8,6 +8,12 @@
 
 import type { Log } from '../../core/log.ts'
 import { classifyFailure, type SlackFailure } from './failure.ts'
+import { botScopes } from './manifest.ts'
+
+/** The repair for every difference from the manifest. Adding only what is missing would leave out `/pve` and events. */
+export const applyManifest =
+  'paste the output of "quorum register slack --manifest" under App Manifest at api.slack.com/apps, ' +
+  'save it and reinstall the app'
 
 /** Refusals that concern one message or one dialog, so there is nothing to repair. */
 const harmlessCodes = new Set([
@@ -40,6 +46,12 @@ export class SlackHealth {
     return [...this.#troublesByCall.values()]
   }
 
+  /** Logs the scopes that the bot token lacks. An app without `/pve` receives nothing, so no call would ever fail. */
+  reportMissingScopes(heldScopes: readonly string[]): void {
+    const missing = botScopes.filter((scope) => !heldScopes.includes(scope))
+    if (missing.length > 0) this.#log.error({ missing }, `the Slack app lacks scopes: ${applyManifest}`)
+  }
+
   /** Runs a call and notes whether Slack refuses it. */
   async watch<T>(method: string, channel: string | undefined, call: () => Promise<T>): Promise<T> {
     const key = `${method} ${channel ?? ''}`
@@ -70,9 +82,9 @@ export class SlackHealth {
 
 function describeRemedy({ kind, code, scope = '' }: SlackFailure): string {
   if (kind === 'revoked') return 'Slack refuses the bot token: install the app again and configure the new token'
-  if (kind === 'missing-scope') {
-    return `the Slack app lacks the scope ${scope}: apply the manifest of "quorum register slack --manifest" and install the app again`
-  }
+  if (kind === 'missing-scope') return `the Slack app lacks the scope ${scope}: ${applyManifest}`
+  if (code === 'messages_tab_disabled') return `the Slack app has no Messages tab: ${applyManifest}`
+  if (code === 'not_enabled') return `the Slack app has no Home tab: ${applyManifest}`
   if (code === 'is_archived') return 'the Slack channel is archived: configure another one'
   if (code === 'not_in_channel' || code === 'channel_not_found') {
     return 'the bot is not in the Slack channel: /invite it'

@@ -19,6 +19,12 @@ const purposeByScope = {
 
 export const botScopes: readonly string[] = Object.keys(purposeByScope)
 
+/** Chooses how Slack reaches the bot. It uses Socket Mode unless only a signing secret is configured. */
+export function usesSocketMode(slack: { appToken?: unknown; signingSecret?: unknown } | undefined): boolean {
+  return slack?.signingSecret === undefined || slack.appToken !== undefined
+}
+
+/** Builds the link that creates the app. Slack may ignore the manifest in it, so people need the manifest as well. */
 export const newAppLink = (app: object): string =>
   `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(app))}`
 

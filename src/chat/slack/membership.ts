@@ -90,8 +90,11 @@ export class SlackMembership implements Membership {
     if (this.#self) return this.#self
 
     const { client, health } = this.#options
-    const { team_id, user_id } = await health.watch('auth.test', undefined, () => client.auth.test())
-    this.#self = { team: team_id!, user: user_id! }
+    const answer = await health.watch('auth.test', undefined, () => client.auth.test())
+    const scopes = answer.response_metadata?.scopes
+    if (scopes) health.reportMissingScopes(scopes)
+
+    this.#self = { team: answer.team_id!, user: answer.user_id! }
     return this.#self
   }
 

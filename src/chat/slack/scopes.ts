@@ -1,10 +1,14 @@
 /**
  * Compares the scopes (permissions) of the Slack tokens with those that Quorum uses. A token keeps the scopes with
  * which its app was installed, so it can lack one that a later release of Quorum needs.
+ *
+ * Slack does not show an app's commands and events to these tokens. Missing scopes and a disabled Socket Mode are the
+ * visible signs of an app that was not made from Quorum's manifest.
  */
 import type { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { createQuietClient } from './clients.ts'
+import { tryCall } from './failure.ts'
 import { botScopes } from './manifest.ts'
 
 interface Scopes {
@@ -12,6 +16,14 @@ interface Scopes {
   wanted: readonly string[]
   /** Only the token of an app with token rotation expires. */
   expiresInSeconds?: number | undefined
+  /** Known only if an app-level token was tested. */
+  isSocketModeOff?: boolean
+}
+
+/** Reads an answer of `apps.connections.open`. Without Socket Mode, Slack only warns, and the socket gets no events. */
+export function isSocketModeOff({ response_metadata }: webApi.WebAPICallResult): boolean {
+  const warnings = response_metadata?.messages ?? []
+  return warnings.some((warning) => warning.includes('Socket Mode is not turned on'))
 }
 
 export async function inspectScopes(client: webApi.WebClient): Promise<Scopes> {
@@ -36,15 +48,15 @@ export async function inspectTokens(tokens: {
   const scopes = await inspectScopes(createClient(botToken)).catch(rejectForToken('botToken'))
   if (!appToken) return scopes
 
-  const appClient = createClient(appToken)
-  const canConnect = await appClient.apps.connections.open({}).then(
-    () => true,
-    (error) => (error.data?.error === 'missing_scope' ? false : rejectForToken('appToken')(error)),
-  )
+  const opening = createClient(appToken).apps.connections.open({})
+  const connection = await tryCall(opening, ['missing-scope']).catch(rejectForToken('appToken'))
 
-  const { held, wanted } = scopes
   const connectScope = 'connections:write'
-  return { ...scopes, held: canConnect ? [...held, connectScope] : held, wanted: [...wanted, connectScope] }
+  const wanted = [...scopes.wanted, connectScope]
+  if (connection.kind === 'rejected') return { ...scopes, wanted }
+
+  const held = [...scopes.held, connectScope]
+  return { ...scopes, held, wanted, isSocketModeOff: isSocketModeOff(connection.value) }
 }
 
 /** Returns an error handler that puts the name of the token in front of Slack's message. */

@@ -6,12 +6,14 @@
  * `/slack/events`. If Slack is down at the start, the bot starts anyway, so the other chats keep working.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { App, HTTPReceiver, type Receiver } from '@slack/bolt'
+import { App, HTTPReceiver, type Receiver, type webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { callTimeoutMs, type SlackAccess, type SlackClients, sdkLogger, sdkOptions } from './clients.ts'
+import { applyManifest } from './health.ts'
 import { listenToHome, type ReadHome } from './home.ts'
 import { type ListenPorts, listen } from './listen.ts'
+import { isSocketModeOff } from './scopes.ts'
 import { openSocket, type Socket } from './sockets.ts'
 
 /** The bot starts without Slack if it does not connect within this time, and keeps trying. */
@@ -48,6 +50,10 @@ export async function connectSlack(options: SlackOptions): Promise<SlackConnecti
   listen(app, { ...options, ...clients })
   if (options.readHome) listenToHome(app, options.readHome, clients, log)
   app.error(async (error) => log.error({ error: error.message }, 'Slack'))
+
+  sockets[0]?.receiver.client.once('authenticated', (answer: webApi.WebAPICallResult) => {
+    if (isSocketModeOff(answer)) log.error({}, `the Slack app has Socket Mode turned off: ${applyManifest}`)
+  })
 
   const connecting = [membership.askSelf(), ...sockets.map((socket) => socket.keepConnected())]
   await withTimeLimit(startTimeoutMs, Promise.allSettled(connecting)).catch(() => {})

@@ -10,6 +10,8 @@ export interface ChatRights {
   wanted: readonly string[]
   /** Only the token of a Slack app with token rotation expires. */
   expiresInSeconds?: number | undefined
+  /** Slack accepts the app-level token, but sends nothing through its sockets. */
+  isSocketModeOff?: boolean
 }
 
 /** `off`: no token is configured. */
@@ -42,6 +44,9 @@ async function checkPlatform(
     const rights = await readRights()
     const checks = [checkRights(platform, rights, translate)]
     if (rights.expiresInSeconds !== undefined) checks.push(describeTokenRotation(rights.expiresInSeconds, translate))
+    if (rights.isSocketModeOff) {
+      checks.push(result('fail', translate('slackSocketMode'), translate('slackSocketModeOff'), translate('slackFix')))
+    }
     return checks
   } catch (error) {
     const why = summarizeError(error)
@@ -51,9 +56,16 @@ async function checkPlatform(
 }
 
 function checkRights(platform: Platform, { held, wanted }: ChatRights, translate: DoctorTexts): CheckResult {
-  const missing = wanted.filter((permission) => !held.includes(permission)).join(', ')
-  if (missing === '') return result('pass', translate(platform), translate('chatPass', { count: wanted.length }))
-  return result('fail', translate(platform), translate('chatMissing', { missing }), translate(`${platform}Fix`))
+  const what = translate(platform)
+  const missing = wanted.filter((permission) => !held.includes(permission))
+  if (missing.length === 0) return result('pass', what, translate('chatPass', { count: wanted.length }))
+
+  // This scope belongs to Slack's app-level token, which a manifest does not change.
+  const appTokenScope = 'connections:write'
+  const repairs: string[] = []
+  if (missing.some((permission) => permission !== appTokenScope)) repairs.push(translate(`${platform}Fix`))
+  if (missing.includes(appTokenScope)) repairs.push(translate('slackAppTokenFix'))
+  return result('fail', what, translate('chatMissing', { missing: missing.join(', ') }), ...repairs)
 }
 
 function describeTokenRotation(expiresInSeconds: number, translate: DoctorTexts): CheckResult {

@@ -96,7 +96,12 @@ const en = {
   chatMissing: 'missing: {missing}',
   slackSee: '# Compare the tokens with api.slack.com/apps. See docs/guide/slack.md for the error.',
   discordSee: '# Compare the token with discord.com/developers/applications. See docs/guide/discord.md for the error.',
-  slackFix: '# Add them under "OAuth & Permissions" at api.slack.com/apps and reinstall the app: quorum register slack',
+  slackFix:
+    '# Paste the manifest under "App Manifest" at api.slack.com/apps, save it and reinstall the app. That also adds /pve and the events. To print it: quorum register slack --manifest',
+  slackAppTokenFix:
+    '# Generate an app-level token with connections:write under "Basic Information", and give it to: quorum setup --chat slack',
+  slackSocketMode: 'Slack: Socket Mode',
+  slackSocketModeOff: 'turned off in the app, so Quorum receives nothing',
   slackToken: 'Slack: bot token',
   slackRotation: 'expires in {duration}: the app has token rotation, and Quorum does not renew tokens',
   slackRotationFix: '# Token rotation cannot be turned off. Create a new app without it: quorum register slack',
@@ -295,7 +300,11 @@ export const strings = defineTexts({
     discordSee:
       '# Compara el token con discord.com/developers/applications. El error se explica en docs/es/discord.md.',
     slackFix:
-      '# Agrégalos en «OAuth & Permissions» de api.slack.com/apps y vuelve a instalar la app: quorum register slack',
+      '# Pega el manifiesto en «App Manifest» de api.slack.com/apps, guárdalo y reinstala la app. Eso también agrega /pve y los eventos. Para verlo: quorum register slack --manifest',
+    slackAppTokenFix:
+      '# Genera un token de la app con connections:write en «Basic Information», y dáselo a: quorum setup --chat slack',
+    slackSocketMode: 'Slack: Socket Mode',
+    slackSocketModeOff: 'desactivado en la app, así que Quorum no recibe nada',
     slackToken: 'Slack: token del bot',
     slackRotation: 'vence en {duration}: la app tiene rotación de tokens, y Quorum no los renueva',
     slackRotationFix:

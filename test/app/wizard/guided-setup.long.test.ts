@@ -9,7 +9,7 @@ import { createFlagDialog } from '../../../src/app/wizard/dialog.ts'
 import { runSetup } from '../../../src/app/wizard/run-setup.ts'
 import { openTerminalDialog } from '../../../src/app/wizard/terminal-dialog.ts'
 import { textsIn } from '../../../src/app/wizard/texts.ts'
-import { botScopes } from '../../../src/chat/slack/manifest.ts'
+import { botScopes, manifest } from '../../../src/chat/slack/manifest.ts'
 import { describeConsoleGrant } from '../../../src/cluster/access/console.ts'
 import { readEnvFiles } from '../../../src/config/env-file.ts'
 import { loadConfig, loadKey } from '../../../src/config.ts'
@@ -212,6 +212,22 @@ describe('nothing is left half done', () => {
     expect(site.state()).toEqual(before)
   })
 
+  test.each([
+    [{ scopes: ['chat:write'] }, 'lacks the scopes commands'],
+    [{ isSocketModeOff: true }, 'Socket Mode turned off'],
+  ])('by a Slack app with %j, for which it prints the manifest', async (app, problem) => {
+    const site = await openSite()
+    const other = await startSlack({ users, channels: [], ...app })
+    onTestFinished(() => other.close())
+    const tokens = { slackApiUrl: other.apiUrl, slackBotToken: other.botToken, slackAppToken: other.appToken }
+
+    const lines: string[] = []
+    const dialog = createFlagDialog(textsIn('en'), (line) => lines.push(line))
+    const running = runSetup({ language: 'en', ...site.login, ...tokens }, dialog, site.env)
+    await expect(running).rejects.toThrow(new RegExp(`${problem}.*App Manifest.*reinstall.*/pve and the events`))
+    expect(lines).toContain(JSON.stringify(manifest({ socketMode: true })))
+  })
+
   test.each([1, 2, 3, 4, 5, 6, 7])('when the answer to change %i on Proxmox is lost', async (lostChange) => {
     const site = await openSite()
     const before = site.state()
@@ -411,6 +427,7 @@ describe('in a terminal', () => {
     const site = await openSite()
     const screen = await converse(site, '\r')
     expect(screen).toMatch(/^https:\/\/api\.slack\.com\/apps\?\S+%7D$/m)
+    expect(screen.split('\n')).toContain(JSON.stringify(manifest({ socketMode: true })))
     for (const secret of [site.sim.root.password, slack.botToken]) expect(screen).not.toContain(secret)
     expect(site.config().channels[0]!.language).toBe('es')
     expect(site.config().approvals.isSoloByName).toBe(true)

@@ -1,6 +1,7 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
+import { connectSlack } from '../../../src/chat/slack/slack.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
@@ -35,6 +36,27 @@ afterAll(async () => {
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 const ops = { channel: 'ops' }
+
+test('at the start, the log has the repair for an app that was not made from the manifest', async () => {
+  const blank = await workspace({ scopes: ['chat:write'], isSocketModeOff: true })
+  onTestFinished(() => blank.close())
+  const errors: string[] = []
+  const access = {
+    botToken: new Secret(blank.botToken),
+    appToken: new Secret(blank.appToken),
+    apiUrl: blank.apiUrl,
+    log: { ...log, error: (_: object, text: string) => void errors.push(text) },
+  }
+  const clients = openClients({ ...access, names: { members: false, groups: false } })
+
+  // Nobody types or clicks, so the ports for events are not needed.
+  const connection = await connectSlack({ ...access, clients } as Parameters<typeof connectSlack>[0])
+  await connection.close()
+  expect(errors.toSorted()).toEqual([
+    expect.stringMatching(/has Socket Mode turned off: .*--manifest.*App Manifest.*reinstall/),
+    expect.stringMatching(/lacks scopes: .*--manifest.*App Manifest.*reinstall/),
+  ])
+})
 
 describe('who is who in Slack', () => {
   const clients = (names = { members: true, groups: true }) =>

@@ -12,6 +12,8 @@ import { startSlack } from '../../stand-ins/slack/index.ts'
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 
+const manifestRepair = expect.stringMatching(/App Manifest.*reinstal.*\/pve.*quorum register slack --manifest$/)
+
 async function slackWith(scopes: readonly string[]): Promise<ChatInspector> {
   const slack = await startSlack({ users: [], channels: [], scopes: [...scopes] })
   onTestFinished(() => slack.close())
@@ -49,7 +51,7 @@ test('a missing scope and missing permissions are named, with what to do', async
   const discord = await discordWith(lacking)
   const [onSlack, onDiscord] = await checked(slack, discord)
   expect(onSlack).toMatchObject({ verdict: 'fail', found: 'missing: files:write, users:read' })
-  expect(onSlack!.next![0]).toContain('quorum register slack')
+  expect(onSlack!.next).toEqual([manifestRepair])
   expect(onDiscord).toMatchObject({ verdict: 'fail', found: 'missing: Create Public Threads, Attach Files' })
   expect(onDiscord!.next![0]).toContain('quorum register discord')
   const [enEspanol] = await checked(slack, discord, 'es')
@@ -67,6 +69,22 @@ test('a bot that is in none of its servers, and a revoked Slack token: both fail
   expect(found[0]!.found).toContain('token_revoked')
   expect(found[1]!.found).toContain('none of the servers')
 })
+
+test.each(['en', 'es'] as const)(
+  'Socket Mode needs the manifest, and the app token does not (%s)',
+  async (language) => {
+    const slack = await startSlack({ users: [], channels: [], isSocketModeOff: true })
+    onTestFinished(() => slack.close())
+    const tokens = { botToken: new Secret(slack.botToken), appToken: new Secret(slack.appToken), apiUrl: slack.apiUrl }
+    const [scopes, socketMode] = await checked(() => inspectTokens(tokens), 'off', language)
+    expect(scopes!.verdict).toBe('pass')
+    expect(socketMode).toMatchObject({ verdict: 'fail', what: 'Slack: Socket Mode', next: [manifestRepair] })
+
+    slack.error('apps.connections.open', 'missing_scope')
+    const [appToken] = await checked(() => inspectTokens(tokens), 'off', language)
+    expect(appToken).toMatchObject({ verdict: 'fail', next: [expect.stringMatching(/connections:write.*Basic Info/)] })
+  },
+)
 
 async function slackWithRotation() {
   const slack = await startSlack({ users: [], channels: [], scopes: [...botScopes], tokenExpiresInSeconds: 43_200 })
