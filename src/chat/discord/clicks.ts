@@ -18,6 +18,7 @@ import type { Click } from '../../orders/events.ts'
 import { clickOn, withFaultAsHint } from '../cards.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
+import { clearMenu } from './clear-menu.ts'
 import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookupTimeoutMs, storeLine } from './interaction.ts'
 import { completedLine, lineForm } from './line.ts'
 import type { ListenPorts } from './listen.ts'
@@ -57,13 +58,16 @@ export async function handleMoreMenu(interaction: StringSelectMenuInteraction, p
   const submitId = interaction.customId.slice(moreMenu.length)
   const card = readButtonId(submitId)?.card ?? ''
   const form = await bestEffort(withTimeLimit(lookupTimeoutMs, findCardForm(card, ports)), 'the person is told')
-  if (!form) {
+  if (form) {
+    const customId = withOpeningId(submitId, interaction)
+    await interaction.showModal(modal(form.title, customId, form.fields, interaction.values))
+  } else {
     const content = `⛔ ${translate('noMoreOptions', localesOf(interaction))}`
     await interaction.reply({ content, flags: MessageFlags.Ephemeral })
-    return
   }
 
-  await interaction.showModal(modal(form.title, withOpeningId(submitId, interaction), form.fields, interaction.values))
+  // The card is read again, because clearing the menu must not bring back a form that has just been closed.
+  if (await findCardForm(card, ports)) await clearMenu(interaction, card, ports.tokens)
 }
 
 /** The click is stored in any case: its card takes the values, and can open the form if it was closed or came too late. */

@@ -46,7 +46,7 @@ export class PrivateReplies {
   }
 
   /** Edits the private message of a card, if a token still reaches it. */
-  edit(cardKey: string, messageId: string, drawings: CardDrawing[]): Promise<void> {
+  edit(cardKey: string, messageId: string, drawings: CardDrawing<object>[]): Promise<void> {
     return this.#change(cardKey, messageId, (route) =>
       sendFirstAccepted(drawings, (drawing) => this.#options.rest.patch(route, { ...asEdit(drawing), auth: false })),
     )

@@ -182,6 +182,36 @@ describe('what people do', () => {
       isClean(discord)
     })
 
+    test.for(['public', 'ephemeral'])('opens again with the same pick, from a card that is %s', async (visibility) => {
+      const { discord, cards, card, sender, said } = await adapter()
+      await discord.slash('status', {}, inGeneral)
+      const key = cardKeys.forLine((await discord.until(() => said[0])).event)
+      const reader = visibility === 'ephemeral' ? { onlyTo: `discord:${discord.users.ana}` } : {}
+      cards.set(key, { message: asks })
+      await sender.post(card(asks, { key, ...reader }), false, undefined)
+      const message = (visibility === 'ephemeral' ? discord.ephemerals('ana') : discord.messages('general'))[0]!
+      const { components } = structuredClone(message)
+
+      for (const attempt of ['first', 'second']) {
+        const { edits } = message
+        expect(await discord.pick({ user: 'ana', message, values: ['b'] }), attempt).not.toBe('dropped')
+        expect(discord.modal('ana')!.components.at(-1)).toMatchObject({ label: 'b' })
+        await discord.until(() => message.edits > edits)
+      }
+      expect(message.components).toEqual(components)
+      isClean(discord)
+    })
+
+    test('is not drawn again once it is closed, so Discord drops the same pick', async () => {
+      const { discord, cards, onCard } = await openForm()
+      cards.set('c-1', { message: done })
+      await discord.pick({ ...onCard, values: ['b'] })
+      expect(discord.ephemerals('ana')).toHaveLength(1)
+      expect(await discord.pick({ ...onCard, values: ['b'] })).toBe('dropped')
+      expect(await discord.pick({ ...onCard, values: ['c'] })).not.toBe('dropped')
+      expect(onCard.message.edits).toBe(0)
+    })
+
     test('has a fault at its field when it is opened again', async () => {
       const { discord, cards, onCard, shownFields } = await openForm()
       const error = { code: 'bad-argument', says: 'Too big.', hint: '', fields: { e: 'Too big.' } }
