@@ -377,6 +377,22 @@ export function withField<Card extends Partial<Message>>(card: Card, field: Fiel
   return marked
 }
 
+/** Lists the ids of the buttons that programs or people see on a card. */
+export function listActionIds({ actions = [], abridged }: Message): ActionId[] {
+  return [...actions, ...(abridged?.actions ?? [])].map(({ id }) => id)
+}
+
+/** Removes buttons from a card, and from its abridged form. */
+export function withoutActions(message: Message, ids: readonly ActionId[]): Message {
+  const { actions, abridged } = message
+  const isKept = ({ id }: Action): boolean => !ids.includes(id)
+
+  const changed: Message = { ...message }
+  if (actions) changed.actions = actions.filter(isKept)
+  if (abridged?.actions) changed.abridged = { ...abridged, actions: abridged.actions.filter(isKept) }
+  return changed
+}
+
 /** Changes the fields of a card, and those of its abridged form. */
 export function rewriteFields(message: Message, change: (fields: Field[]) => Field[]): Message {
   const { fields = [], abridged } = message

@@ -41,6 +41,8 @@ export interface Order {
   explain?: boolean
   /** Quorum has chosen its values, so the person confirms it whatever its risk. */
   isProposed?: true
+  /** The button that gave this order. Its card stops offering it once the change is accepted. */
+  pressed?: PressedButton
 
   /** It is empty for commands that concern no cluster. */
   cluster: string
@@ -72,6 +74,12 @@ export interface Order {
   /** The language and the time zone in which the card is written. */
   language: Language
   tz: string
+}
+
+/** A button that runs a command, and the key of the card that shows it. */
+export interface PressedButton {
+  card: string
+  action: ActionId
 }
 
 /** Where a plan puts a new or migrated guest. Other plans count it while Proxmox does not show it. */

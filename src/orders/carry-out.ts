@@ -36,6 +36,8 @@ export async function carryOutPlan(
     // Only a student's lab sets `observeChange`, to record the change for the course.
     await services.observeChange?.(order, plan)
     const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
+    // A job hides its button when it is queued.
+    if (order.pressed && isStepTaken(order, message, services)) await services.outbox.hideButton?.(order.pressed)
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
     const addressed = plan.isPrivate ? toRequesterOnly(order) : order
@@ -49,6 +51,11 @@ export async function carryOutPlan(
     await showChange(order, outcome, CardStage.decided, services)
     if (image) await showOnCard({ ...addressed, card: `${card}-private` }, message, CardStage.decided, services)
   })
+}
+
+/** Returns whether an act has made its change. The buttons of commands that only read can always be pressed again. */
+function isStepTaken({ path }: Order, { state }: Message, { catalogue }: DispatchServices): boolean {
+  return catalogue.commandAt(path).risk !== 'reads' && state !== 'failed' && state !== 'refused'
 }
 
 /**

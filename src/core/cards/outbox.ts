@@ -7,7 +7,7 @@
  */
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
-import type { GuestPlacement, Order } from '../order.ts'
+import type { GuestPlacement, Order, PressedButton } from '../order.ts'
 import type { Identity } from '../roles.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */
@@ -94,6 +94,13 @@ export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number 
 export interface Outbox {
   /** Stores the card unless a later state is stored already, and returns whether it did. It does not wait until the card is sent. */
   put(card: Card, condition?: PutCondition): Promise<boolean>
+  /**
+   * Hides a button whose step has been taken, also in later states of its card. A state without that button ends this,
+   * so a card can offer the step anew. An outbox that delivers nothing needs neither this nor `restoreButton`.
+   */
+  hideButton?(button: PressedButton): Promise<void>
+  /** Shows a hidden button again, because its step has failed or was cancelled. */
+  restoreButton?(button: PressedButton): Promise<void>
 }
 
 export interface PutCondition {

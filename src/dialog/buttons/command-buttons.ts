@@ -11,7 +11,7 @@
 import type { Card } from '../../core/cards/outbox.ts'
 import { readVmidEvents } from '../../core/guests/guest-history.ts'
 import type { Locale } from '../../core/language.ts'
-import { isProposal, opensForm } from '../../core/message.ts'
+import { type ActionId, asksBack, isProposal, type Message, opensForm } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -20,7 +20,7 @@ import { executeOrder } from '../../orders/flow/execute.ts'
 import { needsForm, showForm } from '../../orders/form.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder, tryReadLine } from '../../orders/read-order.ts'
-import { readArguments } from '../../syntax/parse.ts'
+import { listMissingArguments, readArguments } from '../../syntax/parse.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
@@ -71,7 +71,19 @@ export async function readButtonOrder(
 
   const order = await readOrder(typed, locale, services)
   if (isProposal(action)) order.isProposed = true
+  if (isSingleStep(card.message, action, order, services)) order.pressed = { card: card.key, action }
   return bindToSeenGuests(order, card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services)), services)
+}
+
+/** Returns whether a button stands for one step, so that its card must stop offering it once the step is taken. */
+function isSingleStep(message: Message, action: ActionId, order: Order, { catalogue }: DispatchServices): boolean {
+  // An offer is closed as a whole when it is accepted.
+  if (asksBack(message)) return false
+
+  // A button such as "New group" leaves its subject to a form and can serve many, unless it is the site's next step.
+  const isComplete = listMissingArguments(order, catalogue.commandAt(order.path)).length === 0
+  const isNextStep = message.actions?.find(({ id }) => id === action)?.style === 'primary'
+  return isComplete || isNextStep
 }
 
 /** Older cards are no longer stored. */

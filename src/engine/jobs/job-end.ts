@@ -24,7 +24,12 @@ type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 
 /** Says how a job has ended: on its card, in the audit trail and on this host. Then its locks are free. */
 export async function endJob(state: EndState, run: Run, dependencies: Dependencies): Promise<void> {
   const { catalogue, ports, log } = dependencies
-  const { id } = run.record
+  const { id, pressed } = run.record
+
+  // The step is still to be done. This comes before the job's card, whose Retry would hide the button again.
+  const isStepOpen = state.name === 'failed' || state.name === 'cancelled'
+  if (pressed && isStepOpen) await ports.outbox.restoreButton?.(pressed)
+
   switch (state.name) {
     case 'ok':
     case 'warning':

@@ -77,14 +77,18 @@ export class JobService implements Jobs {
 
   /** Stores the job, then queues it. Both writes are idempotent, so the caller repeats this after a crash. */
   enqueue: Enqueue = async (job) => {
-    const { nameOf, now, runs } = this.#options
+    const { nameOf, now, outbox, runs } = this.#options
     const record: JobRecord = { requesterName: nameOf(job.requester), ...job, createdAt: now() }
     const added = await runs.create(record)
 
     const stored = (await runs.record(job.id)) ?? record
     const view = await runs.view(job.id)
     // A job that was stored before is queued too, because a crash may have come between storing and queueing it.
-    if (view.endedAt === undefined) await this.#addToQueue(stored)
+    if (view.endedAt === undefined) {
+      // The button is hidden first, so that a job which fails at once can restore it.
+      if (stored.pressed) await outbox.hideButton?.(stored.pressed)
+      await this.#addToQueue(stored)
+    }
     return { added, position: await this.queue.getWaitingCount() }
   }
 
@@ -298,6 +302,7 @@ export class JobService implements Jobs {
       fields: record.shows,
     }
     await outbox.put(jobCard(record, CardStage.final, message))
+    if (record.pressed) await outbox.restoreButton?.(record.pressed)
 
     // Its requester relies on a scheduled job without looking at its card.
     const isSurprise = record.dueAtMs !== undefined && by !== record.requester

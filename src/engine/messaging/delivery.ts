@@ -13,7 +13,7 @@ import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
 import { Gone, isTransientState, Throttled } from '../../core/cards/sending.ts'
 import type { Log } from '../../core/log.ts'
-import type { Message } from '../../core/message.ts'
+import { type Message, withoutActions } from '../../core/message.ts'
 import type { Loops } from '../loops/loops.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, startQueueWorker, type Worker } from '../store/queues.ts'
@@ -235,8 +235,11 @@ async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T>
   }
 }
 
-const presentCard = async (card: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> =>
-  present ? { ...card, message: await present(card) } : card
+async function presentCard(stored: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> {
+  const { message, hiddenActions } = stored
+  const card = hiddenActions ? { ...stored, message: withoutActions(message, hiddenActions) } : stored
+  return present ? { ...card, message: await present(card) } : card
+}
 
 /** A first post is never skipped, even if it shows progress: later cards would appear above it or outside its thread. */
 export const isProgressEdit = (card: StoredCard): boolean => card.posted !== undefined && isTransientState(card)

@@ -2,7 +2,8 @@
  * The outbox. Any process stores a card in Redis with `BullOutbox.put`, and the process that is connected to the chat
  * sends it (delivery.ts). Only the newest state is kept: 10 %, 20 % and 30 % during a rate limit cause one edit.
  *
- *     card:KEY         hash: the signed content (`sealed`), and the fields of `StoredCard`
+ *     card:KEY         hash: the signed content (`sealed`), and the fields of `StoredCard`, and `hidden:ID` for each
+ *                      button that is no longer offered
  *     lane:LANE        sorted set: the unsent cards of one thread or pasted block, which must appear in order
  *     lanes:PLATFORM   set: the lanes with unsent cards, so that they are found again after a crash
  *     lanes-held       set: the lanes whose delivery is delayed because only progress waits in them
@@ -12,6 +13,8 @@
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { Card, Outbox, PutCondition } from '../../core/cards/outbox.ts'
 import { isTransientState } from '../../core/cards/sending.ts'
+import { type ActionId, listActionIds } from '../../core/message.ts'
+import type { PressedButton } from '../../core/order.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
@@ -33,9 +36,12 @@ export interface StoredCard extends Card {
   replaced?: { posted: string; version: number } | undefined
   /** Its files have been shown. */
   attached: boolean
+  /** The buttons that the delivery leaves out. `message` keeps them, so that a click which is under way still works. */
+  hiddenActions?: ActionId[]
 }
 
 type PutResult = 'stored' | 'unchanged' | 'outdated'
+type ButtonVisibility = 'hidden' | 'offered'
 
 /** How long a card is kept after its last change, or after its `neededAtMs`. Buttons of older cards do nothing. */
 const keepForSeconds = 14 * 24 * 3600
@@ -73,6 +79,22 @@ export class BullOutbox implements Outbox {
 
   find = (key: string): Promise<StoredCard | undefined> => this.#cards.get(key)
 
+  hideButton(button: PressedButton): Promise<void> {
+    return this.#showButtonAs('hidden', button)
+  }
+
+  restoreButton(button: PressedButton): Promise<void> {
+    return this.#showButtonAs('offered', button)
+  }
+
+  async #showButtonAs(visibility: ButtonVisibility, { card: key, action }: PressedButton): Promise<void> {
+    const card = await this.#cards.get(key)
+    if (!card || !listActionIds(card.message).includes(action)) return
+
+    await this.#cards.setButtonVisibility(card, action, visibility)
+    await this.queueLane(laneOf(card))
+  }
+
   /** At most one delivery of a lane runs, which keeps the order. One more waits, for states that the first has missed. */
   async queueLane(lane: string): Promise<string> {
     const queue = this.#queue(platformOf(lane))
@@ -106,8 +128,9 @@ export class BullOutbox implements Outbox {
 }
 
 /**
- * KEYS card lane lanes counter; ARGV key sealed order laneName seconds ifVersion. A lower `order` is a late write, such
- * as "running" after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
+ * KEYS card lane lanes counter; ARGV key sealed order laneName seconds ifVersion actionIds. A lower `order` is a late
+ * write, such as "running" after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
+ * A hidden button stays hidden only while each new state has it. `actionIds` has a space before and after each id.
  */
 const putScript = `
 local order = redis.call('HGET', KEYS[1], 'order')
@@ -118,11 +141,29 @@ if redis.call('HGET', KEYS[1], 'sealed') == ARGV[2] then
   return {'unchanged'}
 end
 redis.call('HSET', KEYS[1], 'sealed', ARGV[2], 'order', ARGV[3])
+for _, field in ipairs(redis.call('HKEYS', KEYS[1])) do
+  local action = string.match(field, '^hidden:(.+)$')
+  if action and not string.find(ARGV[7], ' ' .. action .. ' ', 1, true) then redis.call('HDEL', KEYS[1], field) end
+end
 local version = redis.call('HINCRBY', KEYS[1], 'version', 1)
 if redis.call('TTL', KEYS[1]) < tonumber(ARGV[5]) then redis.call('EXPIRE', KEYS[1], ARGV[5]) end
 redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
 redis.call('SADD', KEYS[3], ARGV[4])
 return {'stored', version}`
+
+/**
+ * KEYS card lane lanes counter; ARGV key field mark laneName. An empty `mark` removes the field. A change makes a new
+ * version of the card. It is queued only if there is a message to edit: a card that Slack could show only through a
+ * response URL would appear a second time.
+ */
+const buttonScript = `
+if redis.call('HEXISTS', KEYS[1], 'sealed') == 0 then return end
+if (redis.call('HGET', KEYS[1], ARGV[2]) or '') == ARGV[3] then return end
+if ARGV[3] == '' then redis.call('HDEL', KEYS[1], ARGV[2]) else redis.call('HSET', KEYS[1], ARGV[2], ARGV[3]) end
+redis.call('HINCRBY', KEYS[1], 'version', 1)
+if redis.call('HEXISTS', KEYS[1], 'posted') == 0 then return end
+redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
+redis.call('SADD', KEYS[3], ARGV[4])`
 
 /** KEYS card; ARGV seconds. Redis 6.2 has no EXPIRE that only extends. */
 const keepScript = `if redis.call('TTL', KEYS[1]) < tonumber(ARGV[1]) then redis.call('EXPIRE', KEYS[1], ARGV[1]) end`
@@ -165,8 +206,15 @@ export class CardStore {
   #heldLanesKey = () => `${this.#prefix}:lanes-held`
   #lanesKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
 
-  async put(card: Card, { ifVersion }: PutCondition = {}): Promise<PutResult> {
-    const { key, order, neededAtMs = 0, ...content } = card
+  /** Lists the keys that a script needs to store a version of the card and queue it in its lane. */
+  #listScriptKeys(card: Card): string[] {
+    const lanesKey = this.#lanesKey(platformOf(card.target))
+    return [this.#cardKey(card.key), this.#laneKey(laneOf(card)), lanesKey, `${this.#prefix}:lane-counter`]
+  }
+
+  async put(card: Card & Pick<StoredCard, 'hiddenActions'>, { ifVersion }: PutCondition = {}): Promise<PutResult> {
+    // Callers often put a changed copy of a stored card. Its hidden buttons have fields of their own.
+    const { key, order, neededAtMs = 0, hiddenActions: _hiddenActions, ...content } = card
     const lane = laneOf(card)
 
     // The card of a change that is scheduled for next month must last until then, and so must the head of its thread.
@@ -176,12 +224,19 @@ export class CardStore {
       await this.#redis.eval(keepScript, 1, this.#cardKey(card.thread), keepSeconds)
     }
 
-    const counterKey = `${this.#prefix}:lane-counter`
-    const keys = [this.#cardKey(key), this.#laneKey(lane), this.#lanesKey(platformOf(card.target)), counterKey]
-    const args = [key, this.#recordCrypto.wrap('card', key, content), order, lane, keepSeconds, ifVersion ?? '']
+    const keys = this.#listScriptKeys(card)
+    const sealed = this.#recordCrypto.wrap('card', key, content)
+    const actionIds = ` ${listActionIds(card.message).join(' ')} `
+    const args = [key, sealed, order, lane, keepSeconds, ifVersion ?? '', actionIds]
     const [result, version] = (await this.#redis.eval(putScript, keys.length, ...keys, ...args)) as [PutResult, number]
     if (result === 'stored') this.#track(key, { revision: version })
     return result
+  }
+
+  async setButtonVisibility(card: Card, action: ActionId, visibility: ButtonVisibility): Promise<void> {
+    const keys = this.#listScriptKeys(card)
+    const mark = visibility === 'hidden' ? this.#recordCrypto.wrap('hidden', card.key, action) : ''
+    await this.#redis.eval(buttonScript, keys.length, ...keys, card.key, `hidden:${action}`, mark, laneOf(card))
   }
 
   async #readRevision(key: string): Promise<RecordState | undefined> {
@@ -212,6 +267,10 @@ export class CardStore {
     }
     if (posted !== undefined) card.posted = posted
     if (hash.posting === 'throttled') card.wasThrottled = true
+
+    const marks = Object.entries(hash).filter(([field]) => field.startsWith('hidden:'))
+    const hiddenActions = marks.flatMap(([, mark]) => this.#recordCrypto.unwrap<ActionId>('hidden', key, mark) ?? [])
+    if (hiddenActions.length > 0) card.hiddenActions = hiddenActions
     return card
   }
 

@@ -92,6 +92,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   card: defineRecord({ target: text, message }),
   turn: defineRecord({ card: text, atMs: number }),
   posted: { schema: text },
+  hidden: { schema: text },
   replaced: defineRecord({ posted: text, version: number }),
   message: defineRecord({ author: text, message }),
   channel: { schema: number },

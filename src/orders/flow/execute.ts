@@ -14,7 +14,7 @@ import { approvalClasses, type ChangePlan, type Plan } from '../../core/command.
 import { UserError } from '../../core/errors.ts'
 import { requireSameGuests } from '../../core/guests/guest-identity.ts'
 import type { Locale } from '../../core/language.ts'
-import type { Message } from '../../core/message.ts'
+import { lineOfAction, type Message } from '../../core/message.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { roleToRequest } from '../../core/roles.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
@@ -212,13 +212,15 @@ async function dropIfNeeded(error: unknown, pending: PendingOrder, services: Dis
  */
 export async function executeLine(
   line: string,
-  { event, identity, target, card, locales }: Click,
+  { event, identity, target, card, action, locales }: Click,
   locale: Locale,
   services: DispatchServices,
   seenAtSeconds?: number,
 ): Promise<void> {
   const typed = { event, identity, target, thread: card, text: `/pve ${line}`, locales }
   const order = await readOrder(typed, locale, services)
+  // Buttons such as Note run a command too, but can be used any number of times.
+  if (lineOfAction(action) !== undefined) order.pressed = { card, action }
   if (seenAtSeconds === undefined) return executeOrder(order, services)
 
   await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)

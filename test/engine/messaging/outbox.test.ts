@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Gone, Throttled } from '../../../src/core/cards/sending.ts'
+import { type Action, commandButton, type Message } from '../../../src/core/message.ts'
 import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { DeliveryMonitor } from '../../../src/engine/messaging/delivery-monitor.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
@@ -102,6 +104,37 @@ describe.concurrent('the monitor of deliveries', () => {
 })
 
 describe.concurrent('the outbox', () => {
+  test('a hidden button stays away in later states, until it is restored or the card offers it anew', async () => {
+    const { outbox, deliver, chat } = office()
+    const start = commandButton('vm start 100', 'Start')
+    const log = commandButton('vm log 100', 'Log')
+    const pressed = { card: 'a', action: start.id }
+    const put = (title: string, actions: Action[]) => {
+      const message: Message = { title, state: 'failed', actions, abridged: { actions } }
+      return outbox.put({ key: 'a', target: 'toy:room', order: CardStage.waiting, message })
+    }
+    const waitForButtons = (title: string, actions: Action[]) => {
+      const expected = { title, state: 'failed', actions, abridged: { actions } }
+      return until(() => isDeepStrictEqual(chat.shown.get('ts-1')?.message, expected), title)
+    }
+    deliver()
+
+    await put('down', [start, log])
+    await waitForButtons('down', [start, log])
+    await outbox.hideButton(pressed)
+    await waitForButtons('down', [log])
+    await put('acknowledged', [start, log])
+    await waitForButtons('acknowledged', [log])
+    await outbox.restoreButton(pressed)
+    await waitForButtons('acknowledged', [start, log])
+
+    await outbox.hideButton(pressed)
+    await put('running', [log])
+    await put('down again', [start, log])
+    await waitForButtons('down again', [start, log])
+    expect(chat.shown.size).toBe(1)
+  })
+
   test('stores before it sends: what was said while no chat was connected is shown when one is', async () => {
     const { put, cards, deliver, chat } = office()
     expect(await put('a', 'said early')).toBe(true)
