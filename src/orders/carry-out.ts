@@ -4,6 +4,7 @@
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { ChangePlan, RunPlan } from '../core/command.ts'
+import type { Message } from '../core/message.ts'
 import {
   type Decision,
   jobIdOf,

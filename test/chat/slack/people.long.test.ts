@@ -50,7 +50,7 @@ test('at the start, the log has the repair for an app that was not made from the
   const clients = openClients({ ...access, names: { members: false, groups: false } })
 
   // Nobody types or clicks, so the ports for events are not needed.
-  const connection = await connectSlack({ ...access, clients } as Parameters<typeof connectSlack>[0])
+  const connection = await connectSlack({ ...access, clients } as unknown as Parameters<typeof connectSlack>[0])
   await connection.close()
   expect(errors.toSorted()).toEqual([
     expect.stringMatching(/has Socket Mode turned off: .*--manifest.*App Manifest.*reinstall/),
