@@ -176,6 +176,11 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
    */
   forEachGuest(vmids: readonly number[], work: (index: number) => Promise<void>): Promise<void>
 
+  /**
+   * Tells the card that the job goes through its steps once more, such as for the next node. The progress then counts
+   * these rounds, so that it does not reach its end during the first one.
+   */
+  beginRound(round: { n: number; of: number }): void
   /** Shows more on the card, such as the VMID once it is chosen. */
   addCardFields(fields: Field[]): Promise<void>
   /**

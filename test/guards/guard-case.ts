@@ -208,6 +208,7 @@ export async function runJob(
     secret: async () => new Secret(harness.sim.root.password),
     translate: (key, ..._values) => key,
     userError: UserError.unchecked,
+    beginRound: () => {},
     addCardFields: async () => {},
     expectChanges: async () => {},
     postInThread: async () => {},

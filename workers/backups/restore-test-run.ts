@@ -93,6 +93,7 @@ export default defineWorker({
     const results: GuestResult[] = []
     for (const [i, { vmid }] of payload.queue.entries()) {
       const n = i + 1
+      context.beginRound({ n, of: payload.queue.length })
       const prepared = await runStep(prepareTest.forIteration(n), () => prepare(context, vmid))
       if (prepared === 'window-ended') break
 

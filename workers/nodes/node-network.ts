@@ -97,12 +97,14 @@ export default defineWorker({
     addCardFields,
     translate,
     expectChanges,
+    beginRound,
   }) {
     const { nodes, remove, change: settings } = payload
     const { iface } = settings
 
     for (const [index, { node, was: plannedFrom }] of nodes.entries()) {
       const iteration = index + 1
+      beginRound({ n: iteration, of: nodes.length })
       const nodeChange: NodeChange = { node, plannedFrom, settings, remove }
       const checkNode = async () => {
         // A guest may have been connected to the bridge, or moved here, since the plan.

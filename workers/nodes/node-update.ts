@@ -70,7 +70,8 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     }
 
     await showProgress()
-    for (const work of pending) {
+    for (const [i, work] of pending.entries()) {
+      context.beginRound({ n: i + 1, of: pending.length })
       results.push(await updateNode(context, work))
       await showProgress()
     }

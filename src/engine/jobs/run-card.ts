@@ -3,7 +3,10 @@
  * its Proxmox task. run.ts and its helpers update it; job-end.ts calls `end` and writes the result in its place.
  *
  * Updates are throttled: callers change the state as often as they like, and a timer sends the newest to the outbox.
- * The state is in memory only. After a crash, the worker rebuilds it as it passes through its steps again.
+ * After a crash, the worker rebuilds the state as it passes through its steps again.
+ *
+ * The progress never goes backwards. When a worker repeats a step, returns to an earlier one or is replayed, only the
+ * label changes. The bar stays where it was, even across processes, until the job gets further.
  *
  * A job can consist of parts (child jobs). The card shows the steps of the current part, or a count of parallel parts.
  */
@@ -27,11 +30,15 @@ export class RunCard {
   part: { n: number; of: number; strings: WorkerStrings } | undefined
   /** The texts of the parts that have begun, so that the leftovers can name the steps of an earlier part. */
   readonly stringsByPart = new Map<number, WorkerStrings>()
+  /** The round that runs now, counted from 1, in a job that goes through its steps once for each node or guest. */
+  round: { n: number; of: number } | undefined
   readonly #record: JobRecord
   readonly #strings: WorkerStrings
   readonly #ports: RunPorts
   readonly #addedFields = new Map<string, Field>()
   #progress: Progress | undefined
+  /** The percentage of the current step's own position, which can be behind the one that is shown. */
+  #currentPercent: number | undefined
   #log: string[] = []
   #note: string | undefined
   #cancelNotice: string | undefined
@@ -40,7 +47,9 @@ export class RunCard {
   #hasEnded = false
   #hasParallelParts = false
 
-  constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts) {
+  /** @param shownProgress what an earlier attempt at this job has shown last */
+  constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts, shownProgress?: Progress) {
+    this.#progress = shownProgress
     this.#record = record
     this.#strings = strings
     this.#ports = ports
@@ -81,7 +90,7 @@ export class RunCard {
   showCount(step: string, ended: number, of: number): void {
     this.#hasParallelParts = ended < of
     const label = this.#strings.steps[step] ?? step
-    this.#progress = { step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label }
+    this.#advance({ step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label })
     this.#scheduleUpdate()
   }
 
@@ -89,19 +98,20 @@ export class RunCard {
     if (this.#hasParallelParts) return
     const progress = this.#progressAt(step, 0)
     if (this.#progress?.label !== progress.label) this.#log = []
-    this.#progress = progress
+    this.#advance(progress)
     this.#scheduleUpdate()
   }
 
   /** Shows how far the Proxmox task of a step is. */
   showTask(step: string, percent: number | undefined, log: string[]): void {
     if (this.#hasParallelParts) return
-    const earlierPercent = this.#progress?.percent
-    this.#progress = this.#progressAt(step, percent ?? 0)
-    if (percent !== undefined && percent < 100) this.#progress.stepPercent = percent
+    const earlierPercent = this.#currentPercent
+    const progress = this.#progressAt(step, percent ?? 0)
+    if (percent !== undefined && percent < 100) progress.stepPercent = percent
+    this.#advance(progress)
     this.#log = log.slice(-shownLogLines)
     // A job fails after five starts without progress. A long task that advances must survive more restarts than that.
-    if (this.#progress.percent !== earlierPercent) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
+    if (progress.percent !== earlierPercent) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
     this.#scheduleUpdate()
   }
 
@@ -152,7 +162,18 @@ export class RunCard {
     clearTimeout(this.#timer)
   }
 
-  /** The progress of the whole job when a step is `stepPercent` done. All steps weigh the same, and so do all parts. */
+  /** Shows `next`, but keeps the step number and the percentage that are shown if `next` is behind them. */
+  #advance(next: Progress): void {
+    const shown = this.#progress
+    this.#currentPercent = next.percent
+    if (shown && isBehind(next, shown)) {
+      this.#progress = { ...next, step: shown.step, of: shown.of, percent: shown.percent ?? 0 }
+    } else {
+      this.#progress = next
+    }
+  }
+
+  /** Returns the job's progress when a step is `stepPercent` done. All steps, parts and rounds weigh the same. */
   #progressAt(step: string, stepPercent: number): Progress {
     const { part } = this
     // A worker lists the labels of its steps in their order. The steps of part 2 arrive as `2/name`.
@@ -161,10 +182,13 @@ export class RunCard {
     const label = labels[name] ?? name
 
     const names = Object.keys(labels)
-    const index = names.indexOf(name)
+    const index = Math.max(0, names.indexOf(name))
     const share = (index + stepPercent / 100) / names.length
-    if (!part) return { step: index + 1, of: names.length, percent: Math.round(share * 100), label }
-    return { step: part.n, of: part.of, percent: Math.round(((part.n - 1 + share) / part.of) * 100), label }
+    const section = part ?? this.round
+    if (!section) return { step: index + 1, of: names.length, percent: Math.round(share * 100), label }
+
+    const percent = Math.round(((section.n - 1 + share) / section.of) * 100)
+    return { step: section.n, of: section.of, percent, label }
   }
 
   /** A timer that is already set will send this change too, since it reads the state only when it fires. */
@@ -194,4 +218,11 @@ export class RunCard {
     await this.#ports.runs.setView(this.#record.id, view)
     await this.#ports.outbox.put(jobCard(this.#record, CardStage.running, message))
   }
+}
+
+/** Two positions can be rounded to the same percentage, so the step numbers decide in that case. */
+function isBehind(next: Progress, shown: Progress): boolean {
+  const gainedPercent = (next.percent ?? 0) - (shown.percent ?? 0)
+  if (gainedPercent !== 0) return gainedPercent < 0
+  return next.of === shown.of && next.step < shown.step
 }

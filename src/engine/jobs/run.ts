@@ -75,7 +75,7 @@ export class Run {
     const { record, worker, ports } = options
     this.record = record
     this.#strings = worker.text[record.language] as WorkerStrings
-    this.card = new RunCard(record, this.#strings, ports)
+    this.card = new RunCard(record, this.#strings, ports, options.stored.progress)
     this.cancellation = new Cancellation(record.id, options.stored)
 
     this.scope = { ...options, card: this.card, signal: this.signal, cancellation: this.cancellation }
@@ -242,6 +242,10 @@ export class Run {
       runChild: (place, job) => runPart(parent, place, job),
       runChildren: ({ name }, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
+      beginRound: (round) => {
+        // A part counts as one unit of its job, and a single round shows more by its steps.
+        if (part === wholeJob && round.of > 1) this.card.round = round
+      },
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: async (name, message, options) => {
         // The person may paste the command even if the job then fails, so the journal must list it before they see it.

@@ -138,6 +138,8 @@ export const isProgress = (field: string): boolean => /^(step|intent|upid):/.tes
 export interface StoredRun {
   record: JobRecord | undefined
   hasEnded: boolean
+  /** What the job's card has shown last. */
+  progress?: View['progress'] | undefined
   /** A step has stored something. */
   hasBegun: boolean
   /** When Redis may have lost data (ms), if that was after the order. The job may have sent more than is stored. */
@@ -249,13 +251,15 @@ export class Runs {
     const record = this.#readRecord(id, fields.record, fields.plan)
     if (record) this.#track(id, { revision: 0 })
 
+    const view = this.#unwrapView(id, fields.view)
     const stored: StoredRun = {
       record,
       // Only signed steps count: a job that has begun is not planned again.
       hasBegun: Object.entries(fields).some(
         ([field, raw]) => isProgress(field) && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
       ),
-      hasEnded: this.#unwrapView(id, fields.view).endedAt !== undefined,
+      hasEnded: view.endedAt !== undefined,
+      progress: view.progress,
       fields: Object.keys(fields),
       read: <T>(field: RunField) => this.#unwrap<T>(id, field, fields[field]),
     }
