@@ -50,6 +50,7 @@ export default defineWorker({
     })
 
     try {
+      drill.liveCard.followWatcher()
       const result = await breakAndRestore(drill)
       // `restore` does not throw if the node stays down. The job fails here, after the report, so that it has one too.
       const { report, image } = await reportDrill(drill, result)
@@ -61,6 +62,7 @@ export default defineWorker({
     } finally {
       // The probes poll the guests in the background since `prepareDrill`, and would outlive the job.
       drill.probes.stop()
+      drill.liveCard.stop()
     }
   },
 

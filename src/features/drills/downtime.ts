@@ -51,7 +51,7 @@ export function measureGuest(
   if (staysInPlace(prediction)) return moved
 
   const tasks = selectGuestTasks(snapshot.tasks, prediction, baseline)
-  const start = tasks.find((task) => isSuccessfulStart(task) && task.node !== prediction.from)
+  const start = tasks.find((task) => hasStartedGuest(task) && task.node !== prediction.from)
 
   if (prediction.outcome === 'migrates') {
     const minUptime = snapshot.now - baseline.at - pollSeconds - restartSeconds
@@ -110,7 +110,7 @@ function selectGuestTasks(tasks: readonly ClusterTask[], { sid }: Prediction, ba
   return tasks.filter(({ id, starttime }) => id === vmid && starttime >= baseline.at - 1)
 }
 
-const isSuccessfulStart = ({ type, exit }: ClusterTask): boolean => startTask.test(type) && hasSucceeded({ exit })
+export const hasStartedGuest = ({ type, exit }: ClusterTask): boolean => startTask.test(type) && hasSucceeded({ exit })
 
 const listEndTimes = (tasks: readonly ClusterTask[]): number[] => tasks.flatMap(({ endtime }) => endtime ?? [])
 
@@ -122,7 +122,7 @@ function findStopTime({ from }: Prediction, tasks: readonly ClusterTask[], befor
 }
 
 function findFirstStartTime(tasks: readonly ClusterTask[], after: number): number | undefined {
-  const times = listEndTimes(tasks.filter(isSuccessfulStart)).filter((time) => time > after)
+  const times = listEndTimes(tasks.filter(hasStartedGuest)).filter((time) => time > after)
   return times.length === 0 ? undefined : Math.min(...times)
 }
 

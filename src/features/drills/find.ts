@@ -6,12 +6,15 @@ import { byWorker, type OwnJob } from '../../core/work/own-work.ts'
 import { partJobId } from '../../core/worker.ts'
 import type { DrillSchedule } from './schedules/drill-schedule.ts'
 
+/** The kinds of job that run drills. */
+export const drillWorkers: readonly string[] = ['drill', 'blueprint-validate']
+
 /** The drill that runs in a cluster, and its job. A job that validates a blueprint runs several drills, each with its own id. */
 export async function findRunningDrill(
   services: Services,
   cluster: string,
 ): Promise<{ job: OwnJob; id: string } | undefined> {
-  const [job] = await services.work.listUnfinished(cluster, byWorker('drill', 'blueprint-validate'))
+  const [job] = await services.work.listUnfinished(cluster, byWorker(...drillWorkers))
   if (!job) return undefined
 
   const id = job.worker === 'drill' ? job.id : partJobId(job.id, job.progress?.step ?? 1)

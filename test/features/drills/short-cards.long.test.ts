@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { foldReplies } from '../../../src/core/cards/replies.ts'
 import { forPeople, type Message } from '../../../src/core/message.ts'
+import { until } from '../../until.ts'
 import { DrillWorld } from './world.ts'
 
 let world: DrillWorld
@@ -64,6 +65,15 @@ test('node shutdown begins with the guests', async () => {
 
 test('the result is one card, and its thread has one reply for each thing', async () => {
   const card = await world.orderDrill('drill run pve1 accept:db')
+  const statesWhileRestoring: string[] = []
+  await until(async () => {
+    const { message } = (await world.chat.messages('ops')).find(({ id }) => id === card)!
+    const isRestoring = /^(?:Restore the node|Wait until the node)/.test(message.progress?.label ?? '')
+    if (isRestoring) statesWhileRestoring.push(message.fields!.find(({ name }) => name === 'Win11 (vm:100)')!.value)
+    return ['ok', 'warning', 'failed'].includes(message.state)
+  }, 'the end of the drill')
+  expect(statesWhileRestoring[0]).toBe('started @ pve2')
+
   const shown = forPeople((await world.endOf(card)).message)
 
   expect(shown.text).toContain('pve1 is back. After a power loss')
@@ -73,8 +83,15 @@ test('the result is one card, and its thread has one reply for each thing', asyn
 
   const replies = foldReplies((await world.thread(card)).map((message) => ({ message })))
   expect(
-    replies.map(({ message }) => message.title).filter((title) => /fenc|on pve2;|restarts|report|Timeline/.test(title)),
-  ).toEqual([expect.stringMatching(/^Node pve1 is fenced/), expect.stringMatching(/^VM 100 \(Win11\) started on pve2/)])
+    replies
+      .map(({ message }) => message.title)
+      .filter((title) => /fenc|started on pve2|restarts|report|Timeline/.test(title)),
+  ).toEqual([expect.stringMatching(/^Node pve1 is fenced/), 'VM 100 (Win11) started on pve2'])
+
+  // The thread has no downtime of its own, and the card has that of the report.
+  const report = await ask('drill report', /^Drill passed/)
+  const [downtime] = report.table!.rows.find(([guest]) => guest === 'Win11 (vm:100)')![3]!.split(' (')
+  expect(shown.title).toContain(`Win11 started in ${downtime}`)
 })
 
 test('status during a failure names the guests, and its button acknowledges', async () => {

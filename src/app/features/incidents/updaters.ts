@@ -11,6 +11,7 @@ import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
 import { steadyNow } from '../../../core/time.ts'
+import { omitDowntimeInDrill } from '../../../features/drills/thread-events.ts'
 import { findStep, isImplied } from '../../../features/incidents/cards/event-steps.ts'
 import { createRenderContext, expectedEventCard } from '../../../features/incidents/cards/incident-lines.ts'
 import type { ReadCluster } from '../../../features/incidents/cluster-observer.ts'
@@ -71,7 +72,8 @@ export function createIncidentUpdater(
     posts: posts(cluster),
     expectations: () => expectations.list(cluster),
     async showExpected({ job, shown: { card, ...place } }, event) {
-      const message = expectedEventCard(event, createRenderContext(strings, access, { ...place, tz: config.oncall.tz }))
+      const context = createRenderContext(strings, access, { ...place, tz: config.oncall.tz })
+      const message = expectedEventCard(await omitDowntimeInDrill(event, () => runtime.runs.record(job)), context)
       const step = findStep(event)
       const reply: Reply = { ...message, job, thread: place.thread }
       if (step) reply.topic = `${card}.${job}.${makeId(step.subject)}`

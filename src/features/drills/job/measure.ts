@@ -19,7 +19,7 @@ import { waitForStorageHold, waitForStorageLoss } from '../storage-fault.ts'
 import type { drillEn } from '../texts.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import { isStuck, maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
-import type { Baseline, Drill, DrillContext } from './prepare.ts'
+import type { Baseline, Drill } from './prepare.ts'
 import { hasBootedSinceFault } from './restore.ts'
 
 const timeoutMs = 20 * 60_000
@@ -142,10 +142,7 @@ async function observeUntil(
 
     // One snapshot may be wrong: a reason to stop must be in two in a row.
     consecutiveStopReasons = result === undefined ? 0 : consecutiveStopReasons + 1
-    if (consecutiveStopReasons > 1) return result
-
-    await showHaStates(context, baseline, snapshot)
-    return undefined
+    return consecutiveStopReasons > 1 ? result : undefined
   }
 
   const end = await context.pollUntil(observeOnce, { intervalMs: snapshotIntervalMs, timeoutMs })
@@ -183,20 +180,6 @@ function addSnapshot(
     const measured = measureGuest(prediction, baseline, snapshot, downAt, pollSeconds)
     measurements.guests[sid] = { ...measurements.guests[sid], ...measured }
   }
-}
-
-/** HA keeps a guest as `started` on a node that is off until it has fenced that node, so the card says that it is off. */
-function showHaStates(context: DrillContext, { impact }: Baseline, { services, online }: Snapshot): Promise<void> {
-  const { offline } = context.strings.nodeStates
-  return context.addCardFields(
-    impact.predictions.flatMap(({ sid, name }) => {
-      const service = services[sid]
-      if (!service) return []
-
-      const place = online.includes(service.node) ? service.node : `${service.node} (${offline})`
-      return [{ name: `${name} (${sid})`, value: `${service.state} @ ${place}` }]
-    }),
-  )
 }
 
 /** Looks for something that the drill did not predict, and returns the first that it finds. */

@@ -18,6 +18,7 @@ import { isLostForHa } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
 import type { ClusterTask, WatcherSnapshot } from '../drills.ts'
 import { ProxmoxClock } from '../proxmox-clock.ts'
+import type { LiveCard } from './live-card.ts'
 import type { BaselineGuest, DrillContext } from './prepare.ts'
 
 /** The cluster during a drill, seen from a node that does not fail. Times are seconds on Proxmox's clock. */
@@ -68,6 +69,7 @@ export class DrillObserver {
   readonly clock: ProxmoxClock
   readonly #context: DrillContext
   readonly #guests: readonly BaselineGuest[]
+  readonly #liveCard: LiveCard | undefined
   readonly #questions: readonly Question[]
   readonly #tasks = new Map<string, ClusterTask>()
   readonly #running = new Map<string, { node: string; since: number; seenAt: number }>()
@@ -79,7 +81,8 @@ export class DrillObserver {
   #nextGuest = 0
   #isAskingStorage = false
 
-  constructor(context: DrillContext, guests: readonly BaselineGuest[]) {
+  constructor(context: DrillContext, guests: readonly BaselineGuest[], liveCard?: LiveCard) {
+    this.#liveCard = liveCard
     this.#context = context
     this.#guests = guests
     this.clock = new ProxmoxClock(context.drills.polling.hasRealClock)
@@ -100,6 +103,7 @@ export class DrillObserver {
     const { tasks = [], ageMs = 0, ...view } = watched
     for (const task of tasks) this.#tasks.set(taskKey(task), task)
     this.#forgetMovedGuests(view)
+    await this.#liveCard?.show(watched)
 
     if (performance.now() - this.#askedAt >= drills.polling.intervalMs) {
       this.#askedAt = performance.now()

@@ -28,6 +28,7 @@ import { FailedStarts } from '../failed-starts.ts'
 import type { DrillOrder } from '../order.ts'
 import { describeFailure } from '../plan-card.ts'
 import { findOtherNode, planDrill, readPlanFacts } from '../predict.ts'
+import { LiveCard } from './live-card.ts'
 import { DrillObserver } from './observe.ts'
 import type { drillJobTexts } from './texts.ts'
 
@@ -76,6 +77,7 @@ export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof
 export interface Drill extends Prepared {
   context: DrillContext
   observer: DrillObserver
+  liveCard: LiveCard
   probes: DowntimeProbes
   failedStarts: FailedStarts
   nooutOwner: NooutOwner
@@ -106,13 +108,15 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
   await runStep('announce', () => drills.postEvent(start))
 
-  const observer = new DrillObserver(context, guests)
+  const liveCard = new LiveCard(context, baseline)
+  const observer = new DrillObserver(context, guests, liveCard)
   const failedStarts = new FailedStarts(context, baseline)
   const probes = await startProbes(context, guests, observer)
   return {
     ...prepared,
     context,
     observer,
+    liveCard,
     nooutOwner,
     failedStarts,
     probes,
