@@ -11,6 +11,7 @@
 import { z } from 'zod'
 import { layoutArgs, readLayoutArgs } from '../../src/cluster/ceph/setup/arguments.ts'
 import {
+  describeKeptOsds,
   describeLosses,
   describeSpace,
   findRisks,
@@ -110,7 +111,11 @@ export default defineCommand({
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)
     const { storage, network, disks, installNodes } = layout
-    if (isFullySetUp(layout)) return answer({ title: translate('complete', { storage }) })
+    const keptOsds = describeKeptOsds(survey, texts)
+    if (isFullySetUp(layout)) {
+      const title = translate('complete', { storage })
+      return keptOsds.length > 0 ? answer({ title, state: 'warning', text: keptOsds.join('\n') }) : answer({ title })
+    }
 
     const [hasRoot, release] = await Promise.all([
       services.hasRootWorker(cluster),
@@ -122,7 +127,7 @@ export default defineCommand({
     const osds = osdsAfter(survey, disks)
     const disksToWipe = disks.filter(({ hasData }) => hasData)
 
-    const warnings = [...findShortages(survey, osds, texts), ...findRisks(survey, disks, network, texts)]
+    const warnings = [...keptOsds, ...findShortages(survey, osds, texts), ...findRisks(survey, disks, network, texts)]
     if (disks.length > 0) warnings.unshift(translate('overwrites'))
     if (disksToWipe.length > 0) warnings.unshift(translate('wipes', { disks: listDisks(disksToWipe) }))
     warnings.push(...(await listCephRepositoryWarnings(proxmox, installNodes, caller.language, { signal })))

@@ -11,6 +11,7 @@
 import { z } from 'zod'
 import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
 import { setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
+import { describeKeptOsds } from '../../src/cluster/ceph/setup/assess.ts'
 import { ChosenDisk, describeDisk, isSameDisk } from '../../src/cluster/ceph/setup/disks.ts'
 import { planLayout, SetupRequest } from '../../src/cluster/ceph/setup/layout.ts'
 import { createOsd, createOsdPermission, wipeDisk } from '../../src/cluster/ceph/setup/osds.ts'
@@ -109,7 +110,12 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, runStep, translate, signal } = context
     const { request, confirmedDisks, confirmedRelease } = payload
-    const { layout, installOptions } = await runStep('check', async () => {
+    // Earlier releases stored this step without `keptOsds`.
+    const {
+      layout,
+      installOptions,
+      keptOsds = [],
+    } = await runStep('check', async () => {
       const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
       const layout = planLayout(survey, request)
       const unconfirmedDisk = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
@@ -117,7 +123,8 @@ export default defineWorker({
         throw new UserError('ceph-disk-changed', { node: unconfirmedDisk.node, disk: describeDisk(unconfirmedDisk) })
 
       const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
-      return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes, release) }
+      const installOptions = await chooseInstallOptions(proxmox, layout.installNodes, release)
+      return { layout, installOptions, keptOsds: describeKeptOsds(survey, context.strings.cephSetup) }
     })
     const { storage, disks } = layout
 
@@ -144,6 +151,7 @@ export default defineWorker({
 
       const checks = listCountedChecks(status).map(({ message }) => message)
 
+      if (status.upOsdCount < status.osdCount) warnings.push(...keptOsds)
       if (checks.length > 0) warnings.push(translate('reports', { checks: checks.join('; ') }))
       return {
         verified: known(status.health),

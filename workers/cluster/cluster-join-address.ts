@@ -15,6 +15,7 @@ import { formatAddress, ipOf, NewHost } from '../../src/cluster/nodes/membership
 import { readNewName } from '../../src/cluster/nodes/membership/join-facts.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
+import { explainRejoin } from '../../src/cluster/nodes/membership/reinstalled-node.ts'
 import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
 import { type SharedErrorCode, UserError } from '../../src/core/errors.ts'
 import type { Secret } from '../../src/core/secret.ts'
@@ -65,6 +66,9 @@ export default defineWorker({
       const root = openNewHostAccess(payload, proxmox, { name, password })
       return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
     } catch (error) {
+      if (error instanceof UserError && error.code === 'join-name-in-use') {
+        throw await explainRejoin(proxmox, error, { node: String(error.values.node), nameOrAddress: address })
+      }
       throw rewordError(error, endpoint)
     }
 

@@ -100,9 +100,17 @@ export interface CephDaemon {
 
 export interface CephMonitor extends CephDaemon {
   isInQuorum: boolean
+  /** Whether its node reports the directory with its data. */
+  hasDirectory: boolean
 }
 
-const Daemon = z.object({ name: Text, host: Text.optional(), state: z.string().default('unknown'), quorum: Flag })
+const Daemon = z.object({
+  name: Text,
+  host: Text.optional(),
+  state: z.string().default('unknown'),
+  quorum: Flag,
+  direxists: Flag,
+})
 const Daemons = z.array(Daemon).transform((rows) => rows.sort((a, b) => a.name.localeCompare(b.name)))
 
 export const CephManagersReply: z.ZodType<CephDaemon[]> = Daemons.transform((rows) =>
@@ -110,7 +118,13 @@ export const CephManagersReply: z.ZodType<CephDaemon[]> = Daemons.transform((row
 )
 
 export const CephMonitorsReply: z.ZodType<CephMonitor[]> = Daemons.transform((rows) =>
-  rows.map(({ name, host, state, quorum }) => ({ name, node: host ?? name, state, isInQuorum: quorum })),
+  rows.map(({ name, host, state, quorum, direxists }) => ({
+    name,
+    node: host ?? name,
+    state,
+    isInQuorum: quorum,
+    hasDirectory: direxists,
+  })),
 )
 
 export interface CephPool {

@@ -39,6 +39,8 @@ export const isPeering = ({ restartedAt, updatedAt }: Ceph): boolean =>
   restartedAt !== undefined && updatedAt < restartedAt + PEERING_SECONDS
 
 export function isAnswering(sim: SimCluster, daemon: CephDaemon): boolean {
+  if (daemon.lostWith) return false
+
   const node = getDaemonNode(sim, daemon)
   const isStarted = daemon.command === 'start' || daemon.commandAt < node.bootedAt
   return isStarted && isRunning(node) && node.network === 'up'

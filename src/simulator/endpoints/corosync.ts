@@ -14,6 +14,7 @@ import {
   isPve9,
   nodeByName,
   type SimCluster,
+  type SimNode,
   seesOnline,
 } from '../model/model.ts'
 import { describeQdevice, getConfigVersion } from '../model/qdevice.ts'
@@ -105,14 +106,17 @@ function joinInformation(ctx: Context) {
   const incomplete = corosync.nodes.find(({ name }) => nodeByName(ctx.sim, name)?.lacksCertificate)
   if (incomplete) throw fail(`'/etc/pve/nodes/${incomplete.name}/pve-ssl.pem' does not exist!`)
 
+  const findMember = ({ name, lostFingerprint }: CorosyncNode): SimNode | undefined =>
+    lostFingerprint === undefined ? nodeByName(ctx.sim, name) : undefined
+
   return {
     config_digest: sha1Hex(JSON.stringify(corosync)),
     preferred_node: preferred,
     totem: totem(ctx.sim, corosync),
     nodelist: ctx.sim.random.shuffle(corosync.nodes).map((entry) => ({
       ...showNode(entry),
-      pve_addr: nodeByName(ctx.sim, entry.name)?.ip ?? entry.ring0,
-      pve_fp: nodeByName(ctx.sim, entry.name)?.certificate.fingerprint ?? '',
+      pve_addr: findMember(entry)?.ip ?? entry.ring0,
+      pve_fp: findMember(entry)?.certificate.fingerprint ?? entry.lostFingerprint ?? '',
     })),
   }
 }

@@ -20,6 +20,8 @@ export interface CephDaemon {
   command: 'start' | 'stop'
   commandAt: number
   lastSeenAt: number
+  /** Set when its node was installed anew and has no service for it. Ceph still reports the version that it last ran. */
+  lostWith?: CephPackages
 }
 
 export interface Monitor extends CephDaemon {

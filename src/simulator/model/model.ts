@@ -39,6 +39,8 @@ export interface CorosyncNode extends Rings {
   name: string
   nodeid: number
   votes: number
+  /** Set when the host was installed anew: the cluster still has the certificate of the old installation. */
+  lostFingerprint?: string
 }
 
 /** corosync.conf; absent on a lone host. */

@@ -318,7 +318,8 @@ export function removeMember(sim: SimCluster, member: SimNode, name: string) {
   if (!isQuorate(sim, member)) throw fail('cluster not ready - no quorum?')
 
   const removed = nodeByName(sim, name)
-  if (removed) {
+  // A host that was installed anew has only the name in common with the old member.
+  if (removed?.config.corosync) {
     removed.config = structuredClone(removed.frozen ?? removed.config)
     delete removed.frozen
     removed.member = false

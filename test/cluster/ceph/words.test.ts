@@ -61,7 +61,12 @@ describe('stopping pve1', () => {
     CephPoolsReply.parse([
       { pool_name: 'vms', size, min_size: minSize, pg_num: 32, crush_rule_name: 'replicated_rule' },
     ])
-  const monitors = healthy.monitors.map((monitor) => ({ ...monitor, node: monitor.name, state: 'running' }))
+  const monitors = healthy.monitors.map((monitor) => ({
+    ...monitor,
+    node: monitor.name,
+    state: 'running',
+    hasDirectory: true,
+  }))
   const withOsd = (node: string, isUp: boolean) => [...osds, { ...osds[0]!, id: 3, node, isUp }]
   const withPgs = (states: string) => ({ ...healthy, pgStates: [{ states: states.split('+'), count: 32 }] })
   const degraded = withPgs('active+undersized+degraded')

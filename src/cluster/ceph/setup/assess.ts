@@ -34,11 +34,20 @@ import type { SetupTexts } from './texts.ts'
 /** If Ceph can fill less than this share of the raw space, the nodes count as uneven in size. */
 const minUsedRatio = 0.9
 
-/** The OSDs that hold data now, and the new ones. */
-export const osdsAfter = ({ osds }: Survey, disks: ChosenDisk[]): SizedOsd[] => [
-  ...osds.filter(({ isIn }) => isIn).map((osd) => ({ node: osd.node, sizeBytes: osdSizeBytes(osd) })),
-  ...disks,
-]
+/** Returns the OSDs that are down although their disks are in their nodes, as after a reinstall. */
+function listKeptOsds({ osds, disks }: Survey): Survey['osds'] {
+  return osds.filter(
+    (osd) => !osd.isUp && disks.some(({ node, osdIds }) => node === osd.node && osdIds.includes(osd.id)),
+  )
+}
+
+/** Returns the OSDs that hold data now, those that return with a node that gets its packages again, and the new ones. */
+export function osdsAfter(survey: Survey, disks: ChosenDisk[]): SizedOsd[] {
+  const nodesWithoutCeph = survey.nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
+  const returning = listKeptOsds(survey).filter(({ node }) => nodesWithoutCeph.includes(node))
+  const counted = survey.osds.filter((osd) => osd.isIn || returning.includes(osd))
+  return [...counted.map((osd) => ({ node: osd.node, sizeBytes: osdSizeBytes(osd) })), ...disks]
+}
 
 const joinNodeNames = (nodes: SurveyedNode[]): string => nodes.map(({ name }) => name).join(', ')
 
@@ -123,6 +132,15 @@ export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, 
   if (usesHdd) warnings.push(risks.hdd)
   if (areNodesUneven) warnings.push(risks.uneven)
   return warnings
+}
+
+/** Says for each node how to start the OSDs that are down although their disks are there, as after a reinstall. */
+export function describeKeptOsds(survey: Survey, texts: SetupTexts): string[] {
+  return survey.nodes.flatMap(({ name: node }) => {
+    const keptOsds = listKeptOsds(survey).filter((osd) => osd.node === node)
+    if (keptOsds.length === 0) return []
+    return [interpolate(texts.keptOsds, { node, osds: keptOsds.map(({ id }) => `osd.${id}`).join(', ') })]
+  })
 }
 
 export interface Recommendation {

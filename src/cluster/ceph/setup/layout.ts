@@ -51,8 +51,7 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
   const nodeCount = new Set([...nodeNames, ...osds.map(({ node }) => node)]).size
   if (nodeCount < copyCount) throw new UserError('ceph-few-nodes', { count: nodeCount })
 
-  const monitorWithoutQuorum = monitors.find(({ node, isInQuorum }) => !isInQuorum && nodeNames.includes(node))
-  if (monitorWithoutQuorum) throw new UserError('ceph-monitor-outside', { node: monitorWithoutQuorum.node })
+  requireMonitorsInQuorum(survey)
 
   const disks = chooseDisks(survey, request)
   const osdNodes = new Set([...osds, ...disks].map(({ node }) => node))
@@ -80,6 +79,19 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
     managerNodes: monitors.length === 0 ? monitorNodes.slice(1) : chooseDaemonNodes(daemonCandidates, managers),
     disks: disks.map((disk) => ChosenDisk.parse(disk)),
     storageStep: chooseStorageStep(survey, storage),
+  }
+}
+
+/** @throws UserError `ceph-monitor-outside`, with the steps to remove the monitor if its node has lost its data */
+function requireMonitorsInQuorum({ nodes, monitors }: Survey): void {
+  for (const { name: node, cephState } of nodes) {
+    const monitor = monitors.find((candidate) => candidate.node === node && !candidate.isInQuorum)
+    if (!monitor) continue
+
+    const isLost = cephState === 'not-installed' || !monitor.hasDirectory
+    const member = monitors.find(({ isInQuorum }) => isInQuorum)?.node
+    if (!isLost || member === undefined) throw new UserError('ceph-monitor-outside', { node })
+    throw new UserError('ceph-monitor-lost', { node, member, monitor: monitor.name }).withCode('ceph-monitor-outside')
   }
 }
 

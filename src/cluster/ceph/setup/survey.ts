@@ -107,7 +107,7 @@ export async function readSurvey(
 
   const memberNames = status.members.map(({ name }) => name)
   return {
-    ...(await readExistingCeph(proxmox, nodes, memberNames, { signal })),
+    ...(await readExistingCeph(proxmox, { nodes, disks, memberNames }, { signal })),
     nodes,
     storages,
     disks: disks.filter(({ node }) => members.some(({ name }) => name === node)),
@@ -117,8 +117,7 @@ export async function readSurvey(
 
 async function readExistingCeph(
   proxmox: Proxmox,
-  nodes: SurveyedNode[],
-  memberNames: string[],
+  { nodes, disks, memberNames }: { nodes: SurveyedNode[]; disks: HostDisk[]; memberNames: string[] },
   options: CallOptions,
 ): Promise<ExistingCeph> {
   if (nodes.some(({ cephState }) => cephState === 'no-quorum')) throw new UserError('ceph-not-answering')
@@ -142,16 +141,30 @@ async function readExistingCeph(
   const initialized = { ...noCeph, isInitialized: true, publicNetwork, clusterNetwork }
   if (node.cephState === 'no-monitor') return initialized
 
-  const [status, monitors, managers] = await Promise.all([
+  const [status, monitors, listedManagers] = await Promise.all([
     readStatus(proxmox, node.name),
     proxmox.cephMonitors(node.name, options),
     proxmox.cephManagers(node.name, options),
   ])
+  // Proxmox can still list the manager of a node that was installed anew.
+  const nodesWithoutCeph = nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
+  const managers = listedManagers.filter((manager) => !nodesWithoutCeph.includes(manager.node))
+
   // The list of OSDs needs a manager, which an interrupted setup may not have yet.
   if (status?.osdCount === 0 && status.poolCount === 0) return { ...initialized, monitors, managers }
 
   const layout = await readLayout(proxmox, node.name, memberNames, options)
-  const osds = layout.osds.filter(isLocated)
-  const hasPlainLayout = isPlainLayout(layout)
+  const allOsds = layout.osds.map((osd) => ({ ...osd, node: osd.node ?? findNodeByDisk(osd.id, disks) }))
+  const osds = allOsds.filter(isLocated)
+  const hasPlainLayout = isPlainLayout({ ...layout, osds: allOsds })
   return { ...initialized, monitors, managers, osds, pools: layout.pools, hasPlainLayout }
+}
+
+/**
+ * Returns the only node that has a disk of this OSD. The list of OSDs lacks the node if the request went to a node
+ * that was installed anew, which has its old disks but no Ceph yet.
+ */
+function findNodeByDisk(osdId: number, disks: HostDisk[]): string | undefined {
+  const nodes = new Set(disks.filter(({ osdIds }) => osdIds.includes(osdId)).map(({ node }) => node))
+  return nodes.size === 1 ? [...nodes][0] : undefined
 }

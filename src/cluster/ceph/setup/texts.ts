@@ -4,6 +4,17 @@ import { translateErrors } from '../../../core/translate.ts'
 
 export type SetupTexts = Translation<typeof cephSetupEn>
 
+/**
+ * Starts the OSDs on the disks of a node that was installed anew. `pveceph init` without options keeps the cluster's
+ * settings, and creates the link /etc/ceph/ceph.conf, which `ceph-volume` needs.
+ */
+export const activateOsdsLine = 'pveceph init && ceph-volume lvm activate --all'
+
+export const removeMonitorEn =
+  'run `ceph mon remove {monitor}`, and delete the section [mon.{monitor}] and its address in mon_host from /etc/pve/ceph.conf.'
+export const removeMonitorEs =
+  'ejecuta `ceph mon remove {monitor}`, y borra de /etc/pve/ceph.conf la sección [mon.{monitor}] y su dirección en mon_host.'
+
 export const cephSetupEn = {
   args: {
     disks: 'Disks to use: pve1:sdb,pve2:sdc, or sdb for that disk on each node. Default: all empty ones',
@@ -82,6 +93,7 @@ export const cephSetupEn = {
   },
   byPaste:
     "No worker has root's password, so the job shows lines to paste in its thread and continues by itself after each.",
+  keptOsds: `Down on {node}, with the disks left untouched: {osds}. If {node} was installed anew, run this there once Ceph is installed: \`${activateOsdsLine}\``,
   pasteHow: 'Use SSH or the console. Quorum waits 24 hours for the result.',
   takesDisks: 'Ceph overwrites these empty disks:\n{disks}',
   takesNamedDisks:
@@ -168,6 +180,7 @@ export const cephSetupEs = defineTranslation(cephSetupEn, {
   },
   byPaste:
     'Ningún worker tiene la contraseña de root, así que el trabajo muestra en su hilo líneas para pegar y continúa solo después de cada una.',
+  keptOsds: `Caídos en {node}, con sus discos intactos: {osds}. Si {node} se reinstaló, ejecuta esto ahí cuando Ceph esté instalado: \`${activateOsdsLine}\``,
   pasteHow: 'Usa SSH o la consola. Quorum espera el resultado 24 horas.',
   takesDisks: 'Ceph sobrescribe estos discos vacíos:\n{disks}',
   takesNamedDisks:
@@ -201,6 +214,14 @@ export const cephSetupErrorsEn = {
   'ceph-disk-in-use': {
     says: 'Disk {disk} on {node} is mounted, or belongs to the system, LVM, ZFS, RAID or an OSD. Quorum never wipes such a disk.',
     hint: 'Choose another disk (`ceph plan`), or free this one in Proxmox: {node} → Disks.',
+  },
+  'ceph-disk-is-osd': {
+    says: `Disk {disk} on {node} holds an OSD, which may have copies that Ceph needs. Quorum never wipes it. If {node} was installed anew, run this there once Ceph is installed: \`${activateOsdsLine}\``,
+    hint: 'ceph status',
+  },
+  'ceph-monitor-lost': {
+    says: `Ceph lists the monitor {monitor}, but {node} does not have its data. Nothing was changed. If {node} was installed anew: on {member}, ${removeMonitorEn} Then repeat the setup.`,
+    hint: 'ceph status',
   },
   'ceph-disk-unsuited': { says: 'Disk {disk} on {node} is not suited for Ceph. The plan says why.', hint: 'ceph plan' },
   'ceph-disk-changed': {
@@ -316,6 +337,8 @@ export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
     says: 'El disco {disk} de {node} está montado, o pertenece al sistema, a LVM, ZFS, RAID o a un OSD. Quorum nunca borra un disco así.',
     hint: 'Elige otro disco (`ceph plan`), o libera este en Proxmox: {node} → Disks.',
   },
+  'ceph-disk-is-osd': `El disco {disk} de {node} tiene un OSD, que puede guardar copias que Ceph necesita. Quorum nunca lo borra. Si {node} se reinstaló, ejecuta esto ahí cuando Ceph esté instalado: \`${activateOsdsLine}\``,
+  'ceph-monitor-lost': `Ceph tiene registrado el monitor {monitor}, pero {node} no tiene sus datos. No se cambió nada. Si {node} se reinstaló: en {member}, ${removeMonitorEs} Luego repite la instalación.`,
   'ceph-disk-unsuited': 'El disco {disk} de {node} no es apto para Ceph. El plan dice por qué.',
   'ceph-disk-changed': 'El disco {disk} de {node} no coincide con el plan confirmado, así que el trabajo se detuvo.',
   'ceph-disk-no-serial':

@@ -8,6 +8,7 @@
  */
 import type { CommandStrings, PlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
+import { bestEffort } from '../../../core/observed.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 import type { JoinInfo } from '../../../proxmox/replies/cluster.ts'
 import {
@@ -21,6 +22,7 @@ import {
 } from './join-address.ts'
 import { readMembership, readTargetCluster } from './join-facts.ts'
 import { refuseUnfitCluster, refuseUnfitLinks, type TargetCluster } from './join-rules.ts'
+import { explainRejoin } from './reinstalled-node.ts'
 
 type Context = Pick<
   PlanContext<unknown, CommandStrings>,
@@ -37,7 +39,8 @@ interface Request {
 
 /**
  * Finds out what the plan of a join can know about a host that was named in the chat. This is the only place where a typed
- * address makes Quorum connect before anybody has agreed, and it does so last, when nothing else refuses the join.
+ * address makes Quorum connect before anybody has agreed, and it does so last: when nothing else refuses the join, or to
+ * see whether an offline member was reinstalled.
  * @throws UserError
  */
 export async function inspectNewHost(
@@ -57,14 +60,14 @@ export async function inspectNewHost(
   const members = info?.members ?? []
   const ip = ipOf(endpoint)
   const memberAtAddress = members.find((member) => member.address === ip || member.links.includes(ip))
-  if (memberAtAddress) await refuseMember(context, { address, node: memberAtAddress.name, cluster: target.name })
+  if (memberAtAddress) await refuseMember(context, { endpoint, member: memberAtAddress, cluster: target.name })
   refuseUnfitCluster(target)
   refuseUnfitLinks(address, target, request.links)
 
   const certificate = await readHostCertificate(endpoint)
   const memberWithCertificate = members.find(({ fingerprint }) => fingerprint === certificate.fingerprint)
   if (memberWithCertificate)
-    await refuseMember(context, { address, node: memberWithCertificate.name, cluster: target.name })
+    await refuseMember(context, { endpoint, member: memberWithCertificate, cluster: target.name })
   refuseUnfitCertificate(endpoint, certificate, request.fingerprint)
 
   const isThisHost = (host: { endpoint: string }) => [origin, endpoint].includes(endpointOrigin(host.endpoint))
@@ -90,9 +93,19 @@ function refuseToConnect({ caller, cluster, channel, path, services }: Context, 
 
 async function refuseMember(
   { proxmox, signal }: Context,
-  values: { address: string; node: string; cluster: string },
+  { endpoint, member, cluster }: { endpoint: string; member: JoinInfo['members'][number]; cluster: string },
 ): Promise<never> {
-  const membership = await readMembership(proxmox, values.node, { signal })
-  if (membership?.online === false) throw new UserError('join-offline-member', values)
-  throw new UserError('join-already-member', values).withMetGoal()
+  const values = { address: formatAddress(endpoint), node: member.name, cluster }
+  const membership = await readMembership(proxmox, member.name, { signal })
+  if (membership?.online !== false) throw new UserError('join-already-member', values).withMetGoal()
+
+  const refusal = new UserError('join-offline-member', values)
+  const advice = await explainRejoin(proxmox, refusal, { node: member.name, nameOrAddress: values.address }, { signal })
+  if (advice === refusal) throw refusal
+
+  // A node that still shows its old certificate was not reinstalled. It is only cut off, and must stay a member.
+  const certificate = await bestEffort(readHostCertificate(endpoint), 'the host may not be installed yet')
+  const isOldInstallation = certificate !== undefined && certificate.fingerprint === member.fingerprint
+  if (isOldInstallation) throw new UserError('node-still-answers', { node: member.name }).withCode(refusal.code)
+  throw advice
 }

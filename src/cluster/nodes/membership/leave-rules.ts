@@ -42,21 +42,7 @@ export async function checkRemoval(
   node: string,
   { replication, ...options }: Options & { replication?: 'delete' | undefined } = {},
 ): Promise<Removal> {
-  const { cluster, status, witnesses, onlineNodes } = await confirmOffline(proxmox, node, options)
-
-  const voters = await proxmox.votes({ ...options, avoid: [node] })
-  const remainingVoters = voters.filter(({ name }) => name !== node)
-  const remainingVotes = sumVotes(remainingVoters)
-  const onlineVotes = sumVotes(remainingVoters.filter(({ name }) => onlineNodes.includes(name)))
-
-  // The QDevice is checked first, because with its vote these counts would be wrong.
-  const qdevice = await readQdevice(status, proxmox, options)
-  if (qdevice) throw new UserError('leave-qdevice', { node })
-
-  const keepsMajority = onlineVotes * 2 > remainingVotes
-  if (!keepsMajority)
-    throw new UserError('leave-no-majority', { node, cluster, here: onlineVotes, all: remainingVotes })
-
+  const { cluster, witnesses, votes } = await checkVotesWithout(proxmox, node, options)
   await refuseIfStillInUse(proxmox, node, options)
 
   const allReplicationJobs = await proxmox.replicationPlans(options)
@@ -73,7 +59,34 @@ export async function checkRemoval(
   const [managed, affinities] = await Promise.all([proxmox.haResources(options), proxmox.haAffinities(options)])
   const failbacks = findDisabledFailbacks({ managed, ...affinities }, node)
 
-  return { cluster, witnesses, votes: remainingVotes, storages, replicationJobs, failbacks }
+  return { cluster, witnesses, votes, storages, replicationJobs, failbacks }
+}
+
+/**
+ * Checks that a node is offline and that the cluster keeps its quorum when corosync no longer lists it.
+ * @throws UserError with the reason otherwise
+ */
+export async function checkVotesWithout(
+  proxmox: ProxmoxPort,
+  node: string,
+  options: Options,
+): Promise<Pick<Removal, 'cluster' | 'witnesses' | 'votes'> & { onlineNodes: string[] }> {
+  const { cluster, status, witnesses, onlineNodes } = await confirmOffline(proxmox, node, options)
+
+  const voters = await proxmox.votes({ ...options, avoid: [node] })
+  const remainingVoters = voters.filter(({ name }) => name !== node)
+  const remainingVotes = sumVotes(remainingVoters)
+  const onlineVotes = sumVotes(remainingVoters.filter(({ name }) => onlineNodes.includes(name)))
+
+  // The QDevice is checked first, because with its vote these counts would be wrong.
+  const qdevice = await readQdevice(status, proxmox, options)
+  if (qdevice) throw new UserError('leave-qdevice', { node })
+
+  const keepsMajority = onlineVotes * 2 > remainingVotes
+  if (!keepsMajority)
+    throw new UserError('leave-no-majority', { node, cluster, here: onlineVotes, all: remainingVotes })
+
+  return { cluster, witnesses, votes: remainingVotes, onlineNodes }
 }
 
 /** A disconnected member reports all others offline, so two members must agree. */

@@ -19,6 +19,7 @@ import { readJoiningHost, readMembership, refuseOtherClock } from './join-facts.
 import { chooseLinks, nameLinks, refuseUnfitHost, type TargetCluster } from './join-rules.ts'
 import { describeLostStorage, type LostStorage } from './join-storages.ts'
 import { describeLinks, type Links, linkNames } from './links.ts'
+import { explainRejoin } from './reinstalled-node.ts'
 
 export type JoinContext = RunContext<
   Links & { host: string; lose: boolean },
@@ -101,6 +102,9 @@ export async function startJoin(
     return { task: { upid, client }, lostStorages }
   } catch (error) {
     await hostClient?.close()
+    if (error instanceof UserError && error.code === 'join-name-taken') {
+      throw await explainRejoin(proxmox, error, { node: host, nameOrAddress: host })
+    }
     throw error
   }
 }

@@ -1,6 +1,7 @@
 import { translateErrors } from '../../../core/translate.ts'
 import { rootLoginErrorsEn, rootLoginErrorsEs } from '../../hosts/root-login-texts.ts'
 import { ownershipErrorsEn, ownershipErrorsEs } from '../ownership.ts'
+import { reinstallErrorsEn, reinstallErrorsEs } from './reinstall-texts.ts'
 
 export const joinAddressErrorsEn = {
   'join-bad-address': {
@@ -116,6 +117,7 @@ export const joinAddressErrorsEs = translateErrors(joinAddressErrorsEn, {
 export const clusterErrorsEn = {
   ...joinAddressErrorsEn,
   ...ownershipErrorsEn,
+  ...reinstallErrorsEn,
   ...rootLoginErrorsEn,
   'unknown-host': {
     says: 'Unknown host: "{given}". Hosts in quorum.yaml: {hosts}. Any other host joins by its address, such as 10.0.0.4.',
@@ -295,12 +297,12 @@ export const clusterErrorsEn = {
     hint: 'cluster remove {node} unplugged:yes replication:delete',
   },
   'leave-ceph-copies': {
-    says: '{node} still has Ceph services, and its disks may hold copies that Ceph lacks. Keep them until redundancy is whole: bring {node} back, or add a node with OSDs.',
+    says: '{node} still has Ceph services, and its disks may hold copies that Ceph lacks. Keep them until redundancy is whole: bring {node} back, or add a node with OSDs. If it was installed anew, `cluster join ADDRESS` gives the steps that keep its OSDs.',
     hint: 'ceph status',
   },
   'leave-ceph': {
-    says: '{node} still has Ceph services.',
-    hint: 'ceph -s   # remove its OSDs, monitor, manager and metadata server first',
+    says: '{node} still has Ceph services. If it was installed anew, `cluster join ADDRESS` gives the steps that keep its OSDs.',
+    hint: 'ceph -s   # if it will never return, remove its OSDs, monitor, manager and metadata server first',
   },
   'leave-qdevice': {
     says: 'The cluster has a QDevice. Remove it before the node. Set it up again only for an even number of nodes.',
@@ -360,6 +362,7 @@ export const clusterErrorsEn = {
 export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   ...joinAddressErrorsEs,
   ...ownershipErrorsEs,
+  ...reinstallErrorsEs,
   ...rootLoginErrorsEs,
   'unknown-host': {
     says: 'Equipo desconocido: «{given}». Equipos en quorum.yaml: {hosts}. Cualquier otro se une por su dirección, como 10.0.0.4.',
@@ -531,12 +534,12 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
   'leave-ha': 'Reglas o grupos de HA todavía contienen a {node}: {rules}.',
   'leave-replication': 'Todavía se replican guests hacia {node}: {jobs}.',
   'leave-ceph-copies': {
-    says: '{node} todavía tiene servicios de Ceph, y sus discos pueden tener copias que le faltan a Ceph. Consérvalos hasta que la redundancia esté completa: recupera {node} o agrega un nodo con OSD.',
+    says: '{node} todavía tiene servicios de Ceph, y sus discos pueden tener copias que le faltan a Ceph. Consérvalos hasta que la redundancia esté completa: recupera {node} o agrega un nodo con OSD. Si se reinstaló, `cluster join DIRECCIÓN` da los pasos que conservan sus OSD.',
     hint: 'ceph status',
   },
   'leave-ceph': {
-    says: '{node} todavía tiene servicios de Ceph.',
-    hint: 'ceph -s   # quita antes sus OSD, monitor, manager y servidor de metadatos',
+    says: '{node} todavía tiene servicios de Ceph. Si se reinstaló, `cluster join DIRECCIÓN` da los pasos que conservan sus OSD.',
+    hint: 'ceph -s   # si nunca volverá, quita antes sus OSD, monitor, manager y servidor de metadatos',
   },
   'leave-qdevice':
     'El clúster tiene un QDevice. Quítalo antes que el nodo. Configúralo de nuevo solo con un número par de nodos.',

@@ -66,7 +66,7 @@ export function addressesIn(node: SimNode, cidr: string): string[] {
 }
 
 export function versionKeys(sim: SimCluster, daemon: CephDaemon): Record<string, string> {
-  const { version, release } = getDaemonNode(sim, daemon).cephPackages!
+  const { version, release } = daemon.lostWith ?? getDaemonNode(sim, daemon).cephPackages!
   return {
     ceph_version: `ceph version ${version} (${sha1Hex(version)}) ${release} (stable)`,
     ceph_version_short: version,

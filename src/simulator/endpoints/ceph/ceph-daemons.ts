@@ -29,15 +29,13 @@ export const routes: Routes = {
   'POST /nodes/{node}/ceph/restart': (ctx) => controlService(ctx, 'restart'),
 }
 
-const serviceKeys = ({ name, node }: CephDaemon): Record<string, Json> => ({
-  name,
-  host: node,
-  service: true,
-  direxists: true,
-})
+function serviceKeys({ name, node, lostWith }: CephDaemon): Record<string, Json> {
+  if (lostWith) return { name, host: node }
+  return { name, host: node, service: true, direxists: true }
+}
 
 const findOnThisNode = <T extends CephDaemon>(ctx: Context, daemons: T[], name: string): T | undefined =>
-  daemons.find((daemon) => daemon.name === name && daemon.node === ctx.node.name)
+  daemons.find((daemon) => daemon.name === name && daemon.node === ctx.node.name && !daemon.lostWith)
 
 async function listMonitors(ctx: Context): Promise<Json> {
   const ceph = configuredCeph(ctx)
