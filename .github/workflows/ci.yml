@@ -58,7 +58,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with: { node-version: "${{ matrix.node }}", cache: npm }
-      # The tests of push notifications take the ntfy server from conda-forge.
+      # The long tests take ntfy, Redis 8 and Valkey from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - run: npm run test:long -- --shard=${{ matrix.shard }}/4
 

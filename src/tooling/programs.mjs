@@ -7,8 +7,8 @@ import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { describeOldServer, findServer, isTooOld, serverNames } from '../engine/store/redis-server.mjs'
 import { lastLines, step } from './children.mjs'
+import { condaPrograms, findCondaProgram, installCondaProgram } from './conda.mjs'
 import { ToolingFault } from './fault.mjs'
-import { findNtfy, installNtfy } from './ntfy.mjs'
 import { requestSudo } from './sudo.mjs'
 
 /** Programs that npm cannot install. `packages`: their names for each package manager, the usual one first. */
@@ -39,6 +39,11 @@ const programs = {
     names: ['buildah'],
     otherwise: 'buildah, with which a test builds the container image',
     packages: { 'apt-get': ['buildah'], dnf: ['buildah'], apk: ['buildah'], pacman: ['buildah'] },
+  },
+  nginx: {
+    names: ['nginx'],
+    otherwise: 'nginx, behind which the web chat is tested',
+    packages: { 'apt-get': ['nginx'], dnf: ['nginx'], apk: ['nginx'], pacman: ['nginx'], brew: ['nginx'] },
   },
   // Debian's package comes with MODE=none, so installing it starts no server and no driver.
   nut: {
@@ -112,9 +117,9 @@ async function findCommandPrefix(manager, question) {
   return sudo && (await requestSudo(sudo, question)) ? [sudo, '-n'] : undefined
 }
 
-/** Installs ntfy, or one of `programs` with the package manager of the system, if it is missing. */
+/** Installs a missing program: one of `condaPrograms` with micromamba, any other with the system's package manager. */
 async function ensureProgram(name) {
-  if (name === 'ntfy') return findNtfy() ?? installNtfy(findProgram(['micromamba']))
+  if (name in condaPrograms) return findCondaProgram(name) ?? installCondaProgram(name, findProgram(['micromamba']))
 
   if (findProgram(programs[name].names)) return
 
@@ -187,7 +192,7 @@ async function installProgram(name) {
 
 /**
  * The same for a program that the tests can do without.
- * @param {keyof typeof programs | 'ntfy'} name
+ * @param {keyof typeof programs | keyof typeof condaPrograms} name
  * @returns {Promise<void>}
  */
 export async function tryToInstallProgram(name) {

@@ -16,12 +16,15 @@ import { buildOnChange } from './watch.mjs'
 
 const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts']
 
+/** The real servers that long tests run against. */
+const testServers = ['nginx', 'ntfy', 'nut', 'qemu', 'redis8', 'valkey']
+
 const commands = {
   lab: { needs: ['redis'], run: ['dist/src/cli.js', 'lab'] },
   test: { needs: ['redis'], run: [...vitest, '--project', '!long'] },
   'test:long': {
     needs: ['redis', 'chromium'],
-    optional: ['buildah', 'ntfy', 'nut', 'qemu'],
+    optional: ['buildah', ...testServers],
     run: [...vitest, '--project', 'long'],
   },
   bench: { needs: ['redis'], run: ['dist/test/bench/run.js'] },
@@ -32,7 +35,7 @@ const commands = {
 }
 
 /** For `npm test -- FILE` with a file of `test:long`. */
-const testAnyFile = { needs: ['redis', 'chromium'], optional: ['ntfy', 'nut', 'qemu'], run: vitest }
+const testAnyFile = { needs: ['redis', 'chromium'], optional: testServers, run: vitest }
 
 async function main([name = '', ...args]) {
   checkPlatform()
@@ -51,7 +54,7 @@ async function main([name = '', ...args]) {
   // Both end before either's error is thrown, so that it is the last thing printed.
   await Promise.allSettled(installs)
   await Promise.all(installs)
-  // This comes second, because ntfy is kept in node_modules, which installing the packages empties.
+  // This comes second, because programs from conda-forge are kept in node_modules, which installing the packages empties.
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
 
   await build()

@@ -17,8 +17,12 @@ describe('what cannot run says so in one sentence', () => {
   })
 
   test('ntfy without micromamba', async () => {
-    const { installNtfy } = await load<{ installNtfy(micromamba?: string): Promise<void> }>('src/tooling/ntfy.mjs')
-    await expect(installNtfy()).rejects.toThrow(/lacks the ntfy server.*install micromamba.*or put an ntfy/)
+    const { installCondaProgram } = await load<{ installCondaProgram(name: string): Promise<void> }>(
+      'src/tooling/conda.mjs',
+    )
+    await expect(installCondaProgram('ntfy')).rejects.toThrow(
+      /lacks the ntfy server.*install micromamba.*or put an ntfy/,
+    )
   })
 })
 
