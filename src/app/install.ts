@@ -96,7 +96,7 @@ export async function openInstallListener(
 
   const service = new AnswerFileService(runtime)
   const app = installListener({ ask: service.ask, installed: service.installed, log })
-  const server = await serveHttp(app, listener.listen, config.http.tls)
+  const server = await serveHttp(app, listener.listen, { tls: config.http.tls })
   service.url = installUrl(config, server.port)
 
   const url = service.url ?? `port ${server.port}`

@@ -11,7 +11,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { Hono } from 'hono'
 import { forLocalRequests, monitoring } from '../../chat/http/monitoring.ts'
 import { secretPages } from '../../chat/http/secrets.ts'
-import { serveHttp } from '../../chat/http/serve.ts'
+import { type ServeOptions, serveHttp } from '../../chat/http/serve.ts'
 import { hostOf, isLoopback } from '../../config/address.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import { maxSecretLength } from '../../engine/jobs/secret-box.ts'
@@ -43,13 +43,13 @@ interface Listeners {
 
 export async function openHttpServer(parts: Parts): Promise<Listeners> {
   const { log, config } = parts.runtime
-  const { listen, tls, monitoring } = config.http
+  const { listen, tls, publicUrl, monitoring } = config.http
 
   const servers: { close(): Promise<void> }[] = []
-  const open = async (app: Hono, at: typeof listen, name: string, tls?: typeof config.http.tls) => {
-    const server = await serveHttp(app, at, tls)
+  const open = async (app: Hono, at: typeof listen, name: string, options?: ServeOptions) => {
+    const server = await serveHttp(app, at, options)
     servers.push(server)
-    const url = `http${tls ? 's' : ''}://${at.host}:${server.port}`
+    const url = `http${options?.tls ? 's' : ''}://${at.host}:${server.port}`
     log.info({ url }, name)
     return url
   }
@@ -64,7 +64,7 @@ export async function openHttpServer(parts: Parts): Promise<Listeners> {
   const operatorPages = createMonitoringApp(parts, delivery)
   const publicPages = createPublicApp(parts)
   if (isOnlyLocal(parts)) publicPages.route('/', forLocalRequests(operatorPages))
-  const http = open(publicPages, listen, 'health and links', tls)
+  const http = open(publicPages, listen, 'health and links', { tls, publicUrl })
   const urls = {
     // Slack sends its events to this port, so the bot cannot work without it.
     http: await (parts.slack?.requests ? http : http.catch(warnAndContinue)),

@@ -60,7 +60,7 @@ export async function openWeb(parts: {
   const { queueRedis, subscriber, prefix, recordCrypto, now } = runtime
   const channels = new ChannelLog(queueRedis, subscriber, prefix, recordCrypto, now, parts.held)
   parts.deliver(webSender(channels))
-  const server = await listenFrom(openChat(parts), at, { tryNext: parts.lab })
+  const server = await listenFrom(openChat(parts), at, { tryNext: parts.lab, publicUrl: runtime.config.http.publicUrl })
   const url = `http://${at.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
 
@@ -160,11 +160,11 @@ function addConfiguredChannels(config: Config, used: { name: string; at: string 
 async function listenFrom(
   app: ReturnType<typeof webChat>,
   at: { host: string; port: number },
-  { tryNext }: { tryNext: boolean },
+  { tryNext, publicUrl }: { tryNext: boolean; publicUrl: string | undefined },
 ): Promise<HttpServer> {
   for (let port = at.port; ; port++) {
     try {
-      return await serveHttp(app, { host: at.host, port })
+      return await serveHttp(app, { host: at.host, port }, { publicUrl })
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
       if (!isTaken || !tryNext || port >= at.port + maxExtraPorts) throw error

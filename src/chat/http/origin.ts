@@ -16,12 +16,19 @@ export function isOurHost(host: string, publicUrl: string | undefined): boolean 
   return loopback.test(host.replace(/:\d+$/, '')) || isPublicHost(host, publicUrl)
 }
 
+/** Returns whether a `Host` is the public address. Its port is optional, because nginx's `$host` leaves it out. */
 export function isPublicHost(host: string, publicUrl: string | undefined): boolean {
-  return publicUrl !== undefined && new URL(publicUrl).host === host.toLowerCase()
+  if (publicUrl === undefined) return false
+
+  const { hostname, port, protocol } = new URL(publicUrl)
+  const defaultPort = protocol === 'https:' ? '443' : '80'
+  return [hostname, `${hostname}:${port || defaultPort}`].includes(host.toLowerCase())
 }
 
 /** Whether an `Origin` is that of the page under this `Host` or under the public address. */
 export function isOurOrigin(origin: string, host: string, publicUrl: string | undefined): boolean {
   if (publicUrl !== undefined && origin === new URL(publicUrl).origin) return true
+  // The public `Host` may have lost its port, and a page on another port of that name is another site.
+  if (isPublicHost(host, publicUrl)) return false
   return origin === `http://${host}` || origin === `https://${host}`
 }

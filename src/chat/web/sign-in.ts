@@ -12,6 +12,7 @@ import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isPublicHost } from '../http/origin.ts'
 import { escapeHtml, plainPage, plainPageHeaders } from '../http/plain-page.ts'
+import { getPublicPath } from '../http/public-path.ts'
 
 const texts = defineTexts({ en: en.pages, es: es.pages })
 
@@ -34,11 +35,18 @@ export interface Sessions {
   end(cookie: string | undefined): Promise<void>
 }
 
-/** Browsers accept a cookie with the prefix `__Host-` only over TLS and from this very host, not from a subdomain. */
-const cookieNames = { secure: '__Host-quorum', plain: 'quorum' }
+/**
+ * Returns the names of the two session cookies. Browsers accept the prefix `__Host-` only over TLS, from this very host
+ * and for the path `/`. So chats below different paths of one host keep their sessions apart by the cookies' names.
+ */
+function getCookieNames(publicUrl: string | undefined): { secure: string; plain: string } {
+  const suffix = getPublicPath(publicUrl).replaceAll(/[^\w-]/g, '.')
+  return { secure: `__Host-quorum${suffix}`, plain: `quorum${suffix}` }
+}
 
 /** The session cookie of a request. At the public https address only the one with the prefix counts. */
 export function sessionCookie(c: Context, publicUrl: string | undefined): string | undefined {
+  const cookieNames = getCookieNames(publicUrl)
   const secureCookie = getCookie(c, cookieNames.secure)
   if (secureCookie !== undefined) return secureCookie
 
@@ -81,6 +89,7 @@ export function signInPages(sessions: Sessions, publicUrl: string | undefined): 
 
   app.post('/api/sign-out', async (c) => {
     await sessions.end(sessionCookie(c, publicUrl))
+    const cookieNames = getCookieNames(publicUrl)
     deleteCookie(c, cookieNames.plain, { path: '/', httpOnly: true, sameSite: 'Strict' })
     deleteCookie(c, cookieNames.secure, { path: '/', httpOnly: true, sameSite: 'Strict', secure: true })
     return c.json({})
@@ -94,6 +103,7 @@ export function setSessionCookie(
   session: Session & { cookie: string },
   publicUrl: string | undefined,
 ): void {
+  const cookieNames = getCookieNames(publicUrl)
   const secure = isTlsRequest(c, publicUrl)
   setCookie(c, secure ? cookieNames.secure : cookieNames.plain, session.cookie, {
     path: '/',

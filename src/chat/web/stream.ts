@@ -56,6 +56,8 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
     // This only checks that the person may read. Once the stream is open, an error could not be answered.
     await read(Number.MAX_SAFE_INTEGER)
 
+    // By default nginx holds a response back until its buffer is full. This header turns that off.
+    c.header('x-accel-buffering', 'no')
     return streamSSE(c, async (stream) => {
       let seq = after
       let wake = () => {}

@@ -429,7 +429,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     const parts = Object.keys(samples.odd).length
     expect(shown.split(hostile).length - 1).toBeGreaterThanOrEqual(parts)
     expect(await page.locator('img').count()).toBe(1)
-    expect(await page.locator('b, i, script:not([src]):not([type=importmap])').count()).toBe(0)
+    expect(await page.locator('b, i, script:not([src]):not([type=importmap], #add-slash)').count()).toBe(0)
   })
 
   test('only a field with an https URL is a link', async () => {

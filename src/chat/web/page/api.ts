@@ -33,7 +33,12 @@ export function listChannels(): Promise<{ channels: ListedChannel[] }> {
 }
 
 export function streamUrl(channel: string): string {
-  return `/api/stream?${new URLSearchParams({ channel, heartbeat: 'event' })}`
+  return relativeToPage(`/api/stream?${new URLSearchParams({ channel, heartbeat: 'event' })}`)
+}
+
+/** Turns a path of the server into an address that also works if a proxy serves the page below a path. */
+function relativeToPage(path: string): string {
+  return `.${path}`
 }
 
 /** `thread`: the id of the message that this one answers. */
@@ -84,7 +89,7 @@ function post<T>(path: string, body: object, speaker: Speaker): Promise<T> {
 }
 
 async function request<T>(path: string, init: RequestInit = {}): Promise<T> {
-  const response = await fetch(path, init).catch((cause: unknown) => {
+  const response = await fetch(relativeToPage(path), init).catch((cause: unknown) => {
     if (init.signal?.aborted) throw cause
     throw new Fault(0, { code: 'unreachable', says: '', hint: '' })
   })

@@ -23,7 +23,7 @@ export type CourseKind = 'off' | 'on' | 'class'
 /** What the panel shows next to a channel that is not part of the course. */
 export type ClusterKind = 'none' | 'lab' | 'real'
 
-/** The page imports them from `../../../core/`, which a browser resolves to `/core/`. They import nothing themselves. */
+/** The modules of `src/core/` that the page imports, served as `/core/NAME`. They import nothing themselves. */
 const coreScripts = ['cards/replies.js', 'job-id.js', 'message.js', 'table.js']
 
 const courseStyles = ['course/lesson.css', 'course/teacher.css']
@@ -35,12 +35,12 @@ const compiledFolder = join(root, 'dist/src/chat/web/page')
 const indexHtml = readFileSync(join(sourceFolder, 'index.html'), 'utf8')
 
 /**
- * The page loads only files of this server, runs no inline script except the import map and no eval, and turns no string into
- * HTML (Trusted Types).
+ * The page loads only files of this server, runs no eval and no inline script except those of `index.html`, and turns
+ * no string into HTML (Trusted Types).
  */
 export const contentSecurityPolicy = [
   "default-src 'none'",
-  `script-src 'self' '${hashImportMap(indexHtml)}'`,
+  `script-src 'self' ${hashInlineScripts(indexHtml).join(' ')}`,
   "style-src 'self'",
   "img-src 'self' data:",
   "connect-src 'self'",
@@ -66,7 +66,7 @@ export function pageAssets({
 } = {}): Map<string, Asset> {
   const settings = `data-sign-in="${signIn}" data-course="${course}" data-cluster="${cluster}"`
   const styles = course === 'off' ? [] : courseStyles
-  const links = styles.map((name) => `<link rel="stylesheet" href="/page/${name}">`).join('')
+  const links = styles.map((name) => `<link rel="stylesheet" href="./page/${name}">`).join('')
   const html = indexHtml
     .replace('<html lang="en">', `<html lang="en" ${settings}>`)
     .replace('</head>', `${links}</head>`)
@@ -82,7 +82,8 @@ export function pageAssets({
     .filter((name) => course !== 'off' || !name.startsWith('course/'))
     .filter((name) => signIn === 'link' || name !== 'session-parts.js')
     .filter((name) => hasPanel || !name.startsWith('cluster/'))
-  for (const name of usedScripts) assets.set(`/page/${name}`, withoutComments(readScript(join(compiledFolder, name))))
+  for (const name of usedScripts)
+    assets.set(`/page/${name}`, withServedCorePaths(withoutComments(readScript(join(compiledFolder, name)))))
   for (const name of coreScripts)
     assets.set(`/core/${name}`, withoutComments(readScript(join(root, 'dist/src/core', name))))
   for (const [name, path] of listVendorScripts()) assets.set(`/vendor/${name}`, readScript(path))
@@ -117,13 +118,21 @@ function withoutComments({ body, type }: Asset): Asset {
   return { body: Buffer.from(code.replace(/^[ \t]+/gm, '')), type }
 }
 
+/**
+ * Shortens imports of `core/` by two folders, because `src/chat/web/page/` is served as `/page/`. Unchanged, they would
+ * climb out of the path below which a proxy serves the page.
+ */
+function withServedCorePaths({ body, type }: Asset): Asset {
+  return { body: Buffer.from(body.toString().replaceAll('../../../core/', '../core/')), type }
+}
+
 function readAsset(path: string, type: string): Asset {
   return { body: readFileSync(path), type }
 }
 
-function hashImportMap(html: string): string {
-  const map = /<script type="importmap">([\s\S]*?)<\/script>/.exec(html)?.[1] ?? ''
-  return `sha256-${createHash('sha256').update(map).digest('base64')}`
+function hashInlineScripts(html: string): string[] {
+  const scripts = [...html.matchAll(/<script[^>]*>([^<]+)<\/script>/g)]
+  return scripts.map(([, code = '']) => `'sha256-${createHash('sha256').update(code).digest('base64')}'`)
 }
 
 function findPackageRoot(from: string): string {

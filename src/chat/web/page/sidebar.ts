@@ -35,7 +35,7 @@ export function Sidebar({ settings, change, channel, channels, course, session, 
   const closeOnEscape = (event: KeyboardEvent) => event.key === 'Escape' && onClose()
   return html`<aside class="sidebar" id="sidebar" ref=${aside} onKeyDown=${closeOnEscape}>
     <div class="brand">
-      <img src="/page/icon.svg" alt="" width="20" height="20" /><strong>Quorum</strong>
+      <img src="./page/icon.svg" alt="" width="20" height="20" /><strong>Quorum</strong>
       <button type="button" class="icon-button close" aria-label=${strings.close} onClick=${onClose}><${Icon} name="close" /></button>
     </div>
     ${courseKind !== 'class' && html`<${Channels} open=${channel} channels=${channels} onClose=${onClose} />`}
