@@ -70,7 +70,7 @@ export async function announceRepairs(folder: string, announce: (copyPath: strin
  * Lists the files in the order in which Redis loads them. Redis 6.2 has one file. Later versions list a base and its
  * increments in a manifest.
  */
-async function listAofFiles(folder: string): Promise<string[]> {
+export async function listAofFiles(folder: string): Promise<string[]> {
   const partsFolder = join(folder, 'appendonlydir')
   const manifestPath = join(partsFolder, 'appendonly.aof.manifest')
   if (!existsSync(manifestPath)) return [join(folder, 'appendonly.aof')]

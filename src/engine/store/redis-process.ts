@@ -14,6 +14,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { bestEffort } from '../../core/observed.ts'
+import { beginsWithSnapshot, describeForeignData, listSnapshotArguments, replaceSnapshot } from './aof-portability.ts'
 import { describeAofDamage, repairAof } from './aof-repair.ts'
 
 const logTailLines = 5
@@ -75,6 +76,8 @@ function buildServerArguments(folder: string, socketPath: string): string[] {
     '--dir': folder,
     '--appendonly': 'yes',
     '--appendfsync': 'everysec',
+    // Redis and Valkey can read each other's commands, but not each other's snapshots.
+    '--aof-use-rdb-preamble': 'no',
     '--save': '',
     '--maxmemory-policy': 'noeviction',
   }
@@ -97,6 +100,9 @@ export async function launchRedis(options: {
 
   const logPath = join(folder, 'redis.log')
   const args = ['-c', guardScript, 'quorum-redis', binary, logPath, ...buildServerArguments(folder, socketPath)]
+  const hasSnapshot = await beginsWithSnapshot(folder)
+  if (hasSnapshot) args.push(...listSnapshotArguments(binary))
+
   // Detached, so that Ctrl-C in a terminal does not stop Redis before the running jobs are back in the queue.
   const guard = spawn('/bin/sh', args, { cwd: folder, detached: true, stdio: ['pipe', 'pipe', 'ignore'] })
   guard.stdin?.on('error', () => {})
@@ -116,12 +122,14 @@ export async function launchRedis(options: {
   try {
     const pid = Number(await Promise.race([readFirstLine(guard), rejectOnExit]))
     await waitUntilReady(socketPath, rejectOnExit)
+    if (hasSnapshot) await Promise.race([replaceSnapshot(folder, socketPath, options.warn), rejectOnExit])
     unref(guard)
     return { pid, end, kill9: () => kill9(pid, guard, end) }
   } catch (error) {
     await end()
-    const damage = await describeAofDamage(folder)
-    throw damage === undefined ? error : new NoPrivateRedis(damage, { cause: error })
+    const reason =
+      (await describeAofDamage(folder)) ?? (await describeForeignData(folder, binary, await readLog(logPath)))
+    throw reason === undefined ? error : new NoPrivateRedis(reason, { cause: error })
   }
 }
 
@@ -179,8 +187,12 @@ async function kill9(pid: number, guard: ChildProcess, end: () => Promise<void>)
   await end()
 }
 
+function readLog(logPath: string): Promise<string> {
+  return bestEffort(readFile(logPath, 'utf8'), 'the log only adds detail to a failure', '')
+}
+
 async function describeExit(code: number | null, logPath: string): Promise<string> {
-  const logText = await bestEffort(readFile(logPath, 'utf8'), 'the log only adds detail to a failure', '')
+  const logText = await readLog(logPath)
   const logTail = logText.trim().split('\n').slice(-logTailLines).join('\n')
   return `The private Redis ended with code ${code}; the end of ${logPath}:\n${logTail}`
 }

@@ -30,13 +30,13 @@ export function isTooOld(version) {
 /**
  * The first of these programs that is new enough, or else one that is too old. Undefined if none is installed.
  * @param {readonly string[]} names
- * @returns {{ path: string, version: string | undefined } | undefined}
+ * @returns {{ path: string, version: string | undefined, isValkey: boolean } | undefined}
  */
 export function findServer(names = serverNames) {
   const installed = names.flatMap((name) => {
     const { stdout } = spawnSync('/bin/sh', ['-c', findScript, name], { encoding: 'utf8', timeout: 10_000 })
     const [path] = (stdout ?? '').split('\n')
-    return path ? [{ path, version: / v=([\d.]+)/.exec(stdout)?.[1] }] : []
+    return path ? [{ path, version: / v=([\d.]+)/.exec(stdout)?.[1], isValkey: /^Valkey /m.test(stdout) }] : []
   })
   return installed.find(({ version }) => !isTooOld(version)) ?? installed[0]
 }

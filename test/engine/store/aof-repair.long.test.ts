@@ -13,20 +13,21 @@ const encode = (...words: string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
 const overwrite = encode('SET', 'new', 'overwritten')
 
-/** A killed server that has the key `old` in its snapshot, and `new` in the commands after it. */
-async function crashRedis() {
+/** A killed server that has the key `old` in its base, and `new` in the commands after it. Earlier releases wrote `rdb`. */
+async function crashRedis(base: 'aof' | 'rdb' = 'aof') {
   const dir = await mkdtemp(join(tmpdir(), "quorum ana's-"))
   const warnings: string[] = []
   const server = await startPrivateRedis({ dir, warn: (line) => void warnings.push(line) })
   onTestFinished(() => server.stop().then(() => rm(dir, { recursive: true })))
 
   const client = new Redis({ path: server.socketPath })
+  await client.config('SET', 'appendfsync', 'always')
   await client.set('old', 'kept')
+  await client.config('SET', 'aof-use-rdb-preamble', base === 'rdb' ? 'yes' : 'no')
   await client.bgrewriteaof()
   await until(async () => (await client.info('persistence')).includes('aof_rewrite_in_progress:0'), 'the snapshot')
   await client.multi().set('new', 'kept').set('other', overwrite).exec()
   client.disconnect()
-  await server.restart()
   await server.kill9()
 
   const folder = join(dir, 'redis')
@@ -37,7 +38,7 @@ async function crashRedis() {
   return {
     folder,
     warnings,
-    base: pathOf('base.rdb'),
+    base: pathOf(`base.${base}`),
     path: pathOf('incr.aof'),
     listCopies: () => readdirSync(folder).filter((name) => /damaged-.*Z$/.test(name)),
     async restartAndRead(): Promise<unknown> {
@@ -77,6 +78,13 @@ describe('the append-only file of the private Redis', () => {
     expect(warnings).toEqual([expect.stringContaining(copy)])
   })
 
+  test('of an earlier release is repaired before its snapshot is replaced', async () => {
+    const { path, listCopies, restartAndRead } = await crashRedis('rdb')
+    appendFileSync(path, zeros)
+    expect(await restartAndRead()).toEqual(['kept', 'kept'])
+    expect(listCopies()).toHaveLength(1)
+  })
+
   test('opens wherever its last write was cut short', async () => {
     const { path, restartAndRead } = await crashRedis()
     const write = encode('MULTI') + encode('DEL', 'new')
@@ -106,7 +114,7 @@ describe('the append-only file of the private Redis', () => {
   test.for(Object.entries({ intact: '', damaged: zeros }))(
     'stays as it is with a damaged snapshot, if its end is %s',
     async ([, end]) => {
-      const { base, path, restartAndRead } = await crashRedis()
+      const { base, path, restartAndRead } = await crashRedis('rdb')
       writeFileSync(base, readFileSync(base, 'latin1').replace('kept', 'lost'), 'latin1')
       appendFileSync(path, end)
       const before = [readFileSync(base), readFileSync(path)]
