@@ -10,6 +10,7 @@ import { once } from 'node:events'
 import type { Command } from 'commander'
 import { Team } from '../../cluster/access/team.ts'
 import type { WindowSource } from '../../cluster/hosts/spare-nodes.ts'
+import type { Fault } from '../../config/faults.ts'
 import { findMisplacedSecrets } from '../../config/unneeded-secrets.ts'
 import {
   type Config,
@@ -37,6 +38,7 @@ import { RightsReportStore } from '../../features/doctor/rights-board.ts'
 import { OncallStore } from '../../features/incidents/oncall/oncall-store.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
+import { readTlsTrust } from '../clusters.ts'
 import {
   inspectInstallation,
   openClusterInspector,
@@ -95,24 +97,29 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
 
   const key = settings && findKey(settings.environment.dataDir, env)
   const stored = redis && key && settings && (await openStoredData(redis, key, settings.config))
+  const unopenedClusters = settings?.config.clusters.filter(hasUnreadableCa).map(({ name }) => name) ?? []
   const clusters =
-    settings?.config.clusters.map((cluster) => openClusterInspector(cluster, settings.config, stored?.board)) ?? []
+    settings?.config.clusters
+      .filter(({ name }) => !unopenedClusters.includes(name))
+      .map((cluster) => openClusterInspector(cluster, settings.config, stored?.board)) ?? []
 
   const doctor = createDoctor({
     catalogue: await loadCatalogue(),
     installation() {
-      if (!settings) return { faults: config instanceof ConfigFaults ? config.faults : [] }
+      if (!settings) return { faults: listFaults([environment, config]) }
 
       const fullConfig = stored ? withTeam(settings.config, stored.team) : settings.config
       return inspectInstallation(fullConfig, settings.environment, { isBot: false, env })
     },
     redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : inspectRedis(redis!)) },
     clusters,
+    unopenedClusters,
     shutdowns: stored?.shutdowns,
     oncall: stored?.oncall,
     processReports: stored?.processReports,
     misplacedSecrets: settings && listMisplacedSecrets(settings.config, env ?? readVariables()),
-    entries: settings?.config,
+    // An entry may belong to a cluster that cannot be asked.
+    entries: unopenedClusters.length === 0 ? settings?.config : undefined,
     chat: createChatInspectors(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
     async keyFit() {
@@ -165,6 +172,21 @@ async function openStoredData(
 function listMisplacedSecrets(config: Config, env: Env): SecretsOfProcess[] {
   const files = readVariableFiles(config)
   return (['bot', 'worker'] as const).map((role) => ({ role, unneededSecrets: findMisplacedSecrets(files, env, role) }))
+}
+
+function hasUnreadableCa(cluster: Config['clusters'][number]): boolean {
+  try {
+    readTlsTrust(cluster)
+    return false
+  } catch {
+    return true
+  }
+}
+
+/** Lists each fault once. Some variables are read both for the environment and for the configuration. */
+function listFaults(readings: readonly unknown[]): Fault[] {
+  const faults = readings.flatMap((reading) => (reading instanceof ConfigFaults ? reading.faults : []))
+  return [...new Map(faults.map((fault) => [`${fault.path} ${fault.says}`, fault])).values()]
 }
 
 function catchConfigFaults<T>(read: () => T): T | ConfigFaults {

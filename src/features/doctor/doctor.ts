@@ -44,7 +44,7 @@ import { type ClusterAddresses, isRedisLocal, type Locations, locationChecks } f
 import type { Doctor, DoctorCheck } from './port.ts'
 import { processChecks, type SecretsOfProcess } from './process-checks.ts'
 import { redisChecks } from './redis-checks.ts'
-import { assignArea, type CheckResult, createTranslator, type DoctorTexts } from './say.ts'
+import { assignArea, type CheckResult, createTranslator, type DoctorTexts, result } from './say.ts'
 import { type UpsFacts, upsChecks } from './ups-check.ts'
 
 export interface WatchedCluster {
@@ -67,6 +67,8 @@ export interface DoctorPorts extends Locations {
   installation(): InstallationFacts | { faults: readonly Fault[] }
   redis: Locations['redis'] & { look(): Promise<RedisInfo> }
   clusters: readonly WatchedCluster[]
+  /** The names of the clusters for which no client could be opened, because their CA file cannot be read. */
+  unopenedClusters?: readonly string[]
   /** Absent without Redis or the key. */
   shutdowns?: ShutdownStore | undefined
   /** Absent without Redis or the key. */
@@ -117,12 +119,16 @@ export function createDoctor(ports: DoctorPorts): Doctor {
           : installationChecks(installationFacts, { isRedisLocal: isLocal }, translate)
       const processes = processChecks(reports, ports.misplacedSecrets ?? [], language)
       const sites = clusterResults.map(({ site }) => site)
+      const unchecked = (ports.unopenedClusters ?? []).flatMap((cluster) =>
+        assignArea({ area: 'cluster', cluster }, [result('unknown', 'API', translate('clusterUnchecked'))]),
+      )
       return [
         ...assignArea({ area: 'installation' }, [...processes, ...installation, ...entries]),
         ...assignArea({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
         ...assignArea({ area: 'installation' }, await locationChecks(ports, sites, translate)),
         ...assignArea({ area: 'chat' }, [...chat, ...cards]),
         ...clusterResults.flatMap(({ checks }) => checks),
+        ...unchecked,
       ]
     },
   }

@@ -1,6 +1,6 @@
 /**
- * The checks of `doctor`, Quorum's self-test, for this machine: the configuration, the data folder, the signing key and
- * where alerts go.
+ * The checks of `doctor`, Quorum's self-test, for this machine: the configuration, the data folder, the signing key,
+ * the certificate files and where alerts go.
  *
  * The key signs Quorum's records in Redis. It comes from `QUORUM_KEY` or from a file, and all processes that share a
  * Redis need the same one. So a key file is a warning when Redis is on another machine.
@@ -9,6 +9,7 @@ import type { Fault } from '../../config/faults.ts'
 import type { locateKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
+import { type CertificateProblem, checkCertificateFile } from './certificate-checks.ts'
 import { type OncallFacts, oncallChecks } from './oncall-checks.ts'
 import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
@@ -22,6 +23,7 @@ export interface InstallationFacts {
   /** `why`: the reason if the directory is not writable. */
   data: { dir: string; why?: string | undefined }
   key: ReturnType<typeof locateKey>
+  certificateProblems: readonly CertificateProblem[]
   /** Absent in the lab, which alerts nobody. */
   oncall?: OncallFacts | undefined
 }
@@ -48,6 +50,7 @@ export function installationChecks(
     result('pass', translate('config'), translate('configPass', { file, clusters })),
     checkDataFolder(data, translate),
     checkKey(key, location, translate),
+    ...installation.certificateProblems.map((problem) => checkCertificateFile(problem, translate)),
   ]
 
   if (oncall) {

@@ -12,7 +12,7 @@ import { dirname } from 'node:path'
 import { readTokenRights, type TokenInspection } from '../../../cluster/access/rights.ts'
 import type { WindowSource } from '../../../cluster/hosts/spare-nodes.ts'
 import { listOwnHosts } from '../../../cluster/nodes/ownership.ts'
-import { type Config, type Env, type Environment, locateKey } from '../../../config.ts'
+import { type Config, type Env, type Environment, locateKey, readVariables } from '../../../config.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { ProxmoxAccessPort } from '../../../core/ports.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
@@ -39,6 +39,7 @@ import type { Runtime } from '../../runtime.ts'
 import { findReach } from '../oncall/contacts.ts'
 import { networkOption, toOwnPlace } from '../power/own-place.ts'
 import { readUpsOf } from '../power/power.ts'
+import { findCertificateProblems } from './certificate-files.ts'
 import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
 export const reachTimeoutMs = 3000
@@ -100,6 +101,7 @@ export function openClusterInspector(
   const explain = createErrorExplainer(config)
   const codeOf = (error: unknown) => explain(error, name)?.code
 
+  const trust = readTlsTrust(cluster)
   const clients: Client[] = []
   const open = (token: 'read' | 'act', route: Route): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
@@ -117,7 +119,7 @@ export function openClusterInspector(
     ownPlace: toOwnPlace(cluster.runsQuorumOn),
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
     certificate: (endpoint) =>
-      inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), reachTimeoutMs, ownClients.read?.pace),
+      inspectCertificate(endpointOrigin(endpoint), trust, reachTimeoutMs, ownClients.read?.pace),
     read: ownClients.read,
     at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {
@@ -145,6 +147,7 @@ export function inspectInstallation(
     clustersWithoutChannel: findClustersWithoutChannel(config),
     data: { dir, why: findWriteError(dir) },
     key: locateKey({ env, dataDir: dir }),
+    certificateProblems: findCertificateProblems(config, { isBot, dataDir: dir, env: env ?? readVariables() }),
     oncall: labControl === undefined ? inspectOncall(config, { isBot }) : undefined,
   }
 }
