@@ -4,23 +4,29 @@
  * It refuses while a bot or worker runs, and if the file's signature does not fit the key. The data and key that it
  * replaces are first saved in the data folder, so a restore that was interrupted or was a mistake can be undone.
  */
+import { existsSync, statSync } from 'node:fs'
 import { mkdir, rename, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import type { Command } from 'commander'
 import { loadKey, locateKey } from '../../config.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
-import { quoteForShell } from '../../core/shell.ts'
+import { quoteForShell, shellLine } from '../../core/shell.ts'
 import { restoreBackup, type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { NewerBackup, readBackupFile, type SignedBackup, writeBackupFile } from '../../engine/store/backup-file.ts'
 import { isInUse } from '../../engine/store/presence.ts'
 import { openAudit } from '../audit.ts'
 import { CliError } from '../cli-error.ts'
+import { getOwnUid, nameUser } from '../system-users.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 
 const texts = defineTexts({
   en: {
     unreadable: '{path} cannot be read ({code}). Give the path of a file that quorum backup wrote.',
+    denied:
+      'The user {user} has to read {path}, but may not: it belongs to the user {owner} (EACCES). Nothing was changed. As root, make a copy for {user}, and restore the copy:',
+    deniedFolder:
+      'The user {user} has to read {path}, but may not enter the folder {folder}, which belongs to the user {owner} (EACCES). Nothing was changed. As root, make a copy for {user}, and restore the copy:',
     damaged: '{path} is damaged, or is not a backup of Quorum. Nothing was changed. Use another backup.',
     newer: 'A newer Quorum wrote {path}. Nothing was changed. Install that version to restore it.',
     otherPrefix: 'The backup has another prefix. Nothing was changed. Set redis.prefix to "{prefix}" in quorum.yaml.',
@@ -35,6 +41,10 @@ const texts = defineTexts({
   },
   es: {
     unreadable: 'No se puede leer {path} ({code}). Indica la ruta de un archivo escrito por quorum backup.',
+    denied:
+      'El usuario {user} necesita leer {path}, pero no puede: pertenece al usuario {owner} (EACCES). No se cambió nada. Como root, haz una copia para {user} y restaura esa copia:',
+    deniedFolder:
+      'El usuario {user} necesita leer {path}, pero no puede entrar en la carpeta {folder}, que pertenece al usuario {owner} (EACCES). No se cambió nada. Como root, haz una copia para {user} y restaura esa copia:',
     damaged: '{path} está dañado o no es un respaldo de Quorum. No se cambió nada. Usa otro respaldo.',
     newer: 'Un Quorum más nuevo escribió {path}. No se cambió nada. Instala esa versión para restaurarlo.',
     otherPrefix: 'El respaldo tiene otro prefijo. No se cambió nada. Pon "{prefix}" en redis.prefix de quorum.yaml.',
@@ -67,7 +77,7 @@ async function restore(store: StoreLocation, path: string, { replace, language }
   const strings = texts[language]
   const { redis, prefix, dataDir } = store
 
-  const backup = await readBackup(path, strings)
+  const backup = await readBackup(path, dataDir, strings)
   if (backup.prefix !== prefix) throw new CliError(interpolate(strings.otherPrefix, { prefix: backup.prefix }))
 
   const keyPlace = locateKey({ dataDir }).kind
@@ -101,9 +111,26 @@ async function restore(store: StoreLocation, path: string, { replace, language }
   console.log(interpolate(strings.done, { createdAt: `${backup.createdAt.slice(0, 16).replace('T', ' ')} UTC` }))
 }
 
-function readBackup(path: string, texts: Texts): Promise<SignedBackup> {
+function readBackup(path: string, dataDir: string, texts: Texts): Promise<SignedBackup> {
   return readBackupFile(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'EACCES') throw new CliError(describeDenial(resolve(path), dataDir, texts))
     if (error.syscall) throw new CliError(interpolate(texts.unreadable, { path, code: error.code ?? error.message }))
     throw new CliError(interpolate(error instanceof NewerBackup ? texts.newer : texts.damaged, { path }))
   })
+}
+
+/**
+ * Says who owns a backup that this user may not read, and gives the line that makes a readable copy. A backup has mode
+ * 600, so this is what a service's user meets when somebody else made it.
+ */
+function describeDenial(path: string, dataDir: string, texts: Texts): string {
+  // Inside a folder that this user may not enter, not even the file's owner can be seen.
+  let obstacle = path
+  while (!existsSync(obstacle)) obstacle = dirname(obstacle)
+
+  const user = nameUser(getOwnUid())
+  const values = { path, folder: obstacle, user, owner: nameUser(statSync(obstacle).uid) }
+  const reason = interpolate(obstacle === path ? texts.denied : texts.deniedFolder, values)
+  const copyPath = resolve(dataDir, `copy-of-${basename(path)}`)
+  return `${reason}\n  ${shellLine`install -m 600 -o ${user} ${path} ${copyPath}`}`
 }

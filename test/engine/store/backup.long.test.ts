@@ -1,15 +1,30 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { execSync, spawnSync } from 'node:child_process'
+import {
+  chmodSync,
+  chownSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { Command } from 'commander'
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import * as backup from '../../../src/app/cli/backup.ts'
 import * as restore from '../../../src/app/cli/restore.ts'
+import { testReadAccess } from '../../../src/app/system-users.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { isInUse } from '../../../src/engine/store/presence.ts'
 import { connectOnce, type Redis } from '../../../src/engine/store/redis.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
-import { type LocalBot, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { type LocalBot, program, shortTakeoverMs, TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 
 type Env = Record<string, string>
@@ -100,6 +115,44 @@ test('a file that cannot be restored is refused before anything is written', asy
   expect(existsSync(path('machine2'))).toBe(false)
   expect(await redis.info('keyspace')).not.toContain('db2')
 })
+
+const serviceUid = 54_321
+const cli = resolve(program, 'src/cli.js')
+
+// Only root can act as a second user, who must be able to read this checkout.
+test.runIf(testReadAccess(cli, serviceUid) === 'allowed')(
+  "another user's backup is refused with both users and a line that helps",
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'quorum-service-'))
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+    chownSync(folder, serviceUid, serviceUid)
+    const config = join(folder, 'quorum.json')
+    const file = join(folder, 'move.gz')
+    copyFileSync(env.QUORUM_CONFIG!, config)
+    chmodSync(config, 0o644)
+    copyFileSync(path('with-key.gz'), file)
+
+    const serviceEnv = { PATH: process.env.PATH, QUORUM_CONFIG: config, QUORUM_DATA: folder }
+    const restoreAsService = (from: string) =>
+      spawnSync(process.execPath, [cli, 'restore', from], {
+        cwd: folder,
+        env: serviceEnv,
+        uid: serviceUid,
+        gid: serviceUid,
+        encoding: 'utf8',
+      })
+
+    expect(restoreAsService(path('with-key.gz')).stderr).toContain(
+      `may not enter the folder ${installation.folder}, which belongs to the user root`,
+    )
+
+    const { stderr } = restoreAsService(file)
+    expect(stderr).toContain(`The user ${serviceUid} has to read ${file}, but may not: it belongs to the user root`)
+    const [line, copy] = /install .* (\S+)$/m.exec(stderr)!
+    execSync(line)
+    expect(restoreAsService(copy!).stdout).toContain('Restored the backup')
+  },
+)
 
 test('newer data is replaced only on request and while Quorum is stopped, and is saved first', async () => {
   await succeed(running, 'vm create after', 'after')
