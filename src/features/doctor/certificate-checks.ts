@@ -2,7 +2,7 @@
 import { shellLine } from '../../core/shell.ts'
 import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
-export type FileProblem =
+export type PemProblem =
   /** The file is missing, or cannot be read for another reason than its permissions. */
   | { kind: 'unreadable'; code: string }
   /** `untested`: `doctor` runs as another user than Quorum, and cannot tell what that user may read. */
@@ -10,7 +10,7 @@ export type FileProblem =
   /** `other-key`: the key does not belong to the certificate. */
   | { kind: 'no-certificate' | 'no-key' | 'other-key' }
 
-export type CertificateProblem = FileProblem & {
+export type CertificateProblem = PemProblem & {
   setting: string
   path: string
   /** The user of the operating system as whom Quorum runs. */

@@ -5,9 +5,9 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { findFreePort } from '../../fixtures/free-port.ts'
 import { ask } from '../../fixtures/http.ts'
-import { startNginx } from '../../fixtures/nginx.ts'
 import { program, TestInstallation } from '../../fixtures/test-installation.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
+import { startNginx } from './nginx.ts'
 
 /** Chromium resolves this name to loopback by itself. To Quorum it is a public name like any other. */
 const hostname = 'quorum.localhost'

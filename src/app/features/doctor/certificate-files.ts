@@ -7,7 +7,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { Config, Env } from '../../../config.ts'
-import type { CertificateProblem, FileProblem } from '../../../features/doctor/certificate-checks.ts'
+import type { CertificateProblem, PemProblem } from '../../../features/doctor/certificate-checks.ts'
 import { getOwnUid, nameUser, testReadAccess } from '../../system-users.ts'
 
 interface CertificateFile {
@@ -15,7 +15,7 @@ interface CertificateFile {
   setting: string
   path: string
   /** Returns what is wrong with the file's text, if anything. */
-  inspect(pem: string): FileProblem | undefined
+  inspect(pem: string): PemProblem | undefined
 }
 
 interface Viewpoint {
@@ -68,7 +68,7 @@ function listFiles({ clusters, hosts, power, people, http }: Config, { isBot, en
 }
 
 /** Checks that the user `uid` can read the file, and that it holds what it should. */
-function inspectFile({ path, inspect }: CertificateFile, uid: number): FileProblem | undefined {
+function inspectFile({ path, inspect }: CertificateFile, uid: number): PemProblem | undefined {
   const isOwnUser = uid === getOwnUid()
 
   let pem: string
@@ -96,11 +96,11 @@ function parseCertificate(readPem: () => string): X509Certificate | undefined {
   }
 }
 
-function inspectCertificate(pem: string): FileProblem | undefined {
+function inspectCertificate(pem: string): PemProblem | undefined {
   return parseCertificate(() => pem) ? undefined : { kind: 'no-certificate' }
 }
 
-function inspectKey(pem: string, certificatePath: string): FileProblem | undefined {
+function inspectKey(pem: string, certificatePath: string): PemProblem | undefined {
   try {
     const key = createPrivateKey(pem)
 
