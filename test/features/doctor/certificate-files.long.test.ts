@@ -85,4 +85,8 @@ test.runIf(process.getuid?.() === 0)('root is told what the owner of the data fo
   chownSync(key, 0, botUid)
   chmodSync(key, 0o640)
   expect(listFileRows(await examine(settings))).toEqual([])
+
+  write('data/key', 'ab'.repeat(32), 0o600)
+  const withKeyFile = await examine({ ...settings, env: { QUORUM_DATA: dataDir, QUORUM_KEY: undefined } })
+  expect(findCheck(withKeyFile, 'QUORUM_DATA/key').verdict).toBe('fail')
 })

@@ -5,8 +5,8 @@
  * cannot read a file does not start, so it cannot be asked. Its user is taken to be the owner of the data folder.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync, statSync } from 'node:fs'
-import type { Config, Env } from '../../../config.ts'
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
+import { type Config, type Env, locateKey } from '../../../config.ts'
 import type { CertificateProblem, PemProblem } from '../../../features/doctor/certificate-checks.ts'
 import { getOwnUid, nameUser, testReadAccess } from '../../system-users.ts'
 
@@ -26,7 +26,7 @@ interface Viewpoint {
 }
 
 export function findCertificateProblems(config: Config, viewpoint: Viewpoint): CertificateProblem[] {
-  const uid = viewpoint.isBot ? getOwnUid() : findOwner(viewpoint.dataDir)
+  const uid = viewpoint.isBot ? getOwnUid() : findBotUser(viewpoint.dataDir)
 
   return listFiles(config, viewpoint).flatMap((file) => {
     const problem = inspectFile(file, uid)
@@ -34,16 +34,29 @@ export function findCertificateProblems(config: Config, viewpoint: Viewpoint): C
   })
 }
 
-/** Before the first start there is no data folder, and the user who asks is the best guess. */
-function findOwner(dataDir: string): number {
+/**
+ * Returns the user as whom the bot runs: the owner of the data folder. Returns this process's user if there is no folder
+ * yet, or if that user is not root and may write to it, as with a container's volume that belongs to root.
+ */
+function findBotUser(dataDir: string): number {
+  if (!existsSync(dataDir)) return getOwnUid()
+  if (getOwnUid() !== 0 && isWritable(dataDir)) return getOwnUid()
+  return statSync(dataDir).uid
+}
+
+function isWritable(path: string): boolean {
   try {
-    return statSync(dataDir).uid
+    accessSync(path, constants.W_OK)
+    return true
   } catch {
-    return getOwnUid()
+    return false
   }
 }
 
-function listFiles({ clusters, hosts, power, people, http }: Config, { isBot, env }: Viewpoint): CertificateFile[] {
+function listFiles(
+  { clusters, hosts, power, people, http }: Config,
+  { isBot, dataDir, env }: Viewpoint,
+): CertificateFile[] {
   const files: CertificateFile[] = []
   const addCertificate = (setting: string, path: string | undefined): void => {
     if (path) files.push({ setting, path, inspect: inspectCertificate })
@@ -64,6 +77,11 @@ function listFiles({ clusters, hosts, power, people, http }: Config, { isBot, en
   // This variable holds either a path or the certificate itself.
   if (!env.REDIS_CA?.includes('-----BEGIN')) addCertificate('REDIS_CA', env.REDIS_CA)
   addCertificate('NODE_EXTRA_CA_CERTS', env.NODE_EXTRA_CA_CERTS)
+
+  // The signing key is no PEM file. Other checks test its content.
+  const signingKey = locateKey({ env, dataDir })
+  if (signingKey.kind === 'file')
+    files.push({ setting: 'QUORUM_DATA/key', path: signingKey.file, inspect: () => undefined })
   return files
 }
 
