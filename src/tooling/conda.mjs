@@ -61,13 +61,14 @@ export function findCondaProgram(name) {
 }
 
 /**
- * The same for a test, which fails with the way to install the program.
+ * Returns the same as `findCondaProgram`, and throws with the way to install the program if there is none.
  * @param {CondaName} name
+ * @param {string} detail added to the error's message
  * @returns {string}
  */
-export function requireCondaProgram(name) {
+export function requireCondaProgram(name, detail = '') {
   const program = findCondaProgram(name)
-  if (program === undefined) throw new ToolingFault(describeMissing(name))
+  if (program === undefined) throw new ToolingFault(describeMissing(name) + detail)
   return program
 }
 
@@ -85,6 +86,5 @@ export async function installCondaProgram(name, micromamba) {
   rmSync(folder, { recursive: true, force: true })
   const onlyCondaForge = ['--override-channels', '-c', 'conda-forge']
   const { output } = await step(micromamba, ['create', '-y', '-p', folder, ...onlyCondaForge, condaPackage])
-  if (!findCondaProgram(name))
-    throw new ToolingFault(`${describeMissing(name)} micromamba said:\n${lastLines(output, 5)}`)
+  requireCondaProgram(name, ` micromamba said:\n${lastLines(output, 5)}`)
 }
