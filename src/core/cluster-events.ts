@@ -120,6 +120,8 @@ export interface ClusterEvent {
   dependents?: StorageDependents
   /** Milliseconds, our clock: time of the poll that showed it. */
   seenAt?: number
+  /** Milliseconds, our clock: when the problem was first seen, if the watcher waited before it reported it. */
+  beganAt?: number
   /** The node was shut down or rebooted on request. */
   planned?: boolean
   /** A running job did not predict this event, or predicted an earlier end of the problem (`late`). */

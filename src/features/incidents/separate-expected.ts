@@ -6,8 +6,12 @@
  * stays "pending" until `node.back`. If the node is not back by the predicted time, the same event is returned as
  * unexpected and opens an incident after all.
  *
+ * The watcher reports many problems only after they have lasted for a while. A problem therefore belongs to the job
+ * that ran when it began, and not to one that runs when it is reported.
+ *
  * The caller stores the pending problems together with its position in the event log, so a crash forgets none.
  */
+import { followsFromOutage } from '../../cluster/ceph/outage-checks.ts'
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import {
@@ -75,7 +79,11 @@ export function separateExpected(
       expected.push({ of: expectation, event })
       pending.push(...listPending(event, expectation))
     }
-    if (!expectation || problems.some(isEnded)) unexpected.push(markDuringJob(event, expectations))
+    if (expectation && !problems.some(isEnded)) continue
+
+    // For example, the fencing of a node continues the problem that its loss has begun.
+    const continuesProblem = problems.some(({ key }) => key === toProblem(event)?.key)
+    unexpected.push(expectation || continuesProblem ? event : markDuringJob(event, newestFirst))
   }
 
   const late = pending.filter(({ job, event }) => isLate(event, byJob.get(job), now))
@@ -132,7 +140,8 @@ interface Situation {
 function isExpected(event: ClusterEvent, expectation: Expectation, { pending, hasNoProblem }: Situation): boolean {
   const seenAt = event.seenAt ?? 0
   const changes = expectation.changes.filter((change) => matchesChange(event, change))
-  if (changes.length === 0 || seenAt < expectation.from) return false
+  const beganAt = getBeginning(event)
+  if (changes.length === 0 || beganAt < expectation.from) return false
   if (seenAt < expectation.until) return true
 
   const isLasting = changes.some((change) => change.remains)
@@ -142,7 +151,8 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
     const isRecovery = hasNoProblem && !isProblem(event)
     // A replication that failed while the nodes booted is read late.
     const isReplicationFailure = event.kind === 'replication.failed'
-    if (isLasting || isOrderedMove || isRecovery || isReplicationFailure) return true
+    const beganDuringJob = beganAt < expectation.until
+    if (beganDuringJob || isLasting || isOrderedMove || isRecovery || isReplicationFailure) return true
   }
 
   // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
@@ -151,12 +161,18 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
 }
 
 function matchesChange(event: ClusterEvent, { kinds, nodes, guests, storages }: ExpectedChange): boolean {
-  if (!kinds.includes(event.kind)) return false
+  if (!kinds.includes(event.kind) || isOwnFaultOfCeph(event)) return false
   return (
     matchesFilter(nodes, event.from ?? event.node) &&
     matchesFilter(guests, event.guest) &&
     matchesFilter(storages, event.storage)
   )
+}
+
+/** Jobs stop daemons of Ceph and set its flags. No job means to cause any other check, such as a monitor's full disk. */
+function isOwnFaultOfCeph({ kind, values }: ClusterEvent): boolean {
+  if (kind !== 'ceph.unhealthy' || values?.item === undefined) return false
+  return values.item !== 'OSDMAP_FLAGS' && !followsFromOutage(String(values.item))
 }
 
 const matchesFilter = (names: readonly string[] | undefined, name: string | undefined) =>
@@ -167,13 +183,18 @@ const isMeantToRemain = (event: ClusterEvent, { changes }: Expectation) =>
 
 const isProblem = (event: ClusterEvent) => toProblem(event) !== undefined
 
-/** Marks a problem that began while a job ran and that the job did not predict. */
+const getBeginning = ({ beganAt, seenAt }: ClusterEvent): number => beganAt ?? seenAt ?? 0
+
+/** Marks a problem that began while a job ran, and that the job did not predict or that has outlasted it. */
 function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]): ClusterEvent {
   if (!isProblem(event)) return event
 
-  const seenAt = event.seenAt ?? 0
-  const running = expectations.find(({ from, until, jobEndsAt = until }) => seenAt >= from && seenAt < jobEndsAt)
-  return running ? { ...event, beyond: { job: running.job, why: 'other' } } : event
+  const beganAt = getBeginning(event)
+  const running = expectations.find(({ from, until, jobEndsAt = until }) => beganAt >= from && beganAt < jobEndsAt)
+  if (!running) return event
+
+  const wasPredicted = running.changes.some((change) => matchesChange(event, change))
+  return wasPredicted ? markLate({ job: running.job, event }) : { ...event, beyond: { job: running.job, why: 'other' } }
 }
 
 /** What HA does with the guests of a failed node. If it fails in the end, the problem outlasts the job and is reported. */

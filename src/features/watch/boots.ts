@@ -86,7 +86,8 @@ function followBoot(
 
   if (progress.verdict === 'stalled' && !boot.isStallReported) {
     boot.isStallReported = true
-    collector.report('node.boot-stalled', name, { node: name, cause: `boot-${progress.awaits}` })
+    const beganAt = collector.fromWatchedTime(boot.votedSince)
+    collector.report('node.boot-stalled', name, { node: name, cause: `boot-${progress.awaits}`, beganAt })
   }
   if (progress.verdict !== 'booted') return
 

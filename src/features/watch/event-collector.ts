@@ -28,6 +28,11 @@ export class EventCollector {
   readonly now: number
   /** Milliseconds on Proxmox's clock: when the HA manager last wrote its status, so when its changes happened. */
   readonly managerTime: number
+  /** Milliseconds on our clock: the time of this snapshot. */
+  readonly seenAt: number
+  readonly #watchedMs: number
+  /** How many times faster than ours Proxmox's clock runs. It is above 1 only in the lab. */
+  readonly #clockSpeed: number
   readonly #cluster: string
   readonly #counts: Draft<number>
   readonly #earlierEvents: number
@@ -36,6 +41,9 @@ export class EventCollector {
     this.#cluster = cluster
     this.#counts = new Draft(state.eventCounts)
     this.#earlierEvents = state.earlierEvents
+    this.seenAt = snapshot.at
+    this.#watchedMs = snapshot.watchedMs
+    this.#clockSpeed = Math.max(1, (snapshot.simulatedGapMs ?? 0) / Math.max(1, snapshot.gapMs))
     this.now = snapshot.at + state.clockSkewMs
     const managerSeconds = snapshot.manager?.timestamp
     // The timestamp of a dead master, or of one with a wrong clock, is of no use.
@@ -46,6 +54,16 @@ export class EventCollector {
 
   get counts(): Readonly<Record<string, number>> {
     return this.#counts.value
+  }
+
+  /** Converts a past `ClusterSnapshot.watchedMs` to our clock, for an event's `beganAt`. */
+  fromWatchedTime(watchedMs: number): number {
+    return this.seenAt - (this.#watchedMs - watchedMs)
+  }
+
+  /** Converts a past time on Proxmox's clock to ours, for an event's `beganAt`. */
+  fromClusterTime(atMs: number): number {
+    return Math.round(this.seenAt - Math.max(0, this.now - atMs) / this.#clockSpeed)
   }
 
   /** Whether such an event was ever reported. */

@@ -111,6 +111,7 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
     node: onlyWitness,
     cause: onlyWitness && 'one-witness',
     since: formatLossTime(next),
+    beganAt: collector.fromWatchedTime(next.since),
     fencing: findArmedNodes(snapshot),
   })
 }
@@ -147,7 +148,8 @@ function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: Eve
 
   const { refusal, token } = snapshot
   const values = refusal && token ? { token } : undefined
-  collector.report('cluster.unseen', '', { cause: refusal, since: formatLossTime(next), values })
+  const beganAt = collector.fromWatchedTime(next.since)
+  collector.report('cluster.unseen', '', { cause: refusal, since: formatLossTime(next), beganAt, values })
 }
 
 /**

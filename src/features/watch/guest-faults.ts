@@ -205,10 +205,17 @@ function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, cont
 const restartWait = (watched: WatchedGuest, { watchedMs }: Context): WatchedGuest =>
   watched.stop ? { ...watched, stop: { ...watched.stop, since: watchedMs } } : watched
 
-function reportHalt(sid: string, row: ListedGuest, { reported }: WatchedGuest, { collector }: Context): WatchedGuest {
+function reportHalt(
+  sid: string,
+  row: ListedGuest,
+  watched: WatchedGuest,
+  { collector, watchedMs }: Context,
+): WatchedGuest {
+  const { reported, heldSince = watchedMs } = watched
+  const beganAt = collector.fromWatchedTime(heldSince)
   const details = describeGuest(sid, row)
   const values = { ...details.values, status: quote(row.status) }
-  if (reported !== 'halted') collector.report('guest.halted', sid, { ...details, values })
+  if (reported !== 'halted') collector.report('guest.halted', sid, { ...details, values, beganAt })
   return { reported: 'halted' }
 }
 
@@ -258,7 +265,8 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   // The log counts only from the start of this process, so that an earlier crash is not taken for the cause.
   const notBeforeMs = Math.max(stop.notBeforeMs - staleListMs, stop.startedAtMs - uptimeLagMs)
   const values = { ...details.values, notBeforeMs }
-  collector.report('guest.died', sid, { ...details, values }, stop.listedAtMs)
+  const beganAt = collector.fromClusterTime(stop.listedAtMs)
+  collector.report('guest.died', sid, { ...details, values, beganAt }, stop.listedAtMs)
   return { reported: 'died' }
 }
 

@@ -117,5 +117,6 @@ function checkMasterAlive(
 
   ha.isDeadReported = true
   const cause = manager.verdict === 'unknown' ? 'unfamiliar' : undefined
-  collector.report('master.dead', '', { node: master?.node, cause, raw: master?.status })
+  const beganAt = collector.fromWatchedTime(ha.deadSince)
+  collector.report('master.dead', '', { node: master?.node, cause, raw: master?.status, beganAt })
 }

@@ -33,7 +33,8 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>
       if (isOverdue && !node.isLrmReported) {
         node.isLrmReported = true
         const cause = condition === 'dead' ? undefined : condition
-        collector.report('lrm.dead', name, { node: name, cause, raw: status })
+        const beganAt = collector.fromWatchedTime(node.lrmDeadSince)
+        collector.report('lrm.dead', name, { node: name, cause, raw: status, beganAt })
       }
     }
     nodes.set(name, node)

@@ -94,14 +94,16 @@ function report(faults: Faults, sample: QdeviceSample, collector: EventCollector
   for (const [node, fault] of alike) faults[node] = { ...fault, isReported: true, isOfServer }
   if (alike.some(([, fault]) => fault.isOfServer)) return
 
+  const beganAt = collector.fromWatchedTime(Math.min(...alike.map(([, fault]) => fault.since)))
   if (isOfServer || sample.node === undefined) {
-    collector.report('qdevice.lost', '', { raw: sample.state })
+    collector.report('qdevice.lost', '', { raw: sample.state, beganAt })
     return
   }
 
   const nodes = alike.map(([node]) => node).sort()
   collector.report('qdevice.lost', '', {
     raw: sample.state,
+    beganAt,
     cause: `qdevice-${view}`,
     values: { nodes: nodes.join(', ') },
   })

@@ -83,6 +83,8 @@ export interface StorageVerdict {
   storage: string
   node: string
   isActive: boolean
+  /** With a loss: when its first bad sign was seen, on the clock of `ClusterSnapshot.watchedMs`. */
+  suspectSince?: number | undefined
 }
 
 /** When a snapshot is taken. */

@@ -251,6 +251,8 @@ export interface WatchedStorage {
   isAvailable: boolean
   /** Snapshots in a row that show a loss which is not reported yet. */
   contradictions?: number
+  /** Milliseconds on our clock: the first of those snapshots. */
+  beganAt?: number
   isLossReported?: true
   /** Its node has lost it, and the cluster's list has not caught up, so `available` there means nothing. */
   isListStale?: true

@@ -32,8 +32,8 @@ const spacingMs = 1_000
 /** Times are on the clock of `ClusterSnapshot.watchedMs`. */
 interface NodeSchedule {
   dueMs: number
-  /** The storages whose last sign was bad. */
-  suspects: Set<string>
+  /** The storages whose last sign was bad, each with the time of its first bad sign. */
+  suspects: Map<string, number>
   /** Until then, the storages are tried one by one. */
   singlyUntilMs: number
   /** The storage that last left its request without an answer, as it was listed then. */
@@ -89,7 +89,7 @@ export class StoragePoller {
       if (!nodes.has(node)) this.#schedules.delete(node)
     }
     for (const node of nodes) {
-      if (!this.#schedules.has(node)) this.#schedules.set(node, { dueMs: 0, suspects: new Set(), singlyUntilMs: 0 })
+      if (!this.#schedules.has(node)) this.#schedules.set(node, { dueMs: 0, suspects: new Map(), singlyUntilMs: 0 })
     }
   }
 
@@ -108,7 +108,7 @@ export class StoragePoller {
     this.#busyNodes.add(node)
     if (schedule.hanging) schedule.singlyUntilMs = 0
     delete schedule.hanging
-    schedule.suspects = new Set(rows.map(({ storage }) => storage).filter((storage) => schedule.suspects.has(storage)))
+    schedule.suspects = new Map([...schedule.suspects].filter(([name]) => rows.some(({ storage }) => storage === name)))
 
     try {
       const { others, areArraysActive } = await this.#tryArrays(schedule, rows)
@@ -185,7 +185,7 @@ export class StoragePoller {
   /** The first request without an answer is one bad sign for each storage that it may have waited for. */
   async #suspectAll(node: string, schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
     await this.#requireFreeWorker(node)
-    schedule.suspects = new Set(rows.map(({ storage }) => storage))
+    schedule.suspects = new Map(rows.map(({ storage }) => [storage, schedule.suspects.get(storage) ?? this.#nowMs]))
   }
 
   /** A second sign, or the next storage of the same server, could cost another worker. */
@@ -196,7 +196,8 @@ export class StoragePoller {
     const neighbours = listStoragesOfSameServer(await this.#proxmox.storageConfig(), hanging.storage)
     for (const { node, storage } of rows) {
       const hangsToo = neighbours.includes(storage) && schedule.suspects.has(storage)
-      if (storage === hanging.storage || hangsToo) this.#verdicts.push({ node, storage, isActive: false })
+      const suspectSince = schedule.suspects.get(storage)
+      if (storage === hanging.storage || hangsToo) this.#verdicts.push({ node, storage, isActive: false, suspectSince })
     }
   }
 
@@ -206,10 +207,14 @@ export class StoragePoller {
   }
 
   #noteSign({ suspects }: NodeSchedule, { node, storage }: ListedStorage, { active }: { active: boolean }): void {
-    if (active || suspects.has(storage)) this.#verdicts.push({ node, storage, isActive: active })
-
-    if (active) suspects.delete(storage)
-    else suspects.add(storage)
+    if (active) {
+      this.#verdicts.push({ node, storage, isActive: true })
+      suspects.delete(storage)
+    } else if (suspects.has(storage)) {
+      this.#verdicts.push({ node, storage, isActive: false, suspectSince: suspects.get(storage) })
+    } else {
+      suspects.set(storage, this.#nowMs)
+    }
   }
 }
 

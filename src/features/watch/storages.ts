@@ -81,7 +81,9 @@ function applyVerdict(old: WatchedStorage, verdict: StorageVerdict, collector: E
   if (verdict.isActive) return trustList(old)
   if (old.isLossReported) return old
 
-  collector.report('storage.lost', getStorageKey(verdict), { storage: verdict.storage, node: verdict.node })
+  const { storage, node, suspectSince } = verdict
+  const beganAt = suspectSince === undefined ? undefined : collector.fromWatchedTime(suspectSince)
+  collector.report('storage.lost', getStorageKey(verdict), { storage, node, beganAt })
   return { isAvailable: false, isLossReported: true, isListStale: true }
 }
 
@@ -97,10 +99,11 @@ function markUnavailable(old: WatchedStorage, row: ListedStorage, collector: Eve
   if (old.isLossReported) return old
 
   const contradictions = (old.contradictions ?? 0) + 1
+  const beganAt = old.beganAt ?? collector.seenAt
   const requiredSnapshots = isOnCeph(row) || !old.isAvailable ? slowLostAfterSnapshots : lostAfterSnapshots
-  if (contradictions < requiredSnapshots) return { ...old, contradictions }
+  if (contradictions < requiredSnapshots) return { ...old, contradictions, beganAt }
 
   const cause = isOnCeph(row) ? 'on-ceph' : undefined
-  collector.report('storage.lost', getStorageKey(row), { storage: row.storage, node: row.node, cause })
+  collector.report('storage.lost', getStorageKey(row), { storage: row.storage, node: row.node, cause, beganAt })
   return { isAvailable: false, isLossReported: true }
 }

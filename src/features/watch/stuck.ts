@@ -57,6 +57,7 @@ export function reportStuckServices(
       node: service.node,
       to: service.target,
       cause,
+      beganAt: collector.fromWatchedTime(service.since),
       values: { state: quote(service.state), minutes: Math.round(durationMs / minuteMs) },
     })
   }

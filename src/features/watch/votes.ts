@@ -58,5 +58,5 @@ function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: E
   if (snapshot.watchedMs - zeroMarginSince < marginLostAfterMs) return
 
   next.isZeroMarginReported = true
-  collector.report('quorum.margin', '', { values })
+  collector.report('quorum.margin', '', { values, beganAt: collector.fromWatchedTime(zeroMarginSince) })
 }

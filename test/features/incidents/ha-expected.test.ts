@@ -126,3 +126,26 @@ test('two drills of the same node in a row: an event belongs to the one that run
   const { expected } = separateExpected([recovered], [ended, running], { pending: [], problems: [], now: 150_000 })
   expect(expected.map((one) => one.of.job)).toEqual(['j-2'])
 })
+
+test('a problem belongs to the job that ran when it began, whenever it is reported', () => {
+  const job = new RunningJob(expectNodeLoss(loss()))
+  const older = { beganAt: -1000 }
+  const during = { beganAt: 20_000 }
+  expect(job.at(50, 'ceph.unhealthy', older)).toEqual(areIncidents('ceph.unhealthy'))
+  expect(job.at(50, 'ceph.degraded', older)).toEqual(areIncidents('ceph.degraded'))
+  expect(job.at(50, 'node.fencing', { node: 'pve2' }, ['node pve2'])).toEqual(areIncidents('node.fencing'))
+
+  job.end(60)
+  expect(job.at(80, 'lrm.dead', { ...during, node: 'pve1' })).toEqual(areExpected('lrm.dead'))
+  expect(job.at(90, 'lrm.back', { node: 'pve1' })).toEqual(areExpected('lrm.back'))
+  expect(job.at(320, 'ceph.degraded', during)).toEqual(areIncidents('ceph.degraded late'))
+  expect(job.at(320, 'ceph.mon-down', during)).toEqual(areIncidents('ceph.mon-down other'))
+  expect(job.at(400, 'ceph.osd-down', { beganAt: 100_000 })).toEqual(areIncidents('ceph.osd-down'))
+})
+
+test("no job has caused a monitor's full disk on purpose", () => {
+  const job = new RunningJob([{ kinds: ['ceph.unhealthy'] }])
+  expect(job.at(50, 'ceph.unhealthy', { values: { item: 'MGR_DOWN' } })).toEqual(areExpected('ceph.unhealthy'))
+  const fullDisk = { values: { item: 'MON_DISK_LOW' } }
+  expect(job.at(50, 'ceph.unhealthy', fullDisk)).toEqual(areIncidents('ceph.unhealthy other'))
+})

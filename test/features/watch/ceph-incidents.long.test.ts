@@ -84,6 +84,17 @@ test.each(['pve1', 'pve2'])('the loss of %s gives Ceph no incident of its own', 
   expect(lab.incidents).toMatchObject([{ subject: `node ${name}`, state: 'resolved' }])
 })
 
+test('the events that the watcher has held back say when their problems began', async () => {
+  const cutAtMs = lab.now()
+  node(1).config.ceph!.extraChecks.push({ code: 'MON_DISK_LOW', severity: 'HEALTH_WARN', message: '', details: [] })
+  lab.apply('cutPower', 'pve3')
+  await lab.pass(420)
+
+  const held = lab.events.filter(({ kind }) => kind !== 'node.lost')
+  expect(held.map(({ kind }) => kind)).toEqual(['quorum.margin', 'ceph.unhealthy', 'ceph.degraded'])
+  for (const { beganAt } of held) expect(beganAt! - cutAtMs).toBeLessThan(60_000)
+})
+
 test('OSDs that are lost in two nodes are critical within two minutes', async () => {
   for (const number of [1, 2]) pullDisk(lab.sim, node(number), '/dev/sdb')
   await lab.pass(120)

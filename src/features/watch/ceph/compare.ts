@@ -17,6 +17,8 @@ export interface CephProblemState {
   node: string | undefined
   /** On Proxmox's clock, like the timers of Ceph. */
   firstSeenAtMs: number
+  /** The same moment on our clock. A state of an earlier release lacks it. */
+  beganAt?: number
   isReported: boolean
 }
 
@@ -52,15 +54,16 @@ export function compareCeph(
       }
 
       const firstSeenAtMs = previous?.firstSeenAtMs ?? collector.now
+      const beganAt = previous?.beganAt ?? collector.fromClusterTime(firstSeenAtMs)
       // What remains of a reported problem gets no grace time of its own, in which its incident would be resolved.
       const isRemainder = ended.some((worse) => milderKinds[worse.kind] === kind)
       // A node that has just returned heals most problems, so the grace time begins again.
       const graceFromMs = isRemainder ? lastReturnAtMs : Math.max(firstSeenAtMs, lastReturnAtMs)
       const isDue = collector.now - graceFromMs >= graceMs
-      problems.set(key, { kind, item, node, firstSeenAtMs, isReported: isDue })
+      problems.set(key, { kind, item, node, firstSeenAtMs, beganAt, isReported: isDue })
       if (isDue) {
         const since = new Date(firstSeenAtMs).toISOString()
-        collector.report(kind, item, { node, since, values: { ...values, item } })
+        collector.report(kind, item, { node, since, beganAt, values: { ...values, item } })
       }
     }
   }

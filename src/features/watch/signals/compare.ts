@@ -86,7 +86,8 @@ function reportSilence(row: ListedGuest, silence: Silence, { atMs, agent }: Sign
 
   const { node, name = sid } = row
   const values = { name, agent, isManagedByHa: Number(isWantedByHa(row)) }
-  context.collector.report(`guest.${silence}`, sid, { guest: sid, node, values }, atMs)
+  const beganAt = context.collector.fromClusterTime(atMs)
+  context.collector.report(`guest.${silence}`, sid, { guest: sid, node, values, beganAt }, atMs)
   context.reported.set(sid, { silence, node, name })
 }
 
@@ -115,6 +116,9 @@ function compareProbes(
     return undefined
   }
 
-  if (!areProbesSilent) collector.report('probes.silent', '', { values: { count: probes.count } }, probes.sinceMs)
+  if (!areProbesSilent) {
+    const details = { values: { count: probes.count }, beganAt: collector.fromClusterTime(probes.sinceMs) }
+    collector.report('probes.silent', '', details, probes.sinceMs)
+  }
   return true
 }
