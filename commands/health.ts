@@ -1,11 +1,14 @@
 import { z } from 'zod'
 import { guestAgentPermission } from '../src/cluster/guests/network.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
+import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { checkCard, healthCard, summarize } from '../src/features/health/cards.ts'
 import { restoreTests } from '../src/features/health/checks/restore-tests.ts'
 import { checkIds, checks } from '../src/features/health/checks.ts'
+import { readRunningWork } from '../src/features/health/disturbances.ts'
+import { buildCardWithJobs } from '../src/features/health/left-to-jobs.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { withProofCoverage } from '../src/features/restore-tests/coverage.ts'
@@ -86,9 +89,12 @@ export default defineCommand({
     const { args, services, cluster, caller } = context
     const summary = await summarize(services.health, cluster, await checkNow(context))
     const check = checks.find(({ id }) => id === args.check)
-    if (!check) return answer(await withProofCoverage(healthCard(summary, caller), 'whole-report', context))
+    const jobs = await bestEffort(readRunningWork(services, cluster), 'the findings keep their advice', new Map())
+    const card = buildCardWithJobs(summary, jobs, caller.language, (shown) =>
+      check ? checkCard(shown, check, caller) : healthCard(shown, caller),
+    )
 
-    const card = checkCard(summary, check, caller)
+    if (!check) return answer(await withProofCoverage(card, 'whole-report', context))
     return answer(check === restoreTests ? await withProofCoverage(card, 'own-card', context) : card)
   },
 })

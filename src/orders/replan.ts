@@ -162,6 +162,7 @@ const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   },
   listEnded: (...query) => work.listEnded(...query),
   findByTask: (...query) => work.findByTask(...query),
+  readSteps: (id) => work.readSteps(id),
   listOutages: (cluster) => work.listOutages(cluster),
 })
 

@@ -19,6 +19,7 @@ import {
   roles,
   roleToRequest,
 } from '../../src/core/roles.ts'
+import { StoredSteps } from '../../src/core/steps.ts'
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { Chain } from '../../src/engine/audit/chain.ts'
 import { Trail } from '../../src/engine/audit/trail.ts'
@@ -128,6 +129,7 @@ export function startDispatch() {
       listCurrent: async () => [],
       listEnded: async () => [],
       findByTask: async () => undefined,
+      readSteps: async () => new StoredSteps({}),
       listOutages: async () => [],
     },
     enqueue: async (job) => ({ added: orders.push(job) > 0, position: 1 }),

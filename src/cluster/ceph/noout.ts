@@ -124,6 +124,9 @@ function findFlagHolder(results: StoredSteps): StoredSteps | undefined {
   return results.listJobs().find((job) => job.get(findOwner) === 'job' && !job.has('redundancy', iterations.clearFlag))
 }
 
+/** Returns whether the job with these steps has set the flag itself and has yet to clear it. */
+export const holdsNoout = (results: StoredSteps): boolean => findFlagHolder(results) !== undefined
+
 /** The node for which the flag was set, unless the cluster shows that it is there. */
 async function findAbsentNode(
   proxmox: ProxmoxWriterPort,

@@ -7,6 +7,7 @@
 import { hasFailed } from '../evidence/task-exit.ts'
 import type { OrderedJob } from '../order.ts'
 import type { Identity } from '../roles.ts'
+import type { StoredSteps } from '../steps.ts'
 import type { JobView } from '../worker.ts'
 import type { Subjects } from './subjects.ts'
 
@@ -77,6 +78,8 @@ export interface OwnWork {
   listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
   /** The job that has started this task of Proxmox within the last 30 days. */
   findByTask(cluster: string, upid: string): Promise<TaskJob | undefined>
+  /** The steps that a job has finished, with their results. */
+  readSteps(id: string): Promise<StoredSteps>
   /** The outages of the last 30 days, newest first. */
   listOutages(cluster: string): Promise<NodeOutage[]>
 }

@@ -4,6 +4,7 @@
  * Every line that changes something asks, so the part of a job that never changes is kept in memory. A question then
  * costs one request for the ids, and one more for each job that matches.
  */
+import type { StoredSteps } from '../../core/steps.ts'
 import type { NodeOutage, OwnJob, OwnOrder, OwnWork, TaskJob, WorkFilter } from '../../core/work/own-work.ts'
 import { listJobSubjects } from '../../core/work/subjects.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -85,6 +86,10 @@ export class StoredWork implements OwnWork {
 
     const stop = await this.#runs.read<TaskStop>(job.id, `stop:${upid}`)
     return stop === 'sent' ? { ...job, taskStoppedBy: job.cancelledBy } : job
+  }
+
+  readSteps(id: string): Promise<StoredSteps> {
+    return this.#runs.results(id)
   }
 
   async listOutages(cluster: string): Promise<NodeOutage[]> {

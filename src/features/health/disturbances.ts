@@ -16,6 +16,7 @@ import type { NodeOutage, OwnJob, WorkFilter } from '../../core/work/own-work.ts
 import { listNames } from '../../core/work/subjects.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { Incident } from '../incidents/incidents.ts'
+import { findCutStorage } from '../incidents/own-acts.ts'
 import { findProblemKey } from '../watch/ceph/findings.ts'
 import { ceph } from './checks/ceph.ts'
 import { listFindings, listReadings, type Report } from './report.ts'
@@ -35,7 +36,12 @@ export interface RoundStart {
 }
 
 /** The keys for work that no problem of an incident corresponds to. */
-export const workKeys = { cephSetup: 'job ceph-setup', moves: 'job moves', guests: 'job guests' } as const
+export const workKeys = {
+  cephSetup: 'job ceph-setup',
+  moves: 'job moves',
+  guests: 'job guests',
+  update: 'job update',
+} as const
 
 const nooutKey = 'ceph.unhealthy OSDMAP_FLAGS'
 
@@ -75,7 +81,7 @@ export async function listDisturbances(
 
   return [
     ...recentIncidents.map((incident) => describeIncident(incident, start)),
-    ...[...running, ...ended].map((job) => describeWork(job, outages, start)),
+    ...[...running, ...ended].map((job) => describeWork(job, outages, start.realAtMs)),
   ]
 }
 
@@ -89,14 +95,27 @@ function describeIncident({ problems, affected, resolved }: Incident, { atMs }: 
   }
 }
 
-const StorageDrill = z.object({ storage: z.string() })
+/** Returns what each running job does, by its id. */
+export async function readRunningWork(
+  { work }: Pick<Services, 'work'>,
+  cluster: string,
+): Promise<Map<string, Disturbance>> {
+  const jobs = await work.listRunning(cluster)
+  const outages = jobs.length === 0 ? [] : await work.listOutages(cluster)
+  return new Map(jobs.map((job) => [job.id, describeWork(job, outages, Date.now())]))
+}
 
-function describeWork(job: OwnJob, outages: readonly NodeOutage[], { realAtMs }: RoundStart): Disturbance {
+const NodeUpdate = z.object({ nodes: z.array(z.string()) })
+
+function describeWork(job: OwnJob, outages: readonly NodeOutage[], realAtMs: number): Disturbance {
   const problemKeys = [...(keysByWorker[job.worker] ?? [])]
   const vmids = listNames(job.subjects.changes, 'guest')
   if (vmids.length > 0) problemKeys.push(workKeys.guests)
 
-  const cutStorage = job.worker === 'drill' ? StorageDrill.safeParse(job.payload).data?.storage : undefined
+  const updatedNodes = job.worker === 'node-update' ? NodeUpdate.safeParse(job.payload).data?.nodes : []
+  for (const node of updatedNodes ?? []) problemKeys.push(`${workKeys.update} ${node}`)
+
+  const cutStorage = findCutStorage(job)
   for (const { node, guests } of outages.filter((outage) => outage.job.id === job.id)) {
     problemKeys.push(cutStorage === undefined ? `node ${node}` : `storage ${cutStorage} ${node}`)
     vmids.push(...guests.map((sid) => String(vmidOfSid(sid))))

@@ -69,6 +69,7 @@ const explainsUsage: Rule = (disturbance, finding) => {
 
 const ownStorageLost: Rule = (disturbance, { values }) => hasProblem(disturbance, `storage ${values.storage}`)
 const ownLrmDead: Rule = (disturbance, { values }) => hasProblem(disturbance, `lrm ${values.node}`)
+const ownNodeUpdated: Rule = (disturbance, { values }) => hasProblem(disturbance, `${workKeys.update} ${values.node}`)
 const ownReplicationFails: Rule = ({ problemKeys }, finding) =>
   problemKeys.some((key) => key.startsWith(`replication ${getSubjectOwner(finding)}-`))
 
@@ -91,9 +92,10 @@ const rules: readonly [kinds: readonly string[], rule: Rule][] = [
   [['ha-disarmed'], problem('ha')],
   [['ha-error'], problem('guest')],
   [['scheduler-stopped', 'clock-apart', 'restore-test-copy-left'], ownNodeLost],
+  [['version-behind', 'reboot-pending'], ownNodeUpdated],
   [['votes-too-few'], problem('qdevice', 'margin')],
   [['qdevice-disconnected', 'qdevice-node-disconnected', 'qdevice-ended'], problem('qdevice')],
-  [['replication-failed', 'replication-late'], anyOf(ownNodeLost, guestDisturbed, ownReplicationFails)],
+  [['replication-failed', 'replication-late'], anyOf(ownNodeLost, ofAffectedGuest(anyNodeLost), ownReplicationFails)],
   [['backup-failed', 'backup-missing', 'backup-old'], backupDisturbed],
   [['backup-no-job', 'backup-only-local'], ofAffectedGuest(anyNodeLost)],
   [['backup-job-failed'], problem('backup')],

@@ -28,6 +28,7 @@ export const actTexts = defineTexts({
     lastJob: 'Last job',
     runs: 'A job is working on it: {job}.',
     tookOff: 'It is off on request: {job}.',
+    wait: 'Wait for job {id}, which takes care of this.',
     follow: 'Follow the job.\n`/pve job show {id}`',
   },
   es: {
@@ -36,6 +37,7 @@ export const actTexts = defineTexts({
     lastJob: 'Último trabajo',
     runs: 'Hay un trabajo en curso: {job}.',
     tookOff: 'Se apagó a pedido: {job}.',
+    wait: 'Espera al trabajo {id}, que se encarga de esto.',
     follow: 'Sigue el trabajo.\n`/pve job show {id}`',
   },
 })
@@ -50,6 +52,11 @@ export const describeJob = (
   interpolate(actTexts[language].job, { title: title.replace(/^¿|\?$/g, ''), who: requesterName, id: shortJobId(id) })
 
 export const isUnderWay = (job: OwnJob | undefined): boolean => job !== undefined && job.endedAt === undefined
+
+const StorageDrill = z.object({ kind: z.literal('storage'), storage: z.string() })
+
+/** Returns the storage from which a drill cuts its node off. Other jobs with an outage take the whole node down. */
+export const findCutStorage = ({ payload }: OwnJob): string | undefined => StorageDrill.safeParse(payload).data?.storage
 
 export const describeAct = (job: OwnJob, language: Language): string =>
   interpolate(actTexts[language][isUnderWay(job) ? 'runs' : 'tookOff'], { job: describeJob(job, language) })

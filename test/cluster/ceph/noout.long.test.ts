@@ -122,8 +122,22 @@ test('the card names a flag that could not be removed', async () => {
   expect(visibleText(await run('node reboot pve2'))).toContain('flags/noout --value 0')
 })
 
-test('a drill holds noout until redundancy is whole', async () => {
+test('a drill holds noout until redundancy is whole, and `ceph status` leaves the node and the flag to it', async () => {
+  const { cluster } = proof.installation.sim
+  let status: Promise<string> | undefined
+  async function askStatus(): Promise<string> {
+    await cluster.clock.sleep(90)
+    return visibleText((await proof.order('ceph status')).message)
+  }
+  proof.around = async (_, proceed) => {
+    if (cluster.nodes[2]!.power === 'off') status ??= askStatus()
+    await status
+    return proceed()
+  }
+
   expect(fieldOf(await run('drill run pve3'), 'Ceph')).toMatch(/^Redundancy is whole.*is removed/)
+  expect(await status).toMatch(/pve3: A job is working on it.*OSD_DOWN.*noout/s)
+  expect(await status).not.toMatch(/Next step: (?!Wait for job)/)
   expect(sent()).toEqual(['noout=1', 'shutdown', 'noout=0'])
 })
 

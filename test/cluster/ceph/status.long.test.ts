@@ -1,6 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { forPeople } from '../../../src/core/message.ts'
+import { StoredSteps } from '../../../src/core/steps.ts'
+import type { OwnJob } from '../../../src/core/work/own-work.ts'
 import { fillPool, pullDisk, setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
+import { visibleText } from '../../card-text.ts'
 import { fieldOf } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
@@ -80,4 +84,49 @@ test('while Ceph does not answer, cards say so and no node is stopped', async ()
   expect(await say('ceph status')).toMatchObject({ state: 'failed', text: expect.stringContaining('no quorum') })
   expect((await say('node reboot pve1')).error?.says).toContain('It is unknown')
   expect((await say('drill run pve1')).error?.says).toContain('It is unknown')
+})
+
+function runJob(worker: string, payload: object): OwnJob {
+  const job = { id: 'j-1', cluster: 'main', worker, payload, title: 'Work', requester: 'web:ana', state: 'running' }
+  harness.jobs.views = [job as never]
+  return job as OwnJob
+}
+
+test('in a drill, only what the drill does not explain keeps its advice, and programs read the usual fields', async () => {
+  node(1).config.ceph!.flags.add('noout')
+  cutPower(harness.sim.cluster, node(3))
+  await advance(120)
+  const withoutJob = await say('ceph status')
+
+  const job = runJob('drill', { node: 'pve3', kind: 'power' })
+  harness.services.work.listOutages = async () => [{ job, node: 'pve3', guests: [], untilMs: 0, isExpected: true }]
+  expect(visibleText(await say('ceph status')), "a person's flag stays").toContain('clear them')
+
+  harness.jobs.readSteps = async () => new StoredSteps({ noout: { result: 'job' } })
+  const card = await say('ceph status')
+  expect(visibleText(card)).toContain('pve3: A job is working on it: “Work”')
+  expect(visibleText(card).match(/Next step: .{12}/g)).toEqual(Array(5).fill('Next step: Wait for job'))
+  expect([card.text, card.fields]).toEqual([withoutJob.text, withoutJob.fields])
+
+  pullDisk(harness.sim.cluster, node(2), '/dev/sdb')
+  await advance(60)
+  const shown = forPeople(await say('ceph status'))
+  expect(fieldOf(shown, 'OSD_DOWN')).toContain('Leave pve3 to job j-1. Power on its node')
+  expect(fieldOf(shown, 'MON_DOWN')).toContain('Wait for job j-1')
+})
+
+test('an OSD that is being replaced is not offered for replacement', async () => {
+  pullDisk(harness.sim.cluster, node(2), '/dev/sdb')
+  await advance(60)
+  runJob('ceph-osd-replace', { osdId: 2 })
+  expect(visibleText(await say('ceph status'))).not.toMatch(/ceph osd replace|Power on|Bring back/)
+  runJob('ceph-osd-replace', { osdId: 3 })
+  expect(visibleText(await say('ceph status'))).toContain('ceph osd replace 2')
+})
+
+test('`ceph setup` is not advised while it runs', async () => {
+  node(1).config.ceph!.pools.length = 0
+  expect(visibleText(await say('ceph status'))).toContain('`ceph setup`')
+  runJob('ceph-setup', {})
+  expect(forPeople(await say('ceph status')).text).toMatch(/^Ceph has no pool yet.\nA job is working on it: [^`]*$/)
 })

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { forPeople } from '../../../src/core/message.ts'
 import type { OwnJob } from '../../../src/core/work/own-work.ts'
 import { kindsById } from '../../../src/features/health/checks.ts'
 import { rulesByKind } from '../../../src/features/health/explained.ts'
@@ -6,7 +7,7 @@ import { pullDisk } from '../../../src/simulator/ceph/controls.ts'
 import { addCeph } from '../../../src/simulator/ceph-scenario.ts'
 import { visibleText } from '../../card-text.ts'
 import { OutageLab } from '../incidents/outage-lab.ts'
-import { addBareVm, addSoundVm, configOf } from './healthy-cluster.ts'
+import { addBareVm, addSoundVm, answerWith, configOf } from './healthy-cluster.ts'
 import { open } from './open-health.ts'
 
 /** A healthy cluster with Ceph, whose incidents come from the real watcher. */
@@ -103,4 +104,18 @@ test('what a running job causes is posted only if it outlasts the job', async ()
   await sim.clock.advance(300)
   for (const job of [drill, backup]) Object.assign(job, { state: 'failed', endedAt: Date.now() - 120_000 })
   expect(await posts()).toEqual([expect.stringContaining('noout'), expect.stringContaining('app101')])
+})
+
+test('`health` does not offer the update that a job is running', async () => {
+  const { harness, sim, health } = await open()
+  answerWith(sim, /pve1\/version$/, { version: '9.2.99', release: '9.2', repoid: 'abcdef12' })
+  const withoutJob = await health('health versions')
+
+  const payload = { nodes: ['pve2'] }
+  harness.jobs.views = [{ id: 'j-1', cluster: 'main', worker: 'node-update', state: 'running', payload } as never]
+  const card = await health('health versions')
+  const { fields = [], actions = [] } = forPeople(card)
+  expect(fields[0]!.value).toMatch(/^pve2 runs .* Wait for job j-1/)
+  expect(actions.flatMap(({ line }) => line?.match(/^node update.*/) ?? [])).toEqual(['node update pve3'])
+  expect(card.fields).toEqual(withoutJob.fields)
 })

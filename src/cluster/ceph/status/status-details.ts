@@ -23,6 +23,7 @@ interface CephDetails {
   /** Empty if they cannot be read. The status has their count. */
   osds: CephOsd[]
   onlineNodes: string[]
+  offlineNodes: string[]
   storages: CephStorageUsage[]
 }
 
@@ -45,7 +46,8 @@ export async function readDetails(proxmox: Proxmox, status: CephStatus, options:
       : [],
     readStorageUsage(proxmox, rows, options),
   ])
-  return { osds, onlineNodes, storages }
+  const offlineNodes = members.map(({ name }) => name).filter((name) => !onlineNodes.includes(name))
+  return { osds, onlineNodes, offlineNodes, storages }
 }
 
 /** The storages on the cluster's own Ceph, the fullest first. @param rows the storages of online nodes */

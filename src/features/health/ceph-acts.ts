@@ -1,0 +1,193 @@
+/**
+ * Finds the jobs behind the problems that `ceph status` shows, so that it does not advise what a job will do itself.
+ *
+ * Ceph shows a node in a drill like one that has failed, and a colleague who follows the usual advice and powers it on
+ * spoils the drill. A problem is put down to a job only if the job explains all of it: if a disk of another node fails
+ * during the drill, the advice for the OSDs that are down stays.
+ */
+import { holdsNoout } from '../../cluster/ceph/noout.ts'
+import { followsFromOutage } from '../../cluster/ceph/outage-checks.ts'
+import type { CephProblem } from '../../cluster/ceph/problems.ts'
+import type { CephReading } from '../../cluster/ceph/read.ts'
+import { Replacement } from '../../cluster/ceph/replace/replacement.ts'
+import { shortJobId } from '../../core/job-id.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Services } from '../../core/services.ts'
+import type { OwnJob } from '../../core/work/own-work.ts'
+import type { Proxmox } from '../../proxmox/port.ts'
+import type { CephOsd } from '../../proxmox/replies/ceph.ts'
+import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
+import { type Incident, isActive } from '../incidents/incidents.ts'
+import { actTexts, describeAct, findCutStorage, isUnderWay, readOwnActs } from '../incidents/own-acts.ts'
+import { isPowerJob } from '../power/planned-outage.ts'
+import { findProblemKey } from '../watch/ceph/findings.ts'
+
+const texts = defineTexts({
+  en: {
+    leaveNode: 'Leave {node} to job {id}.',
+    stopNoNode: 'Do not shut down or reboot another node until all copies are back.',
+  },
+  es: {
+    leaveNode: 'Deja {node} a cargo del trabajo {id}.',
+    stopNoNode: 'No apagues ni reinicies otro nodo hasta que vuelvan todas las copias.',
+  },
+})
+
+interface Context {
+  proxmox: Proxmox
+  services: Pick<Services, 'work' | 'incidents' | 'power'>
+  cluster: string
+  signal: AbortSignal
+}
+
+/** What `ceph status` has read. */
+export interface CephFacts {
+  reading: CephReading
+  /** Empty if they cannot be read. */
+  downOsds: readonly CephOsd[]
+  offlineNodes: readonly string[]
+}
+
+/** What Quorum's jobs are doing with Ceph. */
+export interface CephActs {
+  /** The jobs that have taken a node down. A shutdown stays here after its end, while its node is off. */
+  byNode: ReadonlyMap<string, OwnJob>
+  /** The jobs that replace an OSD. */
+  byOsdId: ReadonlyMap<number, OwnJob>
+  /** The jobs that have set a flag, which Quorum will clear. */
+  byFlag: ReadonlyMap<string, OwnJob>
+  setup?: OwnJob | undefined
+  /** A shutdown or start of the whole cluster. */
+  power?: OwnJob | undefined
+  /** The open ones. */
+  incidents: readonly Incident[]
+}
+
+const maxIncidents = 200
+
+export function readCephActs(context: Context, facts: CephFacts): Promise<CephActs> {
+  const none: CephActs = { byNode: new Map(), byOsdId: new Map(), byFlag: new Map(), incidents: [] }
+  return bestEffort(findActs(context, facts), 'nothing is put down to a job', none)
+}
+
+async function findActs(context: Context, { reading, offlineNodes }: CephFacts): Promise<CephActs> {
+  const { services, cluster } = context
+  const [jobs, incidents] = await Promise.all([
+    services.work.listRunning(cluster),
+    services.incidents.list({ cluster, live: true, limit: maxIncidents }),
+  ])
+
+  // A drill that cuts a node off from a storage stops no daemon of Ceph.
+  const acts = await readOwnActs(context, { offlineNodes, sids: [], incidents })
+  const byNode = new Map([...acts.byNode].filter(([, job]) => findCutStorage(job) === undefined))
+
+  const byOsdId = new Map<number, OwnJob>()
+  for (const job of jobs.filter(({ worker }) => worker === 'ceph-osd-replace')) {
+    byOsdId.set(Replacement.pick({ osdId: true }).parse(job.payload).osdId, job)
+  }
+
+  // A blueprint sets Ceph up in one of its steps, which is still under way if Ceph has no pool.
+  const lacksPool = reading.state === 'running' && reading.status.poolCount === 0
+  const setup = jobs.find(({ worker }) => worker === 'ceph-setup' || (worker === 'blueprint-apply' && lacksPool))
+  return { byNode, byOsdId, byFlag: await readFlags(context, jobs), setup, power: jobs.find(isPowerJob), incidents }
+}
+
+const nooutWorkers = ['drill', 'node-power', 'node-update', 'blueprint-validate']
+
+/** A job leaves a flag alone that a person had set before it, so its stored steps say whose flag it is. */
+async function readFlags({ services, cluster }: Context, jobs: readonly OwnJob[]): Promise<Map<string, OwnJob>> {
+  const byFlag = new Map<string, OwnJob>()
+  for (const job of jobs) {
+    if (isPowerJob(job)) {
+      const record = await services.power.readShutdown(cluster)
+      for (const flag of record?.cephFlags ?? []) byFlag.set(flag, job)
+    } else if (nooutWorkers.includes(job.worker) && holdsNoout(await services.work.readSteps(job.id))) {
+      byFlag.set('noout', job)
+    }
+  }
+  return byFlag
+}
+
+/** Returns a sentence for each job that is working on Ceph, or has left one of its nodes off. */
+export function describeCephActs({ byNode, byOsdId, byFlag, setup, power }: CephActs, language: Language): string[] {
+  const jobs = [setup, power, ...byOsdId.values(), ...byFlag.values()].filter((job) => job !== undefined)
+  const nodeJobIds = [...byNode.values()].map(({ id }) => id)
+  const otherJobs = jobs.filter(({ id }) => !nodeJobIds.includes(id))
+
+  const nodeSentences = [...byNode].map(([node, job]) => `${node}: ${describeAct(job, language)}`)
+  return [...new Set([...nodeSentences, ...otherJobs.map((job) => describeAct(job, language))])]
+}
+
+/** Returns the running job that has stopped this OSD or is creating it. */
+export function findOsdJob({ id, node = '' }: CephOsd, acts: CephActs, facts: CephFacts): OwnJob | undefined {
+  return acts.byOsdId.get(id) ?? findNodeJob(node, acts) ?? acts.power ?? findSetupJob('OSD_DOWN', acts, facts)
+}
+
+/** Returns the next step for a problem: its usual one, unless a running job takes care of the problem. */
+export function adviseOnCeph(problem: CephProblem, acts: CephActs, facts: CephFacts, language: Language): string {
+  const job = findJob(problem, acts, facts)
+  if (job) {
+    const wait = interpolate(actTexts[language].wait, { id: shortJobId(job.id) })
+    return problem.code === 'PG_DEGRADED' ? `${wait} ${texts[language].stopNoNode}` : wait
+  }
+
+  // The usual step is to bring back all that is down. That must not include the node of a job.
+  const asksForNodes = followsFromOutage(problem.code) && problem.severity === 'warning'
+  const busyNodes = asksForNodes ? [...acts.byNode].filter(([, nodeJob]) => isUnderWay(nodeJob)) : []
+  const exceptions = busyNodes.map(([node, { id }]) =>
+    interpolate(texts[language].leaveNode, { node, id: shortJobId(id) }),
+  )
+  return [...exceptions, problem.next].join(' ')
+}
+
+function findJob({ code, severity }: CephProblem, acts: CephActs, facts: CephFacts): OwnJob | undefined {
+  const { reading } = facts
+  if (code === 'OSDMAP_FLAGS' && reading.state === 'running') return findFlagJob(reading.status, acts)
+  if (code === 'TOO_FEW_OSDS' || code === 'POOL_APP_NOT_ENABLED') return acts.setup
+  if (!followsFromOutage(code) || reading.state === 'unreadable') return undefined
+
+  const wholeJob = acts.power ?? findSetupJob(code, acts, facts)
+  if (wholeJob) return wholeJob
+  // A job on one node or OSD never means to make data unavailable, so people must act.
+  if (severity === 'critical' || reading.state !== 'running') return undefined
+
+  const downMonitors = reading.status.monitors.filter(({ isInQuorum }) => !isInQuorum)
+  const monitorJobs = downMonitors.map(({ name }) => findNodeJob(name, acts))
+  if (code === 'MON_DOWN') return findCommonJob(monitorJobs)
+
+  const nodeJobs = facts.offlineNodes.map((node) => findNodeJob(node, acts))
+  const isOsdListMissing = facts.downOsds.length === 0 && reading.status.upOsdCount < reading.status.osdCount
+  const osdJobs = isOsdListMissing ? nodeJobs : facts.downOsds.map((osd) => findOsdJob(osd, acts, facts))
+  const isAboutOsds = /^(?:OSD|PG|OBJECT)_/.test(code)
+  if (!isAboutOsds) return findCommonJob(nodeJobs)
+
+  // When all OSDs are up again, the job waits for the copies to be restored.
+  const waitingJobs = [...acts.byOsdId.values(), ...acts.byNode.values(), ...acts.byFlag.values()].filter(isUnderWay)
+  const areAllUp = reading.status.upOsdCount === reading.status.osdCount
+  return areAllUp ? waitingJobs[0] : findCommonJob(osdJobs)
+}
+
+/** Returns the first job, provided that each thing that is down has one. */
+const findCommonJob = (jobs: readonly (OwnJob | undefined)[]): OwnJob | undefined =>
+  jobs.includes(undefined) ? undefined : jobs[0]
+
+function findNodeJob(node: string, { byNode }: CephActs): OwnJob | undefined {
+  const job = byNode.get(node)
+  return isUnderWay(job) ? job : undefined
+}
+
+/** `ceph setup` starts daemons one by one. It explains neither a node that is off nor what an incident has reported. */
+function findSetupJob(code: string, { setup, incidents }: CephActs, { offlineNodes }: CephFacts): OwnJob | undefined {
+  const problemKey = findProblemKey(code)
+  const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
+  const hasIncident = problemKey !== undefined && problems.some(({ key }) => key.startsWith(problemKey))
+  return hasIncident || offlineNodes.length > 0 ? undefined : setup
+}
+
+/** Ceph names the flags only in its message: `noout,norecover flag(s) set`. */
+function findFlagJob({ checks }: CephStatus, { byFlag }: CephActs): OwnJob | undefined {
+  const message = checks.find(({ code }) => code === 'OSDMAP_FLAGS')?.message ?? ''
+  const flags = message.split(' ')[0]!.split(',')
+  return findCommonJob(flags.map((flag) => byFlag.get(flag)))
+}
