@@ -144,7 +144,7 @@ export default defineCommand({
   examples: [
     { input: 'page ana the storage is full and I need help', answers: true },
     { input: 'page oncall incident:i-4f2a9c', answers: true },
-    { input: 'page admin handover:true incident:i-4f2a9c', answers: true },
+    { input: 'page ana handover:true incident:i-4f2a9c', answers: true },
     { input: 'page', answers: true },
     { input: 'page anna', refuses: 'unknown-person-near' },
   ],

@@ -243,6 +243,7 @@ describe('people', () => {
         'run.node.wake.pve1',
         'note',
         'resolve',
+        'run.page.handover',
         'run.incident.take',
       ])
     }

@@ -178,6 +178,43 @@ test('an incident on Slack, Discord and the web: what people do on one platform 
   }
 })
 
+test('an incident is handed from Slack to Discord and back', async () => {
+  const bot = await installation.bot('handover', settings())
+  const { report, close } = await startIncidentWorker('handover')
+  await report('node.lost', { node: 'pve2' })
+  const onSlack = await cardWith(slack, 'ops', 'Nodo pve2 fuera de línea')
+  const inDiscord = await onDiscord('Node pve2 offline')
+  await slack.slash('/pve', 'incident ack', { user: 'ana', channel: 'ops' })
+  await slack.until(() =>
+    slack.messages('ops').some((message) => JSON.stringify(message).includes('run.page.handover')),
+  )
+  discord.openDirectMessages('luis')
+  await slack.slash('/pve', 'page luis handover:true', { user: 'ana', channel: 'ops' })
+
+  const hasButton = (label: string) => (message: { components: unknown }) =>
+    JSON.stringify(message.components).includes(label)
+  const offer = await discord.until(() => discord.messages('dm-luis').find(hasButton('"Accept"')), 20_000)
+  await discord.until(() => textOf(inDiscord).includes('Not accepted yet'))
+  await discord.click({ user: 'luis', message: offer, button: 'ack:' })
+  const dm = await slack.dm('ana')
+  await cardWith(slack, dm, 'luis aceptó el traspaso')
+  await discord.until(() => textOf(inDiscord).includes('acknowledged by luis'))
+
+  await discord.click({ user: 'luis', message: inDiscord, button: 'run.page.handover:' })
+  const choice = await discord.until(() => discord.messages(inDiscord.id).find(hasButton('Hand over to ana')), 20_000)
+  await discord.click({ user: 'luis', message: choice, button: 'run.page' })
+  const toAna = await cardWith(slack, dm, 'luis te pide que asumas')
+  await slack.click({ user: 'ana', target: toAna, actionId: 'ack' })
+  await discord.until(() => textOf(inDiscord).includes('acknowledged by ana'))
+  await slack.until(() =>
+    read(slack.messages('ops').find(({ ts }) => ts === onSlack.ts)).includes('reconocido por ana'),
+  )
+
+  expect([discord.violations, slack.violations]).toEqual([[], []])
+  await close()
+  await bot.close()
+})
+
 test('page takes a mention on Slack and on Discord, and the answer comes back from the direct message', async () => {
   const bot = await installation.bot('pages', settings())
   const { close } = await startIncidentWorker('pages')

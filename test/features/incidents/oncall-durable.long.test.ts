@@ -158,6 +158,7 @@ describe('notifying people', () => {
       'run.node.wake.pve1',
       'note',
       'resolve',
+      'run.page.handover',
       'run.incident.take',
     ])
   })
