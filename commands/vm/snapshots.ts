@@ -1,29 +1,49 @@
+/** Lists the snapshots of one guest, newest first, or those of all guests with their age, oldest first. */
 import { z } from 'zod'
 import { parseExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { answer, defineCommand } from '../../src/core/command.ts'
+import { readAllSnapshots } from '../../src/cluster/guests/snapshots/all-snapshots.ts'
+import { joinFirstNames } from '../../src/core/cards/name-list.ts'
+import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { readResources } from '../../src/core/guests/find.ts'
+import { describeReason, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { redact } from '../../src/core/redact.ts'
-import { timestampMarkup } from '../../src/core/time.ts'
+import { tableOf } from '../../src/core/table.ts'
+import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import type { Snapshot } from '../../src/proxmox/port.ts'
 
-/** The snapshots of a guest, newest first. */
+const maxRows = 500
+const maxNamedGuests = 5
+
 export default defineCommand({
   also: ['ct'],
   aliases: { es: ['instantáneas'] },
   role: 'viewer',
   risk: 'reads',
-  pools: ['guest'],
+  pools: 'shown',
   permissions: [readPermissions.guests, readPermissions.nodes],
-  args: z.object({ guest: arg.guest() }),
+  args: z.object({ guest: arg.guest().optional(), older: arg.lifetime().optional() }),
   positionals: ['guest'],
+  mainArguments: ['guest', 'older'],
   text: {
     en: {
       summary: 'List snapshots',
-      args: { guest: 'Name or VMID' },
+      args: { guest: 'Name or VMID. Default: all guests', older: 'Only those older than this, such as 7d' },
       strings: {
         title: 'Snapshots of {guest}: {count}',
+        allTitle: 'Snapshots in {cluster}: {count}',
+        containersTitle: 'Snapshots of containers in {cluster}: {count}',
+        older: '{title} older than {age}',
+        incomplete: '{title}; {count} guests unknown',
+        unread: 'Unknown for {guests}: {reason}',
+        skipped:
+          'The cluster is too large to read at once, so {count} guests were left out. Name a guest, or see the old snapshots of all: `/pve health snapshots`',
+        more: 'Only the oldest {count} are shown.',
+        guest: 'Guest',
+        age: 'Age',
         taken: 'Taken',
         description: 'Description',
         next: 'To go back: `/pve vm rollback {vmid} {name}`\nTo delete: `/pve vm delsnapshot {vmid} {name}`',
@@ -31,9 +51,19 @@ export default defineCommand({
     },
     es: {
       summary: 'Listar los snapshots',
-      args: { guest: 'Nombre o VMID' },
+      args: { guest: 'Nombre o VMID. Por defecto: todos los guests', older: 'Solo los de más de este tiempo, como 7d' },
       strings: {
         title: 'Snapshots de {guest}: {count}',
+        allTitle: 'Snapshots en {cluster}: {count}',
+        containersTitle: 'Snapshots de contenedores en {cluster}: {count}',
+        older: '{title} de más de {age}',
+        incomplete: '{title}; {count} guests desconocidos',
+        unread: 'Se desconocen los de {guests}: {reason}',
+        skipped:
+          'El clúster es demasiado grande para leerlo de una vez, así que se omitió a {count} guests. Nombra un guest, o mira los snapshots viejos de todos: `/pve health snapshots`',
+        more: 'Solo se muestran los {count} más viejos.',
+        guest: 'Guest',
+        age: 'Antigüedad',
         taken: 'Creado',
         description: 'Descripción',
         next: 'Para revertir: `/pve vm rollback {vmid} {name}`\nPara eliminar: `/pve vm delsnapshot {vmid} {name}`',
@@ -41,21 +71,45 @@ export default defineCommand({
     },
   },
   phrases: {
-    en: ['(snapshots|list snapshot|which snapshot) of {guest}'],
-    es: ['instantáneas de {guest}'],
+    en: [
+      '(snapshots|list snapshot|which snapshot) of {guest}',
+      '(|list|all|old|list all|list old) snapshots',
+      '(all|every|old|list old) snapshot',
+      '(which vms have|how many) (|old) snapshots',
+      ['(|which vms have) snapshots (older than|more than|over) {duration} (|old)', 'older:{duration}'],
+    ],
+    es: [
+      'instantáneas de {guest}',
+      ['instantáneas (|más) (|viejas) (de|de hace) más de {duration}', 'older:{duration}'],
+    ],
   },
-  examples: [{ input: 'vm snapshots app1', answers: true }],
+  examples: [
+    { input: 'vm snapshots app1', answers: true },
+    { input: 'vm snapshots', answers: true },
+    { input: 'vm snapshots older:7d', answers: true },
+  ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, path, signal } = context
     const strings = services.strings[caller.language]
-    const { guest } = await readGuest(proxmox, args.guest, cluster, signal)
-    const snapshots = (await proxmox.snapshots(guest, { signal })).toReversed()
 
-    const title = translate('title', { guest: guestTitle(guest), count: snapshots.length })
+    // A node writes the time of a snapshot, so the age is measured with the cluster's clock if that can be read.
+    const needsAge = args.guest === undefined || args.older !== undefined
+    const clock = needsAge ? await observe(proxmox.nodeTime('localhost', { signal })) : undefined
+    const nowSeconds = clock?.isKnown ? clock.value : services.now() / 1000
+    const isListed = ({ takenAt }: Snapshot): boolean => args.older === undefined || nowSeconds - takenAt > args.older
+    const withAge = (title: string): string =>
+      args.older === undefined ? title : translate('older', { title, age: formatDuration(args.older) })
+    const formatTime = (seconds: number | undefined) => (seconds ? timestampMarkup(seconds * 1000, caller) : '')
+
+    if (args.guest === undefined) return answer(await listForAllGuests())
+
+    const { guest } = await readGuest(proxmox, args.guest, cluster, signal)
+    const snapshots = (await proxmox.snapshots(guest, { signal })).filter(isListed).toReversed()
+
+    const title = withAge(translate('title', { guest: guestTitle(guest), count: snapshots.length }))
     const [newest] = snapshots
     if (!newest) return answer({ title, actions: [guestButton('vm snapshot', guest.vmid, strings)] })
 
-    const formatTime = (seconds: number | undefined) => (seconds ? timestampMarkup(seconds * 1000, caller) : '')
     return answer({
       title,
       text: translate('next', { vmid: guest.vmid, name: newest.name }),
@@ -76,5 +130,48 @@ export default defineCommand({
         ]),
       },
     })
+
+    async function listForAllGuests(): Promise<Answer> {
+      const { guests: all, nodes } = await readResources(proxmox, signal)
+      const isForContainers = path.startsWith('ct')
+      const guests = all.filter(({ kind, template }) => !template && (kind === 'lxc' || !isForContainers))
+      const { snapshots, unread, skippedCount } = await readAllSnapshots(proxmox, { guests, nodes }, signal)
+      const listed = snapshots.filter(({ snapshot }) => isListed(snapshot))
+
+      const notes: string[] = []
+      const causes = unread.map(({ reason }) => describeReason(reason, caller.language))
+      for (const reason of new Set(causes)) {
+        const names = unread.filter((_, index) => causes[index] === reason).map(({ guest }) => guest.name)
+        notes.push(translate('unread', { guests: joinFirstNames(names, caller.language, maxNamedGuests), reason }))
+      }
+      if (skippedCount > 0) notes.push(translate('skipped', { count: skippedCount }))
+      if (listed.length > maxRows) notes.push(translate('more', { count: maxRows }))
+
+      const title = withAge(
+        translate(isForContainers ? 'containersTitle' : 'allTitle', { cluster, count: listed.length }),
+      )
+      const unknownCount = unread.length + skippedCount
+      const card: Answer = { title }
+      if (unknownCount > 0) {
+        card.title = translate('incomplete', { title, count: unknownCount })
+        card.state = 'warning'
+      }
+      if (notes.length > 0) card.text = notes.join('\n')
+      if (listed.length === 0) return card
+
+      const leading = [translate('guest'), strings.labels.name, translate('age')]
+      const rows = listed
+        .slice(0, maxRows)
+        .map(({ guest, snapshot: { name, takenAt, description } }) => [
+          String(guest.vmid),
+          guest.name,
+          name,
+          takenAt ? formatDuration(nowSeconds - takenAt) : strings.common.unknown,
+          formatTime(takenAt),
+          formatTime(parseExpiry(description)),
+        ])
+      card.table = tableOf(['VMID', ...leading, translate('taken'), strings.guests.expires], rows, leading)
+      return card
+    }
   },
 })

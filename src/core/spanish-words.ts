@@ -105,6 +105,7 @@ export const spanishKeys = wordsOf({
   notes: 'notas',
   nofailback: 'sin-failback',
   notice: 'aviso',
+  older: 'antigüedad',
   on: 'sobre',
   onboot: 'al-arrancar',
   one: 'uno',

@@ -123,6 +123,7 @@ const labels: Wordings = {
   nofailback: ['No failback', 'Sin failback'],
   notes: ['Show notes', 'Mostrar notas'],
   notice: ['Notice', 'Aviso'],
+  older: ['Older than', 'Antigüedad mínima'],
   on: ['Parent interface', 'Interfaz base'],
   onboot: ['Start at boot', 'Iniciar al arrancar'],
   one: ['First person', 'Primera persona'],

@@ -1,0 +1,47 @@
+/**
+ * Reads the snapshots of many guests, for `vm snapshots` without a guest.
+ *
+ * Proxmox has no list of all snapshots, so each guest costs one request. Only a limited number of guests is read, and
+ * the result names those that were not, so that a short list is never taken for a complete one.
+ */
+import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
+import { observe, type Reason, unobserved } from '../../../core/observed.ts'
+import { requestEach } from '../../../core/parallel.ts'
+import type { Guest, Proxmox, Resources, Snapshot } from '../../../proxmox/port.ts'
+
+/** As many as `health` reads while somebody waits for its answer. */
+const maxGuests = 100
+
+export interface AllSnapshots {
+  /** Oldest first. */
+  snapshots: { guest: Guest; snapshot: Snapshot }[]
+  /** The guests whose node is offline or whose request failed. */
+  unread: { guest: Guest; reason: Reason }[]
+  /** How many guests were over the limit. */
+  skippedCount: number
+}
+
+export async function readAllSnapshots(
+  proxmox: Proxmox,
+  { guests, nodes }: Pick<Resources, 'guests' | 'nodes'>,
+  signal: AbortSignal,
+): Promise<AllSnapshots> {
+  const upNodes = listUpNodes(nodes)
+  const reachable = guests.filter(({ node }) => upNodes.includes(node))
+  const unreachable = guests.filter(({ node }) => !upNodes.includes(node))
+
+  const readings = await requestEach(reachable.slice(0, maxGuests), async (guest) => ({
+    guest,
+    reading: await observe(proxmox.snapshots(guest, { signal })),
+  }))
+
+  const snapshots: AllSnapshots['snapshots'] = []
+  const unread: AllSnapshots['unread'] = unreachable.map((guest) => ({ guest, reason: unobserved('offline').reason }))
+  for (const { guest, reading } of readings) {
+    if (reading.isKnown) snapshots.push(...reading.value.map((snapshot) => ({ guest, snapshot })))
+    else unread.push({ guest, reason: reading.reason })
+  }
+
+  snapshots.sort((a, b) => a.snapshot.takenAt - b.snapshot.takenAt)
+  return { snapshots, unread, skippedCount: reachable.length - readings.length }
+}
