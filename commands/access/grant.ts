@@ -130,7 +130,13 @@ export default defineCommand({
   },
   text,
   phrases: {
-    en: ['(give|grant) proxmox (access|permissions)'],
+    en: [
+      '(give|grant) proxmox (access|permissions)',
+      [
+        'allow {grantee} (access to {scope}|to {right}|access to {right})',
+        'who:{grantee} path:{scope} may:{right} role:{role}',
+      ],
+    ],
     es: ['dar (acceso|permisos) en proxmox'],
   },
   examples: [

@@ -83,7 +83,10 @@ export default defineCommand({
   positionals: ['who'],
   text,
   phrases: {
-    en: ['(revoke|remove) proxmox (access|permissions)'],
+    en: [
+      '(revoke|remove) proxmox (access|permissions)',
+      ['revoke the access of {grantee} to {scope}', 'who:{grantee} path:{scope} role:{role}'],
+    ],
     es: ['revocar acceso en proxmox'],
   },
   examples: [

@@ -93,7 +93,7 @@ export default defineCommand({
       'node-maintenance disable {node}',
       '(end|exit|stop|finish|disable|remove from|take out of) maintenance (|mode) {node}',
       '(move|put|return) (the vms|everything) back to {node}',
-      '{node} is back in service',
+      '({node} is|put {node}) back in service',
       'failback {node}',
     ],
     es: [

@@ -128,6 +128,8 @@ export default defineCommand({
     en: [
       '(update|install updates on|apply updates to) (|the nodes|the servers|the cluster|everything|{node})',
       '(run|make) updates',
+      // An update drains each node, and reboots it for a new kernel.
+      '(update and reboot|drain and update|drain and update and reboot) (the nodes|everything|{node})',
       'apt upgrade',
     ],
     es: ['actualizar (los nodos|{node})'],

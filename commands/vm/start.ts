@@ -25,7 +25,12 @@ export default powerCommand(guestPower, {
     },
   },
   phrases: {
-    en: ['(start|run) {guest}', 'start (|all) the vms on {node}', '(bring back|start back) {guest}'],
+    en: [
+      '(start|run) {guest}',
+      'start (|all) the vms on {node}',
+      '(bring back|start back) {guest}',
+      '(get|I need) {guest} running',
+    ],
     es: ['(encender|levantar) {guest}'],
   },
   examples: [

@@ -79,7 +79,7 @@ export interface NamedGroup {
 /** The things of a cluster that a person can name in a sentence, as far as they may see them. */
 export interface Inventory {
   guests: readonly NamedGuest[]
-  nodes: readonly { name: string }[]
+  nodes: readonly { name: string; status?: string }[]
   storages: readonly { storage: string }[]
   groups?: readonly NamedGroup[]
   /** The other values that forms and completion offer. A `host` has yet to join. */

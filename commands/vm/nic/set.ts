@@ -53,7 +53,8 @@ export default defineCommand({
   phrases: {
     en: [
       '(put|move|set) {guest} on vlan {number}',
-      'change the (network|nic|vlan|ip) of {guest}',
+      'change the (network|nic|vlan|ip|gateway) of {guest}',
+      '(give|put) {guest} the (ip|gateway)',
       ['disconnect the network of {guest}', 'connected:false'],
     ],
     es: ['cambiar la vlan de {guest}'],

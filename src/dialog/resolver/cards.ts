@@ -28,12 +28,13 @@ import { describeMissing } from '../../orders/form.ts'
 import { planFields, shortTitle } from '../../orders/order-card.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
+import { findRefusingArgument } from './addresses.ts'
 import type { Interpretation } from './interpret.ts'
 import { hasLimit } from './limits.ts'
 import type { InexactLine, Preview } from './preview.ts'
 import type { Candidate } from './reading.ts'
 import { resolverTexts } from './texts.ts'
-import { looksLikeName, quoteWords } from './words.ts'
+import { isDottedNumber, looksLikeName, quoteWords } from './words.ts'
 
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 
@@ -154,7 +155,7 @@ export const questionCard = (title: string, says: string, hint: string): Message
 export function unaccountedCard(
   { blocked: candidate, unaccounted = [] }: Interpretation,
   inventory: Inventory | undefined,
-  { locale }: InexactLine,
+  { locale, services }: InexactLine,
 ): Message {
   const texts = resolverTexts[locale.language]
   const words = quoteWords(unaccounted)
@@ -167,7 +168,15 @@ export function unaccountedCard(
   const taken = unaccounted.find(({ text, thing }) => thing?.guest && text === candidate!.values.name)?.text
   if (taken !== undefined) return questionCard(interpolate(texts.nameTaken, { name: taken }), says, texts.typeOtherName)
 
-  const name = unaccounted.find(looksLikeName)?.text
+  for (const word of unaccounted) {
+    const kind = findRefusingArgument(word, candidate!)
+    if (kind === undefined) continue
+
+    const rule = interpolate(texts.addressRule, { rule: services.strings[locale.language].kinds[kind] })
+    return questionCard(interpolate(texts.checkAddress, { address: word.text }), rule, texts.checkForm)
+  }
+
+  const name = unaccounted.find((word) => looksLikeName(word) && !isDottedNumber(word))?.text
   if (name !== undefined && inventory) {
     const names = [...inventory.nodes, ...inventory.guests].map((named) => named.name)
     const near = closestMatches(name, names).join(', ')

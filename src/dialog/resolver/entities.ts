@@ -36,6 +36,11 @@ export type EntityKind =
   | 'job'
   | 'incident'
   | 'person'
+  /** The parts of a limited right: who gets it, its path, and a value of `may:` or a role of Proxmox. */
+  | 'grantee'
+  | 'scope'
+  | 'right'
+  | 'role'
   /** `key:value`, as in an exact line. */
   | 'pair'
 
@@ -141,7 +146,9 @@ export const systems = ['debian', 'ubuntu', 'alpine', 'almalinux', 'rocky', 'fed
 const shapes: readonly (readonly [EntityKind, RegExp])[] = [
   ['url', /^https?:\/\/\S+$/i],
   ['iso', /^\S+\.iso$/i],
-  ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?$/],
+  ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5}|\/\d{1,3})?$/],
+  // IPv6 has a double colon or eight groups, which tells it from a time and a MAC address.
+  ['address', /^(?=.*::|(?:[^:]*:){7})[\da-f:]+(?:\/\d{1,3})?$/i],
   ['osd', /^osd\.\d+$/i],
   ['device', /^(?:(?:scsi|virtio|sata|ide|net|unused|mp|usb|hostpci)\d+|rootfs)$/i],
   ['job', /^j-[\w-]+$/i],

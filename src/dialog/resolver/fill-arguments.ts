@@ -18,6 +18,7 @@ import { parseLaterTime } from '../../core/values/later-time.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
+import { takeAddress } from './addresses.ts'
 import { findPastDay } from './days.ts'
 import { takeSource } from './described.ts'
 import type { EntityKind } from './entities.ts'
@@ -185,6 +186,7 @@ export class ArgumentFiller {
     // The options of these are everyday verbs: "stop the backup" is no backup with `mode:stop`.
     if (name === 'mode' || name === 'state') return undefined
     if (kind === 'choice') return this.#findChoice(options ?? [])
+    if (kind === 'address' || kind === 'ip') return takeAddress(name, this.#pool)
     if (kind === 'vmid') return this.#findNewVmid()
     if (kind === 'guest') return this.#findGuest(name)
     if (kind === 'node') return this.#findNode()

@@ -19,6 +19,7 @@ import type { Catalogue } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
 import { quoteArg } from '../../syntax/write-line.ts'
 import { emptyInventory } from './entities.ts'
+import { namesPartOfCluster } from './grants.ts'
 import { isGrammar, isWordOf } from './lexicon.ts'
 import { applyLimit, listLimitWords } from './limits.ts'
 import { findLocation, listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
@@ -26,6 +27,7 @@ import { getPhraseIndex } from './phrase-index.ts'
 import { type Candidate, hasSafeForm, isChange, readRequest } from './reading.ts'
 import { asksForNewVm, isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
+import { findNodeToRecover } from './stranded.ts'
 import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
 import { isQuestion, listUnaccountedWords, listUnusedWords, mayBeSmallTalk } from './unaccounted.ts'
 import { isVague } from './weights.ts'
@@ -147,7 +149,7 @@ function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange)
 
 /** "Delete web" is asked about if a guest and an HA group have that name. In "add pve3 to web" only the group fits. */
 function decideForNamesakes(context: MatchContext): Decision {
-  const first = decideInParts(context)
+  const first = preferRecovery(decideInParts(context), context)
   const word = context.sentence.words.findLast(({ thing }) => thing?.namesake)
   if (!word) return first
 
@@ -161,20 +163,37 @@ function decideForNamesakes(context: MatchContext): Decision {
     : (fitting[0] ?? first)
 }
 
+/** Answers with `node recover` if the sentence wants the guests of a dead node to run, and asks for no other change. */
+function preferRecovery(decision: Decision, context: MatchContext): Decision {
+  const dead = findNodeToRecover(context)
+  if (!dead) return decision
+
+  const meant = likeliestOf(decision)
+  if (meant?.isChange && !meant.isIncomplete) {
+    // A node that is said to be dying may still let its guests migrate. If the sentence does not speak of the node at all,
+    // the command's refusal must first tell that it is offline.
+    const isImpossible = dead.isNamed && (dead.isOffline || decision.verdict === 'partial')
+    const needsLiveNode = ['vm start', 'vm migrate', 'node drain'].includes(meant.entry.file)
+    if (!needsLiveNode || !isImpossible) return decision
+  }
+
+  const request = { path: 'node recover', values: { node: dead.name } }
+  return { verdict: 'sure', candidates: [readRequest(request, context.catalogue, context.inventory)] }
+}
+
 /** A wish that is understood only without its limit, or without a second order, gets its form or its answer, which names that part. */
 function decideInParts(context: MatchContext): Decision {
   const whole = decide(context)
   const meant = likeliestOf(whole)
-  const { words, doubts, isHowTo } = context.sentence
-  const second = words.filter(({ form }) => form === 'imperative')[1]
-  const rest = second && doubts.length === 0 && whole.verdict !== 'sure' ? words.slice(words.indexOf(second)) : []
-  const unaccounted = [...listLimitWords(context.sentence), ...rest]
-  if (unaccounted.length === 0 || meant?.isChange || isHowTo) return whole
+  const { doubts, isHowTo } = context.sentence
+  if (meant?.isChange || isHowTo) return whole
+  if (doubts.length === 0) return whole.verdict === 'sure' ? whole : (decideForOneOrder(context) ?? whole)
 
-  const sentence = { ...context.sentence, words: words.filter((word) => !unaccounted.includes(word)), doubts: [] }
-  const part = decide({ ...context, sentence })
+  const unaccounted = listLimitWords(context.sentence)
+  const part = decideWithout(unaccounted, context)
   const wish = likeliestOf(part)
-  if (wish?.isChange && hasSafeForm(wish)) {
+  // A role in the team has no exceptions, so its form would offer more than was asked for.
+  if (wish?.isChange && hasSafeForm(wish) && wish.entry.path !== 'team add') {
     const blocked = { ...applyLimit(wish, unaccounted, context), unused: wish.unused }
     return { verdict: 'partial', candidates: [], blocked, unaccounted: [...(part.unaccounted ?? []), ...unaccounted] }
   }
@@ -185,6 +204,39 @@ function decideInParts(context: MatchContext): Decision {
 
   const unused = [wish.unused, quoteWords(unaccounted)].filter(Boolean).join(', ')
   return { verdict: 'nearest', candidates: [{ ...wish, unused }] }
+}
+
+/**
+ * Decides for one of two orders that no single command carries out, and names the other as unused. The first order is
+ * preferred, unless only the second has a safe form.
+ */
+function decideForOneOrder(context: MatchContext): Decision | undefined {
+  const decisions: Decision[] = []
+  for (const otherOrder of listWordsOfEachOrder(context.sentence).toReversed()) {
+    const part = decideWithout(otherOrder, context)
+    const blocked = likeliestOf(part)
+    const unaccounted = [...(part.unaccounted ?? []), ...otherOrder]
+    if (blocked?.isChange) decisions.push({ verdict: 'partial', candidates: [], blocked, unaccounted })
+  }
+  return decisions.find(({ blocked }) => blocked && hasSafeForm(blocked)) ?? decisions[0]
+}
+
+/**
+ * Splits a sentence at its second order, and returns no parts if it has only one. A name that both orders share, as in
+ * "stop and delete web", is in neither part.
+ */
+function listWordsOfEachOrder({ words }: Sentence): Word[][] {
+  const [first, second] = words.filter(({ form }) => form === 'imperative')
+  if (!first || !second) return []
+
+  const parts = [words.slice(words.indexOf(first), words.indexOf(second)), words.slice(words.indexOf(second))]
+  const sharesName = parts.some((part) => !part.some(isName))
+  return sharesName ? parts.map((part) => part.filter((word) => !isName(word))) : parts
+}
+
+function decideWithout(omitted: readonly Word[], context: MatchContext): Decision {
+  const words = context.sentence.words.filter((word) => !omitted.includes(word))
+  return decide({ ...context, sentence: { ...context.sentence, words, doubts: [] } })
 }
 
 function decide(context: MatchContext): Decision {
@@ -274,6 +326,9 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
   if (isChange(match) && isLoneVerb(match, sentence)) return false
   const isAboutGuest = (word: Word) => word.thing?.guest && used.has(findLocation(word, sentence.words)!)
   if (isChange(match) && entry.group === 'node' && sentence.words.some(isAboutGuest)) return false
+  // A role in the team covers the whole cluster, which is more than a sentence about one guest or pool asks for.
+  const isLeftOver = (word: Word): boolean => !used.has(word) && !match.asides.has(word)
+  if (entry.path === 'team add' && namesPartOfCluster(sentence.words.filter(isLeftOver))) return false
   if (entry.path === 'vm create' && !asksForNewVm(match, sentence)) return false
 
   // Whatever is said about a guest or a node, its card may help.

@@ -22,6 +22,7 @@ export type Term =
   | 'filler'
   | 'value'
   | 'unknown'
+  | 'console'
   | 'impact'
   | 'pool'
   | 'tag'

@@ -34,6 +34,8 @@ export function applyLimit(wish: Candidate, limit: readonly Word[], { catalogue,
   const isKept = (name: string): boolean => !limit.some(({ thing }) => (thing?.guest?.name ?? thing?.value) === name)
   const negated = limit.find(({ term }) => !isGrammar(term))?.term ?? ''
   if (negated in shape && describeArg(shape[negated]).kind === 'boolean') values[negated] = 'false'
+  // A path cannot leave out a guest, so it would give the right on the excepted one too.
+  if (limit.some(isName)) delete values.path
   if (values.nodes) values.nodes = values.nodes.split(',').filter(isKept).join()
   if ('vmids' in shape && values.node && limit.some(isName)) {
     const kept = inventory.guests.filter(

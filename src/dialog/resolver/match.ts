@@ -8,7 +8,7 @@ import { chooseEntry, isChange } from './reading.ts'
 import type { Sentence } from './sentence.ts'
 import { isVague, weightWhenLeft, weightWhenUsed } from './weights.ts'
 import { WordPool } from './word-pool.ts'
-import { isUnknown, type Word } from './words.ts'
+import { isDottedNumber, isUnknown, type Word } from './words.ts'
 
 export interface MatchContext extends FillContext {
   index: PhraseIndex
@@ -48,6 +48,8 @@ const factors = {
   /** Storages are often called after what they hold, such as `vms` and `backups`. */
   wordAsStorage: 0.78,
   aside: 0.25,
+  /** A description that leads up to an order. It only decides between changes that fit the order equally. */
+  asideBeforeOrder: 0.05,
   /** A word of another phrase of the same command. */
   relatedWord: 0.35,
 }
@@ -70,6 +72,8 @@ const kindTerms: Readonly<Record<string, readonly Term[]>> = {
   device: ['disk'],
   cores: ['cores'],
   number: ['line'],
+  grantee: ['team', 'group'],
+  scope: ['vm', 'container', 'server', 'pool', 'node', 'storage'],
 }
 
 /** Fills a phrase from the sentence and scores it. There is no match if the sentence lacks a word that the phrase needs. */
@@ -93,7 +97,9 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   filler.fill()
   filler.fillNewName()
   // Such a phrase is everyday language without the name: "I need ana".
-  const needed = pattern.terms.includes('group') ? ['colleague', 'host'] : ['colleague', 'host', 'group']
+  const needed = pattern.terms.includes('group')
+    ? ['colleague', 'grantee', 'host']
+    : ['colleague', 'grantee', 'host', 'group']
   if (needed.some((place) => pool.emptyPlaces.has(place))) return undefined
 
   const hasGuessedName = keywords.length > 0 && guessName(filler, pool, context)
@@ -132,7 +138,7 @@ function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
 const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?.kind === 'node' || !!thing?.guest)
 
 /** The words of the clauses that have no keyword and say something of their own. A clause that gives an order is no aside. */
-function findAsides({ words, requested }: Sentence, keywords: readonly Word[], { path }: Entry): Set<Word> {
+function findAsides({ words, requested }: Sentence, keywords: readonly Word[], { path, command }: Entry): Set<Word> {
   const makesSomething = / (?:create|clone|add)$/.test(path)
   const isAside = (clause: number): boolean => {
     if (keywords.some((word) => word.clause === clause)) return false
@@ -140,6 +146,10 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[], {
     const [first] = clauseWords.filter((word) => !hasTerm(word, 'filler', 'please', 'and'))
     const isAboutOtherThings = clauseWords.some(isUnknown) && !clauseWords.some(({ thing }) => thing)
     if (first?.form === 'imperative' && requested.has(first) && !isAboutOtherThings) return false
+
+    // An address is an argument of the new guest even in a statement: ", the gateway is 10.0.0.1".
+    const hasAddress = clauseWords.some(({ thing }) => thing?.kind === 'address')
+    if (hasAddress && 'ip' in command.args.shape && clause > keywords[0]!.clause) return false
 
     // "New vm, wiki, ubuntu iso" and ", call it wiki" go on with the request.
     const isLabel = (word: Word) => hasTerm(word, 'name', 'iso', 'template', 'all') || word.thing?.kind === 'system'
@@ -164,6 +174,7 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
   const mayBeName = (word: Word): boolean => (word.thing ? word.thing.kind === 'number' : isUnknown(word))
   const [only, second] = words.filter((word) => !used.has(word) && mayBeName(word))
   if (place === undefined || !only || second || !/^[\w.-]+$/.test(only.text)) return false
+  if (isDottedNumber(only)) return false
   if (only.isNewName && words.some((word) => isWordOf('indefinite', word))) return false
 
   const before = words[words.indexOf(only) - 1]
@@ -205,12 +216,22 @@ function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext):
   const related = index.termsOf(match.pattern.entry)
 
   // Whatever people add to "I'm on it", it stays an acknowledgement.
-  const asideFactor = match.pattern.terms.includes('ack') ? 0 : factors.aside
+  const isAcknowledgement = match.pattern.terms.includes('ack')
+  // An order outranks the description that leads up to it, however long that is. unaccounted.ts still checks its words.
+  const order = [...sentence.requested].find(
+    ({ form, clause }) => form === 'imperative' && match.keywords.some((keyword) => keyword.clause === clause),
+  )
+  const isOrder = order !== undefined && isChange(match) && match.entry.command.risk !== 'destroys'
+  const weighAside = ({ clause }: Word): number => {
+    if (isAcknowledgement) return 0
+    return isOrder && clause < order.clause ? factors.asideBeforeOrder : factors.aside
+  }
+
   let leftWeight = 0
   for (const word of listUnmatchedWords(match, sentence)) {
     const isRelated = (related.has(word.term) && !isUnknown(word)) || index.isFillerOf(match.entry, word)
     leftWeight +=
-      weightWhenLeft(word) * (match.asides.has(word) ? asideFactor : 1) * (isRelated ? factors.relatedWord : 1)
+      weightWhenLeft(word) * (match.asides.has(word) ? weighAside(word) : 1) * (isRelated ? factors.relatedWord : 1)
   }
 
   const usedWeight = [...match.used].reduce((sum, word) => sum + weightWhenUsed(word), 0)

@@ -10,7 +10,7 @@ import { readNames, withIsoImages } from '../../core/cards/choices.ts'
 import type { Answer, ChangePlan } from '../../core/command.ts'
 import type { Inventory } from '../../core/conversation.ts'
 import { UserError } from '../../core/errors.ts'
-import type { Locale } from '../../core/language.ts'
+import type { Language, Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { planOrder } from '../../orders/planning.ts'
@@ -18,8 +18,10 @@ import { readOrder } from '../../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
 import { findDependencies } from '../../orders/waiting/dependencies.ts'
 import { refuseMistypedName } from '../../orders/waiting/needed-work.ts'
+import type { Catalogue } from '../../syntax/catalogue.ts'
+import { labelLine } from '../../syntax/labels/buttons.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
-import { quoteArg } from '../../syntax/write-line.ts'
+import { quoteArg, writeLine } from '../../syntax/write-line.ts'
 import type { Candidate } from './reading.ts'
 
 /** An inexact line, and where it was typed. */
@@ -70,20 +72,20 @@ export async function preview(asked: Candidate, inexactLine: InexactLine): Promi
   const { services, locale } = inexactLine
   const candidate = withDefaults(asked, inexactLine)
   const { command } = candidate.entry
-  const { summary } = command.text[locale.language]
+  const title = nameAct(candidate, locale.language, services.catalogue)
 
   try {
     const order = await orderOf(candidate.line, inexactLine)
-    if (listMissingArguments(order, command).length > 0) return { candidate, kind: 'form', order, title: summary }
+    if (listMissingArguments(order, command).length > 0) return { candidate, kind: 'form', order, title }
 
     convertArguments(order, command)
-    if (!isSafeToPlan(candidate)) return { candidate, kind: 'ready', order, title: summary }
+    if (!isSafeToPlan(candidate)) return { candidate, kind: 'ready', order, title }
 
     // Its plan would be outdated by the work that it may wait for.
     const dependencies = candidate.isChange ? await findDependencies(order, services) : undefined
     if (dependencies && dependencies.blockers.length + dependencies.overtaken.length > 0) {
       await refuseMistypedName(order, dependencies.earlier, services)
-      return { candidate, kind: 'ready', order, title: summary }
+      return { candidate, kind: 'ready', order, title }
     }
 
     const located = await locateOrder(order, services)
@@ -96,6 +98,13 @@ export async function preview(asked: Candidate, inexactLine: InexactLine): Promi
     if (error instanceof UserError) return { candidate, kind: 'refused', error }
     throw thrown
   }
+}
+
+/** Names the act and its subject, such as "Update pve2", for an offer that has no plan to take its title from. */
+function nameAct({ entry, values }: Candidate, language: Language, catalogue: Catalogue): string {
+  const [subject = ''] = entry.command.positionals ?? []
+  const named = values[subject] === undefined ? values : { [subject]: values[subject] }
+  return labelLine(writeLine(entry, named), language, catalogue)
 }
 
 /** A sentence that names no target gets the form, where the person can choose the rest too. */

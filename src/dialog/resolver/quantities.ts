@@ -15,6 +15,9 @@ const maxBareGigabytes = 255
 
 /** Gives each size and number the kind of the word that belongs to it. */
 export function labelQuantities(words: readonly Word[]): void {
+  labelVersions(words)
+  labelLongAges(words)
+
   // The number in "windows 11" is a version, unless a label follows.
   const isVersion = (index: number): boolean =>
     words[index - 1]?.thing?.kind === 'system' &&
@@ -67,6 +70,37 @@ export function labelQuantities(words: readonly Word[]): void {
   }
 
   labelLargeAddition(words)
+}
+
+/** The number in "ubuntu 22.04" has the shape of a time of day, and is none. */
+function labelVersions(words: readonly Word[]): void {
+  for (const [index, word] of words.entries()) {
+    const isBesideImage = words[index - 1]?.thing?.kind === 'system' || words[index + 1]?.term === 'iso'
+    if (word.thing?.kind !== 'time' || !isBesideImage || !/^\d+\.\d+$/.test(word.text)) continue
+
+    word.term = 'unknown'
+    delete word.thing
+  }
+}
+
+const longUnits = [
+  { names: /^(?:months?|mes|meses)$/, days: 30 },
+  { names: /^(?:years?|anos?)$/, days: 365 },
+]
+
+/** Months and years have no fixed length, so they count as durations only in the age of a snapshot, which may be rough. */
+function labelLongAges(words: readonly Word[]): void {
+  if (!words.some(({ term }) => term === 'snapshots')) return
+
+  for (const [index, word] of words.entries()) {
+    const unit = longUnits.find(({ names }) => names.test(word.key))
+    const amount = words[index - 1]
+    if (!unit || !amount || (amount.thing?.kind !== 'number' && !isWordOf('indefinite', amount))) continue
+
+    const thing: Entity = { kind: 'duration', value: `${Number(amount.thing?.value ?? 1) * unit.days}d` }
+    for (const part of [amount, word]) Object.assign(part, { term: 'value', thing })
+    delete word.isCorrected
+  }
 }
 
 /** From here on, a size of which the sentence does not say what it measures is more likely a disk than memory. */

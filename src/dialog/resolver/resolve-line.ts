@@ -132,7 +132,8 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
   } catch (error) {
     // The typed command knows best what is wrong with its own arguments.
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
-    const isAboutValue = first.isChange && error instanceof UserError && /^(?:unknown|bad|no|ha-no)-/.test(error.code)
+    const isAboutValue =
+      first.isChange && error instanceof UserError && /^(?:(?:unknown|bad|no|ha-no)-|access-who$)/.test(error.code)
     const right = Object.entries(first.values).filter(([, value]) => isAboutValue && value !== error.values.given)
     const rightLine = writeLine(first.entry, Object.fromEntries(right))
     const editLine = first.line.replace(writeLine(first.entry, first.values), () => rightLine)
@@ -151,7 +152,9 @@ function selectCandidates(
   const harmless = (blocked ? [blocked] : candidates).filter(({ line }) => redact(line) === line)
   const [first] = harmless
   if (verdict === 'refrain' || !first) return []
-  if (!typedCommand || hasLimit(unaccounted)) return harmless
+  // "Drain and reboot pve2" only begins like the exact command `drain NODE`.
+  const hasSecondOrder = refusal.code === 'left-over' && unaccounted?.some(({ form }) => form === 'imperative')
+  if (!typedCommand || hasLimit(unaccounted) || hasSecondOrder) return harmless
 
   // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones. `vm start pve1` is not.
   const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0

@@ -10,6 +10,7 @@ import type { Inventory } from '../../core/conversation.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { findNamed, isSameName } from './entities.ts'
+import { labelGrant } from './grants.ts'
 import { hasTerm, isGrammar, isWordOf, type Lexicon, type Term } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
 import { isName, isTooLong, isUnknown, readWords, type Word } from './words.ts'
@@ -43,6 +44,8 @@ export function readSentence(
   labelQuantities(words)
   labelColleagues(words, teamNames)
   labelExceptions(words)
+  labelSequence(words)
+  labelGrant(words, inventory)
   markRepetition(words)
 
   const opening = words.find((word) => !hasTerm(word, 'filler', 'hello', 'please', 'and', 'need', 'subject'))
@@ -125,6 +128,14 @@ function labelExceptions(words: readonly Word[]): void {
     const isBeforeName = (next && isName(next)) || isWordOf('definite', words[index + 1])
     const isStatement = words.some(({ term, clause }) => term === 'be' && clause === word.clause)
     if (isWordOf('exception', word) && isBeforeName && !isStatement) word.term = 'not'
+  }
+}
+
+/** Between two orders, the Spanish "y luego" and "y después" mean "and then", and put nothing off until later. */
+function labelSequence(words: readonly Word[]): void {
+  for (const [index, word] of words.entries()) {
+    const joinsOrders = words[index - 1]?.term === 'and' && words[index + 1]?.form === 'imperative'
+    if (joinsOrders && ['luego', 'despues'].includes(word.key)) word.term = 'filler'
   }
 }
 

@@ -24,6 +24,9 @@ export function takePlace(place: string, pattern: Pattern, sentence: Sentence, p
     return word && pool.takeText(word, place)
   }
 
+  // A sentence with a grantee is clear about its command, whose form asks for a path that is missing or mistyped.
+  if (place === 'scope') pool.emptyPlaces.delete(place)
+
   const [word] = pool.listEntities([place])
   return word && pool.take(word)
 }

@@ -7,13 +7,14 @@
 
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
+import { findRefusingArgument } from './addresses.ts'
 import { isPastDay } from './days.ts'
 import { hasTerm, isGrammar, isWordOf } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
 import { listReasonWords, symptomTerms } from './reasons.ts'
 import { isLooseTimeWord, postpones } from './time-of-change.ts'
 import { isVague, viewingTerms } from './weights.ts'
-import { isName, isUnknown, looksLikeName, type Word } from './words.ts'
+import { isDottedNumber, isName, isUnknown, looksLikeName, type Word } from './words.ts'
 
 export const isPlural = ({ text }: Word): boolean => /s$/i.test(text)
 
@@ -53,7 +54,10 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   const swallowed = match.keywords.filter(
     (word) => isPastDay(word) && !match.pattern.text.includes(word.text.toLowerCase()),
   )
-  const misused = [...match.used].filter((word) => isTakenName(word) || isUnnamedGroup(word) || isRounded(word, match))
+  const isUnfitAddress = (word: Word): boolean => findRefusingArgument(word, match) !== undefined
+  const misused = [...match.used].filter(
+    (word) => isTakenName(word) || isUnnamedGroup(word) || isRounded(word, match) || isUnfitAddress(word),
+  )
   return [...dropped, ...swallowed, ...misused]
 }
 
@@ -81,6 +85,9 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   if (match.entry.path === 'vm create' && pointsAtSource) return source !== undefined || 'image' in match.values
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
   const takesSource = 'template' in command.args.shape || 'source' in command.args.shape
+  // A system is named together with a version that has no effect, so that the card quotes them once.
+  const next = sentence.words[sentence.words.indexOf(word) + 1]
+  if (thing?.kind === 'system' && next && isDottedNumber(next) && !match.used.has(next)) return false
   if (thing?.kind === 'system') return !takesSource || !!source?.toLowerCase().includes(word.key.slice(0, 3))
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
 

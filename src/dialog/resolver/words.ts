@@ -49,6 +49,9 @@ export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unk
 /** No everyday word has digits or hyphens. */
 export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
 
+/** A version such as `24.04`, or a mistyped address. It has digits like a name, but no guest or node is called so. */
+export const isDottedNumber = ({ text }: Word): boolean => /^v?\d+[.,:/]\d/i.test(text)
+
 export const isName = ({ thing }: Word): boolean =>
   thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
 

@@ -22,6 +22,28 @@ test('a read is answered at once, with its exact line', async () => {
   expect(card.text).toContain('`/pve vm snapshots db`')
 })
 
+test.each([
+  ['create app from debian-12-template with ip 172.16.1.53', '172.16.1.53'],
+  ['clona debian-12-template como app7 con la ip fd00::15/64', 'fd00::15/64'],
+])('"%s" gets a form with the address, and the rule that it breaks', async (typed, address) => {
+  const card = await harness.say(typed)
+
+  expect(card.form?.fields.find(({ name }) => name === 'ip')?.value).toBe(address)
+  expect(card.error?.says).toContain('192.168.1.50/24')
+})
+
+test.each(['24.04', '22.04'])('the version %s is not reported as a missing name', async (version) => {
+  const card = await harness.say(`download the ubuntu ${version} iso`)
+
+  expect(card.text).toBe(`Not used: “ubuntu ${version}”`)
+})
+
+test('an offer without a plan is titled with its act and subject', async () => {
+  const card = await harness.say('please add 192.0.2.4', 'admin')
+
+  expect(card.title).toBe('Join 192.0.2.4?')
+})
+
 test('a change is shown as its line, and runs only after a click', async () => {
   const card = await harness.say('give web 3gb of ram')
   expect(card.error).toMatchObject({ code: 'unknown-command-near', hint: 'vm set web memory:3G' })

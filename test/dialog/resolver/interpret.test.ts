@@ -89,6 +89,35 @@ test.each([
   ['ultimas 100 lineas del log de pve2', 'node log pve2 lines:100'],
   ['corosync log of pve2, last 2 hours', 'node log pve2 since:2h service:corosync'],
   ['que ha pasado desde las 8', 'recap since:08:00'],
+  ['create app from the template with ip 10.0.0.5/24', 'vm create app template:debian-12-template ip:10.0.0.5/24'],
+  ['clone the template as app6 at 10.0.0.5/24', 'vm create app6 template:debian-12-template ip:10.0.0.5/24'],
+  ['new vm app6, ip 10.0.0.5/24, the gateway is 10.0.0.1', 'vm create app6 ip:10.0.0.5/24 gateway:10.0.0.1'],
+  [
+    'crea el contenedor c1 con puerta de enlace 10.0.0.1 e ip 10.0.0.5/24',
+    'ct create c1 ip:10.0.0.5/24 gateway:10.0.0.1',
+  ],
+  ['ponle la ip 10.0.0.5/24 a web', 'vm nic set web ip:10.0.0.5/24'],
+  ['give anna access', 'team add anna'],
+  ['agregar a zoraida como operadora', 'team add zoraida operator'],
+  ['give anna access to db', 'access grant anna path:/vms/101'],
+  ['haz a luis operador del pool students', 'access grant luis path:/pool/students'],
+  ['let anna@pve start and stop db', 'access grant anna@pve path:/vms/101 may:power'],
+  ['anna@pve should be able to restart db', 'access grant anna@pve path:/vms/101 may:power'],
+  ['dale permiso a anna@pve para abrir la consola de web', 'access grant anna@pve path:/vms/100 may:console'],
+  ['anna@pve needs read only access to web', 'access grant anna@pve path:/vms/100 may:see'],
+  ['give anna@pve PVEVMUser on db', 'access grant anna@pve path:/vms/101 role:PVEVMUser'],
+  ["remove anna@pve's access to db", 'access revoke anna@pve path:/vms/101'],
+  ['list all snapshots', 'vm snapshots'],
+  ['show me every snapshot in the cluster', 'vm snapshots'],
+  ['show snapshots older than 7 days', 'vm snapshots older:7d'],
+  ['instantáneas de más de 2 meses', 'vm snapshots older:60d'],
+  ['update and reboot pve2', 'node update pve2'],
+  ['actualiza pve2 y luego reinícialo', 'node update pve2'],
+  ['the site is crawling, customers are angry, nothing helps and the boss is calling. restart web', 'vm reboot web'],
+  ['pve1 is dead, mainboard. get web running on another node', 'node recover pve1'],
+  ['se cayó pve1, necesito web corriendo en pve2', 'node recover pve1'],
+  ['pve1 is dead, get me the logs of web', 'why pve1'],
+  ['pve1 is dying, move web to pve2', 'vm migrate web pve2'],
 ])('"%s" means %s', (typed, line) => {
   expect(candidatesOf(typed)[0]?.line).toBe(line)
 })
@@ -137,8 +166,22 @@ test.each([
   'apagaste web?',
   'se reinició web',
   'ya reinicié db',
+  "don't let anna@pve restart db",
+  'does anna have access to db?',
+  'let luis know that web restarted',
 ])('"%s" offers no change', (typed) => {
   expect(candidatesOf(typed).filter(({ isChange }) => isChange)).toEqual([])
+})
+
+test.each([
+  ['drain and reboot pve2', 'node drain pve2'],
+  ['stop and delete files', 'vm shutdown files'],
+  ['respalda y apaga db', 'backup run db'],
+  ['give anna access to db9', 'access grant anna'],
+  ['give anna access to the pool students except files', 'access grant anna'],
+  ['give anna@pve access to db and restart it', 'access grant anna@pve path:/vms/101'],
+])('"%s" is understood in part, and leads to no more than %s', (typed, line) => {
+  expect(interpret(typed, catalogue, inventory).blocked?.line).toBe(line)
 })
 
 test('a guest that is called like a command is still a guest', () => {

@@ -29,6 +29,9 @@ const samples: Record<string, string> = {
   incident: 'i-4f2a9c',
   person: '@zoe',
   colleague: '@zoe',
+  grantee: 'zoe@pve',
+  scope: 'web',
+  right: 'restart',
   name: 'wiki7',
   text: 'the fan is loud',
 }

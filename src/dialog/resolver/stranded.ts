@@ -1,0 +1,53 @@
+/**
+ * Recognizes a request to run the guests of a dead node somewhere else, as in "pve1 is dead, get db running again".
+ *
+ * Proxmox can neither start nor migrate a guest whose node is offline, so no phrase of those commands serves this
+ * request. `node recover` lists the steps that do.
+ */
+
+import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
+import { hasTerm, isWordOf } from './lexicon.ts'
+import type { MatchContext } from './match.ts'
+import type { Word } from './words.ts'
+
+interface DeadNode {
+  name: string
+  /** The cluster reports it as offline. Otherwise only the sentence says that it is down. */
+  isOffline: boolean
+  /** The sentence names the node, and not only one of its guests. */
+  isNamed: boolean
+}
+
+/** Returns the dead node whose guests the sentence wants to have running, if it asks for that. */
+export function findNodeToRecover({ sentence, inventory }: MatchContext): DeadNode | undefined {
+  const { words, requested, doubts, isHowTo } = sentence
+  const listClause = ({ clause }: Word): Word[] => words.filter((word) => word.clause === clause)
+
+  const asksToRun = (word: Word): boolean => {
+    const isNegated = doubts.some(({ clause, endIndex }) => clause === word.clause && endIndex < word.endIndex)
+    if (!(requested.has(word) || isHowTo) || isNegated || word.isCorrected) return false
+    if (hasTerm(word, 'start', 'migrate', 'recover', 'failover')) return true
+
+    // "Get" and "need" ask for many things, so the rest of the clause must say that the guest should run.
+    const following = listClause(word).filter(({ endIndex }) => endIndex > word.endIndex)
+    return hasTerm(word, 'get', 'need', 'put', 'run', 'make', 'please') && following.some(saysRunning)
+  }
+  const isOffline = (node: string): boolean => listAbsentNodes(inventory.nodes).includes(node)
+  const isDead = (node: string): boolean =>
+    isOffline(node) ||
+    words.some((word) => word.thing?.value === node && listClause(word).some(({ term }) => term === 'down'))
+  const saysRunning = (word: Word): boolean =>
+    hasTerm(word, 'running', 'another') ||
+    isWordOf('elsewhere', word) ||
+    (word.thing?.kind === 'node' && !isDead(word.thing.value))
+
+  if (!words.some(asksToRun)) return undefined
+
+  const guests = words.flatMap(({ thing, term }) => (term === 'value' && thing?.guest ? [thing.guest] : []))
+  const speaksOfGuests = guests.length > 0 || words.some((word) => hasTerm(word, 'vm', 'container', 'all'))
+  const nodes = words.flatMap(({ thing }) => (thing?.kind === 'node' ? [thing.value] : []))
+  const name = (guests.length > 0 ? guests.map(({ node }) => node) : nodes).find(isDead)
+  if (!speaksOfGuests || name === undefined) return undefined
+
+  return { name, isOffline: isOffline(name), isNamed: nodes.includes(name) }
+}
