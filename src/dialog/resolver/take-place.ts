@@ -67,5 +67,7 @@ function takeRest({ words, text }: Sentence, pool: WordPool): string | undefined
 /** After a person's name, "please" is no message, and neither is a condition or a time: "notify ana when it is done". */
 function isMessage(words: readonly Word[]): boolean {
   const beginsCondition = hasTerm(words[0], 'if', 'when', 'later', 'because')
-  return !beginsCondition && words.some(({ term }) => term !== 'please')
+  // "Pon a ana de guardia" changes the shift, and sends her nothing.
+  const namesShift = words.every((word) => hasTerm(word, 'filler', 'please', 'oncall'))
+  return !beginsCondition && !namesShift && words.some(({ term }) => term !== 'please')
 }
