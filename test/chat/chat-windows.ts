@@ -13,7 +13,7 @@ import { listBrokenValues } from './web/measure.ts'
 
 export interface ShownButton {
   label: string
-  /** `primary` or `danger`, and empty for a plain button. */
+  /** The platform's name for a highlighted button, and empty for a plain one. */
   style: string
   press(): Promise<unknown>
 }
@@ -173,7 +173,7 @@ async function listWebCards(page: Page): Promise<ShownCard[]> {
       text: card.innerText,
       buttons: [...card.querySelectorAll<HTMLElement>(':scope > .actions button')].map((button) => ({
         label: button.innerText,
-        style: /primary|danger/.exec(button.className)?.[0] ?? '',
+        style: /newest-step/.exec(button.className)?.[0] ?? '',
       })),
     })),
   )

@@ -29,3 +29,15 @@ export function isInView(card: Locator): Promise<boolean> {
     return top > list.top - tolerancePx && top + Math.min(height, list.height) < list.bottom + tolerancePx
   })
 }
+
+/** The labels of the chat's buttons that are filled with a colour, which is how a step is highlighted. */
+export async function listFilledButtons(page: Page): Promise<string[]> {
+  // A dangerous button is also filled while the mouse is on it.
+  await page.mouse.move(0, 0)
+  return page.locator(':is(.messages, .tour) .actions button:enabled').evaluateAll((buttons: HTMLElement[]) => {
+    const plainColour = getComputedStyle(document.querySelector('.entry')!).backgroundColor
+    return buttons
+      .filter((button) => getComputedStyle(button).backgroundColor !== plainColour)
+      .map((button) => button.innerText)
+  })
+}

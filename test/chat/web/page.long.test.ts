@@ -7,7 +7,7 @@ import { commandButton, type Message } from '../../../src/core/message.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
 import { hasBrowser, pasteAndSend, startBrowser } from './browser.ts'
-import { isInView, listBrokenValues } from './measure.ts'
+import { isInView, listBrokenValues, listFilledButtons } from './measure.ts'
 import { demoLab, hostile, PageFixture, samples } from './page-fixture.ts'
 
 describe('the files of the page', () => {
@@ -271,6 +271,87 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
       await card(page, id).getByRole('button', { name: 'Next' }).waitFor()
       await expect.poll(() => isInView(card(page, id))).toBe(true)
     }
+  })
+
+  test.each(['channel', 'thread'])('in a %s, a sent line and its tall answer come into view', async (place) => {
+    const actions = [commandButton('vm start mail1', 'Start mail1')]
+    const incident = fixture.say({ title: 'Node pve1 offline', state: 'failed', actions })
+    const within = place === 'thread' ? { thread: incident } : {}
+    for (let i = 0; i < 60; i++) fixture.say({ title: `message ${i}`, state: 'info', ...within })
+    const page = await open({ viewport: { width: 390, height: 844 } })
+    if (place === 'thread') await page.getByRole('link', { name: 'Show all 60 replies' }).click()
+    await page.getByText('message 0').waitFor()
+    await page.locator('.messages').evaluate((box) => box.scrollTo(0, 0))
+    await page.getByRole('button', { name: 'Newest messages' }).waitFor()
+    await page.getByRole('button', { name: 'Start mail1' }).click()
+
+    await entry(page).fill('what is down?')
+    await entry(page).press('Enter')
+    const line = page.locator('.said', { hasText: 'what is down?' })
+    await expect.poll(() => isInView(line)).toBe(true)
+
+    const answer = card(page, fixture.say({ title: 'Down', state: 'failed', text: 'line\n'.repeat(80), ...within }))
+    await expect.poll(() => isInView(answer.locator('h2'))).toBe(true)
+    expect(await isInView(line)).toBe(true)
+  })
+
+  test('only the newest step is filled, also if it is dangerous, and an old step is not while its job runs', async () => {
+    const offer = (label: string): Message => ({
+      title: 'Done',
+      state: 'ok',
+      actions: [{ ...commandButton('cluster join', label), style: 'primary' }],
+    })
+    fixture.say(offer('Create a cluster'))
+    const thread = fixture.say(offer('Join pve2'))
+    const page = await open()
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Join pve2'])
+
+    const job = { job: '42', request: { by: 'admin', line: 'cluster join pve2' }, thread }
+    const id = fixture.say({ ...samples.form, actions: [{ id: 'form.submit', label: 'Send' }], thread })
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Send'])
+    fixture.edit(id, { ...samples.running, ...job })
+    await expect.poll(() => listFilledButtons(page)).toEqual([])
+    fixture.edit(id, { ...offer('Join pve3'), ...job })
+    fixture.say(samples.table)
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Join pve3'])
+
+    fixture.say(samples.confirm)
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Shut down pve1'])
+    expect(await barriers(page)).toEqual([])
+  })
+
+  test('the tour is highlighted only while no card has a step', async () => {
+    fixture.lab = { ...demoLab(), scenario: 'cluster' }
+    const page = await open()
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Send this command'])
+
+    fixture.say(samples.confirm)
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Shut down pve1'])
+  })
+
+  test.each([
+    { place: 'the lab', labels: ['Speak as operator'] },
+    { place: 'a real installation', labels: [] },
+  ])("in $place, the refusal to approve one's own request has the buttons $labels", async ({ place, labels }) => {
+    if (place !== 'the lab') fixture.lab = undefined
+    const actions = [{ id: 'approve', label: 'Approve', style: 'danger' }] as const
+    const thread = fixture.say({ title: 'Shut down pve1?', state: 'waiting', actions: [...actions] })
+    const error = {
+      code: 'own-approval',
+      says: 'Somebody else must approve it.',
+      hint: 'Ask one of: operator, student',
+      commands: [],
+    }
+    const refusal = fixture.say({ title: 'Approve', state: 'refused', error, thread })
+    const page = await open({ expects: /status of 404/ })
+    await card(page, refusal).waitFor()
+    await expect.poll(() => card(page, refusal).getByRole('button').allInnerTexts()).toEqual(labels)
+    if (labels.length === 0) return
+
+    await card(page, refusal).getByRole('button').click()
+    await expect.poll(() => listFilledButtons(page)).toEqual(['Approve'])
+    await card(page, thread).getByRole('button').click()
+    await posted('/api/actions').toEqual([{ user: 'operator', messageId: thread, actionId: 'approve' }])
   })
 
   test('in a long thread on a phone, the header is whole and the form of a button comes into view', async () => {
@@ -923,6 +1004,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     await expect.poll(readSeconds).toBeLessThan(await readSeconds())
     expect(await scrollsSideways(page)).toEqual([])
     expect(await barriers(page)).toEqual([])
+    for (const row of await banner.getByRole('link').all()) expect((await row.boundingBox())!.height).toBeLessThan(40)
 
     await banner.getByRole('button', { name: 'Abortar' }).click()
     await posted('/api/actions').toEqual([{ user: 'admin', messageId: cut, actionId: 'cancel' }])
@@ -998,7 +1080,13 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
 /** Buttons whose label fades when the mouse is on them. */
 async function faintOnHover(page: Page): Promise<string[]> {
   const found: string[] = []
-  for (const kind of ['.card .button', '.card .button.primary', '.card .button.danger', '.command', '.show-cluster']) {
+  for (const kind of [
+    '.card .button',
+    '.card .button.newest-step',
+    '.card .button.danger',
+    '.command',
+    '.show-cluster',
+  ]) {
     await page.locator(`${kind}:enabled`).first().hover()
     found.push(...(await faint(page)))
   }

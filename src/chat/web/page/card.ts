@@ -15,6 +15,7 @@ import { FormPart } from './form-part.ts'
 import { type Clicks, useClicks } from './hooks/use-clicks.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
+import { useButtonClass } from './newest-step.ts'
 import { usePage } from './page-context.ts'
 import { Command, RichText } from './rich-text.ts'
 import { hrefOf } from './route.ts'
@@ -143,16 +144,14 @@ function Parts({ message }: { message: Message }): VNode {
 
 function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }): VNode {
   const { form, actions, error } = forPeople(listed.message)
-  return html`
-    ${form && html`<${FormPart} key=${form.id} form=${form} actions=${actions ?? []} faults=${error?.fields} clicks=${clicks} />`}
-    ${actions?.length && !form ? html`<${Actions} actions=${actions} clicks=${clicks} />` : null}
-    ${clicks.fault && html`<${ErrorPart} error=${clicks.fault} alert=${true} />`}`
-}
+  const getButtonClass = useButtonClass(listed.id)
+  const renderButton = (action: Action) =>
+    html`<button type="button" class=${getButtonClass(action)} disabled=${clicks.isSent(action.id)} onClick=${() => clicks.click(action.id)}>${action.label}</button>`
 
-function Actions({ actions, clicks }: { actions: Action[]; clicks: Clicks }): VNode {
-  const button = ({ id, label, style }: Action) =>
-    html`<button type="button" class="button ${style ?? ''}" disabled=${clicks.isSent(id)} onClick=${() => clicks.click(id)}>${label}</button>`
-  return html`<div class="actions">${actions.map(button)}</div>`
+  return html`
+    ${form && html`<${FormPart} key=${form.id} form=${form} actions=${actions ?? []} faults=${error?.fields} clicks=${clicks} getButtonClass=${getButtonClass} />`}
+    ${actions?.length && !form ? html`<div class="actions">${actions.map(renderButton)}</div>` : null}
+    ${clicks.fault && html`<${ErrorPart} error=${clicks.fault} alert=${true} />`}`
 }
 
 /** Without a percent the bar shows the finished steps. */

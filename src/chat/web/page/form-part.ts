@@ -19,13 +19,14 @@ interface FormPartProps {
   actions: readonly Action[]
   faults: Faults | undefined
   clicks: Clicks
+  getButtonClass(action: Pick<Action, 'id' | 'style'>): string
 }
 
 /**
  * A form of a message. What was typed stays through revisions of the message. Values go out as strings (`true` and
  * `false` for a box), an empty field that nobody touched does not go out, and a secret is forgotten once sent.
  */
-export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps): VNode {
+export function FormPart({ form, actions, faults = {}, clicks, getButtonClass }: FormPartProps): VNode {
   const { strings } = usePage()
   const element = useRef<HTMLFormElement>(null)
   const findAction = (id: string) => actions.find((action) => action.id === id)
@@ -56,7 +57,7 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
         </details>`
       }
       <div class="actions">
-        <button type="submit" class="button ${findAction('form.submit')?.style ?? 'primary'}">${label('form.submit', strings.submit)}</button>
+        <button type="submit" class=${getButtonClass(findAction('form.submit') ?? { id: 'form.submit' })}>${label('form.submit', strings.submit)}</button>
         <button type="button" class="button" onClick=${() => clicks.click('form.cancel')}>${label('form.cancel', strings.cancel)}</button>
       </div>
     </fieldset>

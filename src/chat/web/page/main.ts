@@ -10,6 +10,7 @@
 import { render, type VNode } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { complete, postAction, postMessage, type Speaker, toApiError } from './api.ts'
+import { readApprover, withApproverButton } from './approver-button.ts'
 import { Composer } from './composer.ts'
 import type { Room } from './course/parts.ts'
 import { ErrorPart } from './error-part.ts'
@@ -59,6 +60,7 @@ function App(): VNode {
   }
 
   const [draft, setDraft] = useState<{ text: string }>()
+  const [sentLineCount, setSentLineCount] = useState(0)
   useDocument(language, theme, room?.title ?? `#${channel}`)
 
   const page = useMemo<Page>(
@@ -67,29 +69,39 @@ function App(): VNode {
       language,
       channel,
       studentName: isPractice ? course.name : undefined,
-      act: (click) => postAction(speaker, click).then(() => undefined, toApiError),
+      async act(click) {
+        const approver = readApprover(click.actionId)
+        if (approver === undefined) return postAction(speaker, click).then(() => undefined, toApiError)
+
+        change({ user: approver })
+        return undefined
+      },
       suggest: (text) => {
         if (route.tab) location.hash = hrefOf(channel)
         setDraft({ text })
       },
+      scrollToNewest: () => setSentLineCount((count) => count + 1),
     }),
     [speaker, language, channel, route, course],
   )
   const { strings } = page
 
-  const allThreads = useMemo(
-    () => groupIntoThreads(withLocalTimes(withoutPicturesOfOthers(chat.timeline, speaker.user), language)),
-    [chat.timeline, speaker.user, language],
-  )
+  const isSharedLab = panel.Tour !== undefined
+  const allThreads = useMemo(() => {
+    const threads = groupIntoThreads(withLocalTimes(withoutPicturesOfOthers(chat.timeline, speaker.user), language))
+    return isSharedLab ? withApproverButton(threads, user, strings.speakAs) : threads
+  }, [chat.timeline, speaker.user, language, isSharedLab])
   const thread = route.thread === undefined ? undefined : findThread(allThreads, route.thread)
 
   const postAndShow = (text: string, to = channel) => {
     location.hash = hrefOf(to)
+    page.scrollToNewest()
     return postMessage(speaker, to, text).then(() => undefined, toApiError)
   }
   const send = (text: string) => {
     change({ history: remember(history, text) })
     if (isPractice || (course?.mayStudy && course.parts.isLearnLine(text))) return postAndShow(text, course.channel)
+    page.scrollToNewest()
     // Without a role a channel can be read once something was typed there.
     const reconnectIfRefused = () => chat.fault && chat.reconnect()
     return postMessage(speaker, channel, text, thread?.card.id).then(reconnectIfRefused, toApiError)
@@ -102,8 +114,9 @@ function App(): VNode {
     let shown = allThreads
     if (route.thread !== undefined) shown = thread ? [thread] : []
     return html`<${MessageList} key=${`${channel}/${route.thread}`} threads=${shown} isThread=${route.thread !== undefined}
-      loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary} />`
-  }, [route, allThreads, chat.link, chat.firstUnread, starters, summary])
+      loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary}
+      sentLineCount=${sentLineCount} />`
+  }, [route, allThreads, chat.link, chat.firstUnread, starters, summary, sentLineCount])
   if (sessionParts && chat.fault?.code === 'sign-in') return html`<${sessionParts.SignedOut} language=${language} />`
 
   const hasCluster = panel.view !== undefined

@@ -4,7 +4,7 @@
  * Quorum edits its messages while their jobs run, so the list changes height without any new message. It therefore
  * follows size changes with a ResizeObserver. A new message that is taller than the window is shown from its beginning,
  * and following stops only when the person scrolls up, not when the browser does because a message shrank. After a click
- * it follows the answer instead, wherever that is, until the person scrolls.
+ * it follows the answer instead, wherever that is, until the person scrolls. Sending a line always returns to the end.
  */
 import type { RefObject, VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -12,6 +12,7 @@ import { Thread } from './card.ts'
 import { type Answers, listMessages, useAnswers } from './hooks/use-answers.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
+import { findNewestStep, NewestStepContext } from './newest-step.ts'
 import { usePage } from './page-context.ts'
 import { Command } from './rich-text.ts'
 import type { Strings } from './texts.ts'
@@ -32,13 +33,17 @@ interface MessageListProps {
   starters: readonly string[]
   /** What an empty channel says about its cluster. */
   summary: string
+  /** How many lines the person has sent from this page. The list scrolls to its end whenever this grows. */
+  sentLineCount: number
 }
 
 /** The messages, newest at the bottom. It follows new ones as long as the person has not scrolled away. */
-export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
+export function MessageList(props: MessageListProps): VNode {
+  const { threads, isThread, loaded, firstUnread, starters, summary, sentLineCount } = props
   const { strings } = usePage()
   const [shownCount, setShownCount] = useState(pageSize)
-  const { box, content, pinned, toEnd, followAnew, followClick, reveal } = useFollowing(isThread, useAnswers(threads))
+  const { box, content, pinned, resume, followAnew, followClick, reveal } = useFollowing(isThread, useAnswers(threads))
+  useLayoutEffect(resume, [sentLineCount])
   const noteClick = useReplacements(threads, followAnew)
   const visible = threads.slice(-shownCount)
   const question = useQuestionAbove(visible, box)
@@ -47,15 +52,15 @@ export function MessageList({ threads, isThread, loaded, firstUnread, starters, 
     <div class="messages" ref=${box} onClick=${followClick} tabindex="0" role="region" aria-label=${strings.messages}>
       <ol ref=${content} onClick=${noteClick}>
         ${threads.length > shownCount && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShownCount(shownCount + pageSize)}>${strings.earlier}</button></li>`}
-        ${visible.flatMap((thread, index) => [
+        <${NewestStepContext.Provider} value=${findNewestStep(visible)}>${visible.flatMap((thread, index) => [
           html`<${Day} key=${`day ${thread.card.id}`} at=${thread.card.at} before=${visible[index - 1]?.card.at} />`,
           thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${strings.newSince}</span></li>`,
           html`<${Thread} key=${thread.card.id} ...${thread} isOpen=${isThread} />`,
-        ])}
+        ])}<//>
         ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${strings.noThread}</p></li>` : html`<${Empty} strings=${strings} starters=${starters} summary=${summary} />`)}
       </ol>
     </div>
-    ${!pinned && html`<button type="button" class="to-end" aria-label=${strings.newest} title=${strings.newest} onClick=${toEnd}><${Icon} name="down" /></button>`}
+    ${!pinned && html`<button type="button" class="to-end" aria-label=${strings.newest} title=${strings.newest} onClick=${resume}><${Icon} name="down" /></button>`}
   </div>`
 }
 
@@ -82,16 +87,20 @@ function Day({ at, before }: { at: string | undefined; before: string | undefine
 
 const getScrollRange = (box: HTMLElement): number => box.scrollHeight - box.clientHeight
 
+/** Returns the last thread of a channel, or the last reply of an open thread. */
+const findNewestItem = (box: HTMLElement, isThread: boolean): HTMLElement | null =>
+  box.querySelector<HTMLElement>(isThread ? '.replies > :last-child' : '.thread:last-child')
+
 /**
  * How far to scroll for the newest message: to its end, or to its beginning where it is taller than the window, with
  * the line that it answers.
  */
 function getFollowPosition(box: HTMLElement, isThread: boolean): number {
-  const last = box.querySelector<HTMLElement>('.thread:last-child')
+  const last = findNewestItem(box, isThread)
   const before = last?.previousElementSibling as HTMLElement | null
   const first = before?.querySelector('.said') ? before : last
   const end = getScrollRange(box)
-  return first && !isThread ? Math.min(end, first.offsetTop) : end
+  return first ? Math.min(end, first.offsetTop) : end
 }
 
 /** Passes the focus from a clicked card to the one that replaces it. Returns the handler for clicks in the list. */
@@ -169,7 +178,7 @@ function useFollowing(isThread: boolean, answers: Answers) {
     const element = box.current
     if (!element) return
     answers.forget()
-    const last = element.querySelector('.thread:last-child')
+    const last = findNewestItem(element, isThread)
     const rangePx = getScrollRange(element)
     const endPx = last === fullySeenThread.current ? rangePx : getFollowPosition(element, isThread)
     // Does not scroll back up if the person has read on in a tall message.
@@ -179,6 +188,13 @@ function useFollowing(isThread: boolean, answers: Answers) {
     // What replaces a card in progress, or a form, is read from its beginning.
     const isProvisional = last?.querySelector('.state-running, .state-queued, form')
     fullySeenThread.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
+  }
+
+  /** Returns to the newest message and follows it again, wherever the person has scrolled or clicked before. */
+  const resume = () => {
+    isFollowing.current = true
+    setPinned(true)
+    toEnd()
   }
 
   const follow = () => {
@@ -236,5 +252,5 @@ function useFollowing(isThread: boolean, answers: Answers) {
     card.scrollIntoView({ block: 'start' })
   }
 
-  return { box, content, pinned, toEnd, followAnew, followClick, reveal }
+  return { box, content, pinned, resume, followAnew, followClick, reveal }
 }

@@ -57,7 +57,7 @@ function OpenIncident({ card, replies }: Thread): VNode {
   }
   const isAcknowledged = appearanceOf(card.message) === 'acknowledged'
   return html`<div class="incident-row state-${isAcknowledged ? 'acknowledged' : 'failed'}">
-    <a class="open-incident" href=${hrefOf(channel, card.id)}><${Icon} name=${isAcknowledged ? 'acknowledged' : 'warning'} />${title}</a>
+    <a class="open-incident" href=${hrefOf(channel, card.id)} title=${title}><${Icon} name=${isAcknowledged ? 'acknowledged' : 'warning'} /><span>${title}</span></a>
     ${countdownEndsAt && html`<${SecondsLeft} endsAt=${countdownEndsAt} />`}
     ${abort && html`<button type="button" class="button danger" disabled=${clicks.isSent('cancel')} onClick=${clickAbort}>${abort.label}</button>`}
   </div>

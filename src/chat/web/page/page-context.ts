@@ -18,6 +18,8 @@ export interface Page {
   act(click: Click): Promise<ApiError | undefined>
   /** Puts a command into the input line without sending it. */
   suggest(text: string): void
+  /** Scrolls to the end of the messages. Call it when a line is sent, so that the line and its answer come into view. */
+  scrollToNewest(): void
 }
 
 export const PageContext = createContext<Page>({
@@ -26,6 +28,7 @@ export const PageContext = createContext<Page>({
   channel: '',
   act: async () => undefined,
   suggest: () => undefined,
+  scrollToNewest: () => undefined,
 })
 
 export function usePage(): Page {

@@ -26,6 +26,9 @@ export interface Settings {
   tourEndedIn?: number | undefined
 }
 
+/** The people whom "Speak as" offers. The lab gives each of them a role. */
+export const labPeople: readonly string[] = ['viewer', 'operator', 'admin', 'student']
+
 const storageKey = 'quorum'
 const historyLength = 100
 

@@ -10,7 +10,7 @@ import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { hrefOf } from './route.ts'
-import type { Settings, Theme } from './settings.ts'
+import { labPeople, type Settings, type Theme } from './settings.ts'
 
 interface SidebarProps {
   settings: Settings
@@ -85,11 +85,9 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
   </nav>`
 }
 
-const people = ['viewer', 'operator', 'admin', 'student']
-
 function Person({ user, onChange }: { user: string; onChange: (user: string) => void }): VNode {
   const { strings } = usePage()
-  const [hasCustomName, setHasCustomName] = useState(!people.includes(user))
+  const [hasCustomName, setHasCustomName] = useState(!labPeople.includes(user))
   const choose = (event: Event) => {
     const { value } = event.currentTarget as HTMLSelectElement
     setHasCustomName(value === '')
@@ -102,10 +100,10 @@ function Person({ user, onChange }: { user: string; onChange: (user: string) => 
   return html`<div class="person">
     <label for="person">${strings.speakAs}</label>
     <select id="person" value=${hasCustomName ? '' : user} onChange=${choose}>
-      ${people.map((person) => html`<option value=${person} selected=${!hasCustomName && person === user}>${person}</option>`)}
+      ${labPeople.map((person) => html`<option value=${person} selected=${!hasCustomName && person === user}>${person}</option>`)}
       <option value="" selected=${hasCustomName}>${strings.otherName}</option>
     </select>
-    ${hasCustomName && html`<input type="text" class="other-name" aria-label=${strings.name} placeholder=${strings.name} maxlength="64" defaultValue=${people.includes(user) ? '' : user} onInput=${handleNameInput} />`}
+    ${hasCustomName && html`<input type="text" class="other-name" aria-label=${strings.name} placeholder=${strings.name} maxlength="64" defaultValue=${labPeople.includes(user) ? '' : user} onInput=${handleNameInput} />`}
   </div>`
 }
 

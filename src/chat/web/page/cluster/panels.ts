@@ -39,6 +39,7 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
   }
   const showGuest = async ({ sid }: PanelGuest): Promise<void> => {
     const line = sid.replace(':', ' show ')
+    page.scrollToNewest()
     const error = await postMessage(speaker, page.channel, line).then(() => undefined, toApiError)
     setFault(error)
     // The card comes in the channel, which a thread or the cluster's tab on a phone would hide.

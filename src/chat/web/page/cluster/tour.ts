@@ -10,6 +10,7 @@ import { postAs, postMessage, toApiError } from '../api.ts'
 import { ErrorPart } from '../error-part.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
+import { findNewestStep } from '../newest-step.ts'
 import { usePage } from '../page-context.ts'
 import { hrefOf } from '../route.ts'
 import type { Settings } from '../settings.ts'
@@ -101,6 +102,7 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
   async function takeStep(step: TourStep): Promise<void> {
     // The answer comes in the channel, which an open thread would hide.
     location.hash = hrefOf(channel)
+    page.scrollToNewest()
     if (lab.clock.speed < tourSpeed) await postAs(speaker, '/api/lab/clock', { speed: tourSpeed })
     await (step.kind === 'power-cut' ? switchPower('off') : postMessage(speaker, channel, step[language].button))
     change({ user: requester })
@@ -126,6 +128,13 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
 
   const { text, button } = progress.state === 'finished' ? describeEnd() : describeStep(progress)
   const isOffer = progress.state === 'ready' && progress.number === 1
+  const cardStep = findNewestStep(threads)
+  // An open question on a card comes before the tour's next step. At an approval, the tour's button leads to the answer.
+  const isQuestionOpen = cardStep?.kind === 'question' && progress.state !== 'approval'
+  // Somebody who has not begun the tour is following the cards instead.
+  const followsCards = isOffer && cardStep !== undefined
+  const isHighlighted = !isQuestionOpen && !followsCards
+
   return html`<section class="tour" aria-label=${strings.title}>
     <header>
       <strong>${strings.title}</strong>
@@ -135,7 +144,7 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
     </header>
     ${isOffer && html`<p class="introduction">${strings.introduction}</p>`}
     <p aria-live="polite">${text}</p>
-    ${button && html`<${TourButton} key=${`${button.command ?? button.label} ${messages.length}`} ...${button} />`}
+    ${button && html`<${TourButton} key=${`${button.command ?? button.label} ${messages.length}`} ...${button} isHighlighted=${isHighlighted} />`}
   </section>`
 }
 
@@ -147,7 +156,7 @@ interface TourButtonProps {
 }
 
 /** A second tap must not create a second VM, so the button stays disabled until a new message changes its key, or the request fails. */
-function TourButton({ label, command, act }: TourButtonProps): VNode {
+function TourButton({ label, command, act, isHighlighted }: TourButtonProps & { isHighlighted: boolean }): VNode {
   const [isSent, setSent] = useState(false)
   const [fault, setFault] = useState<ApiError>()
 
@@ -157,6 +166,6 @@ function TourButton({ label, command, act }: TourButtonProps): VNode {
     setFault(error)
     if (error) setSent(false)
   }
-  return html`<div class="actions">${command && html`<code>${command}</code>`}<button type="button" class="button primary" disabled=${isSent} onClick=${click}>${label}</button></div>
+  return html`<div class="actions">${command && html`<code>${command}</code>`}<button type="button" class=${isHighlighted ? 'button primary' : 'button'} disabled=${isSent} onClick=${click}>${label}</button></div>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
 }
