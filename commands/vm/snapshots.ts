@@ -13,7 +13,7 @@ import { redact } from '../../src/core/redact.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import type { Snapshot } from '../../src/proxmox/port.ts'
+import type { GuestSnapshot } from '../../src/proxmox/port.ts'
 
 const maxRows = 500
 const maxNamedGuests = 5
@@ -95,8 +95,9 @@ export default defineCommand({
     // A node writes the time of a snapshot, so the age is measured with the cluster's clock if that can be read.
     const needsAge = args.guest === undefined || args.older !== undefined
     const clock = needsAge ? await observe(proxmox.nodeTime('localhost', { signal })) : undefined
-    const nowSeconds = clock?.isKnown ? clock.value : services.now() / 1000
-    const isListed = ({ takenAt }: Snapshot): boolean => args.older === undefined || nowSeconds - takenAt > args.older
+    const nowSeconds = clock?.isKnown ? clock.value : Date.now() / 1000
+    const isListed = ({ takenAt }: GuestSnapshot): boolean =>
+      args.older === undefined || nowSeconds - takenAt > args.older
     const withAge = (title: string): string =>
       args.older === undefined ? title : translate('older', { title, age: formatDuration(args.older) })
     const formatTime = (seconds: number | undefined) => (seconds ? timestampMarkup(seconds * 1000, caller) : '')

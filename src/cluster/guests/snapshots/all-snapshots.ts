@@ -7,14 +7,14 @@
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { observe, type Reason, unobserved } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { Guest, Proxmox, Resources, Snapshot } from '../../../proxmox/port.ts'
+import type { Guest, GuestSnapshot, Proxmox, Resources } from '../../../proxmox/port.ts'
 
 /** As many as `health` reads while somebody waits for its answer. */
 const maxGuests = 100
 
 export interface AllSnapshots {
   /** Oldest first. */
-  snapshots: { guest: Guest; snapshot: Snapshot }[]
+  snapshots: { guest: Guest; snapshot: GuestSnapshot }[]
   /** The guests whose node is offline or whose request failed. */
   unread: { guest: Guest; reason: Reason }[]
   /** How many guests were over the limit. */
