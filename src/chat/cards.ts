@@ -154,8 +154,8 @@ export function withFaultAsHint(field: FormField, faults: Readonly<Record<string
 }
 
 /** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
-export function progressText({ percent = 0, stepPercent = percent, step, of }: Progress): string {
-  const shownPercent = Math.max(0, Math.min(100, Math.round(stepPercent)))
+export function progressText({ percent = 0, step, of }: Progress): string {
+  const shownPercent = Math.max(0, Math.min(100, Math.round(percent)))
   const filledCount = Math.round(shownPercent / (100 / progressBarLength))
   return `\`${'█'.repeat(filledCount)}${'░'.repeat(progressBarLength - filledCount)}\` ${shownPercent} % · ${step}/${of}`
 }

@@ -223,7 +223,7 @@ export interface Progress {
   step: number
   of: number
   percent?: number
-  /** 0-100 of the step, while its Proxmox task reports it. People see it in place of `percent`, so that the bar agrees with the log. */
+  /** 0-100 of the step, while its Proxmox task reports it. The chats do not draw it, as it restarts with each step. */
   stepPercent?: number
   label?: string
 }

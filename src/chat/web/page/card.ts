@@ -157,9 +157,7 @@ function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }
 /** Without a percent the bar shows the finished steps. */
 function ProgressPart({ progress, title }: { progress: NonNullable<Message['progress']>; title: string }): VNode {
   const { strings, language } = usePage()
-  const { step, of, label } = progress
-  // The number of the running task is the one that its log shows.
-  const percent = progress.stepPercent ?? progress.percent
+  const { step, of, label, percent } = progress
   const stepsDone = of > 0 ? ((step - 1) / of) * 100 : 0
   const steps = strings.step(step, of)
   const done = percentText(percent, language)
