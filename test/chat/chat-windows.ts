@@ -1,5 +1,6 @@
 /** A chat as each person sees it: cards, the colours of their buttons, and the fields that a form marks as required. */
 import type { Page } from 'playwright-core'
+import type { SetupFlags } from '../../src/app/wizard/context.ts'
 import { botScopes } from '../../src/chat/slack/manifest.ts'
 import type { Language } from '../../src/core/language.ts'
 import type { RunQuorum } from '../fixtures/lone-host.ts'
@@ -22,6 +23,8 @@ export interface ShownCard {
   id: string
   text: string
   buttons: ShownButton[]
+  /** `private`: a direct message, or a card that only this person sees. */
+  place: 'channel' | 'thread' | 'private'
 }
 
 export interface ShownForm {
@@ -37,11 +40,13 @@ export interface ChatWindow {
   /** Includes threads and what only this person sees. */
   listCards(): Promise<ShownCard[]>
   findForm(): Promise<ShownForm | undefined>
+  /** The browser's page. Slack and Discord scroll by their own rules, so their stand-ins have none. */
+  page?: Page
 }
 
 export interface ChatPlatform {
-  /** The options of `quorum setup` that connect it. */
-  setupOptions: string[]
+  /** The flags of `quorum setup` that connect it. */
+  setupFlags: Partial<SetupFlags>
   openWindow(user: string, runQuorum: RunQuorum): Promise<ChatWindow>
   violations: readonly string[]
   close(): Promise<void>
@@ -55,15 +60,25 @@ const describeTeam = (names: string[], language: Language) => ({
   channels: [{ name: channel }],
 })
 
+const at = <Shown>(place: ShownCard['place'], messages: Shown[]) => messages.map((message) => ({ place, message }))
+
 export async function startSlackChat(names: string[], language: Language): Promise<ChatPlatform> {
   const slack = await workspace({ ...describeTeam(names, language), scopes: [...botScopes] })
+
+  const directChannels = new Map(await Promise.all(names.map(async (name) => [name, await slack.dm(name)] as const)))
 
   const openWindow = async (user: string): Promise<ChatWindow> => ({
     type: (line) => slack.slash('/pve', line, { user, channel }),
     async listCards() {
-      const messages = slack.messages(channel).flatMap((message) => [message, ...message.replies])
-      return [...messages, ...slack.ephemerals(user)].map((target) => ({
+      const inChannel = slack.messages(channel)
+      const direct = slack.messages(directChannels.get(user)!).flatMap((message) => [message, ...message.replies])
+      const placed = [
+        ...inChannel.flatMap((message) => [...at('channel', [message]), ...at('thread', message.replies)]),
+        ...at('private', [...direct, ...slack.ephemerals(user)]),
+      ]
+      return placed.map(({ place, message: target }) => ({
         id: target.ts,
+        place,
         text: read(target),
         buttons: elementsOf(target).map(({ element, actionId }) => ({
           label: string(fields(element.text).text),
@@ -89,9 +104,13 @@ export async function startSlackChat(names: string[], language: Language): Promi
     },
   })
 
-  const tokens = ['--slack-bot-token', slack.botToken, '--slack-app-token', slack.appToken]
-  const setupOptions = [...tokens, '--slack-api-url', slack.apiUrl, '--channel', channel]
-  return { setupOptions, openWindow, violations: slack.violations, close: slack.close }
+  const setupFlags = {
+    slackBotToken: slack.botToken,
+    slackAppToken: slack.appToken,
+    slackApiUrl: slack.apiUrl,
+    channel,
+  }
+  return { setupFlags, openWindow, violations: slack.violations, close: slack.close }
 }
 
 const discordStyles: Record<number, string> = { 1: 'primary', 4: 'danger' }
@@ -104,9 +123,15 @@ export async function startDiscordChat(names: string[], language: Language): Pro
     type: (line) => discord.slash('pve', { line }, { user, channel }),
     async listCards() {
       const threads = discord.calls('create_thread_from_message').filter(({ outcome }) => outcome === 'ok')
-      const places = [`dm-${user}`, channel, ...threads.map(({ params }) => string(params.message_id))]
-      return [...places.flatMap((place) => discord.messages(place)), ...discord.ephemerals(user)].map((message) => ({
+      const placed = [
+        ...at('private', discord.messages(`dm-${user}`)),
+        ...at('channel', discord.messages(channel)),
+        ...threads.flatMap(({ params }) => at('thread', discord.messages(string(params.message_id)))),
+        ...at('private', discord.ephemerals(user)),
+      ]
+      return placed.map(({ place, message }) => ({
         id: message.id,
+        place,
         text: textOf(message),
         buttons: buttonsIn(message.components).map(({ customId, label, style }) => ({
           label,
@@ -134,8 +159,8 @@ export async function startDiscordChat(names: string[], language: Language): Pro
     },
   })
 
-  const setupOptions = ['--discord-token', discord.token, '--discord-api-url', discord.apiUrl, '--channel', channel]
-  return { setupOptions, openWindow, violations: discord.violations, close: discord.close }
+  const setupFlags = { discordToken: discord.token, discordApiUrl: discord.apiUrl, channel }
+  return { setupFlags, openWindow, violations: discord.violations, close: discord.close }
 }
 
 /** Each person signs in with the link of `quorum web-login`, in a browser of a phone's size. */
@@ -160,16 +185,18 @@ export async function startWebChat(_names: string[], language: Language): Promis
         return listWebCards(page)
       },
       findForm: () => findWebForm(page),
+      page,
     }
   }
 
-  return { setupOptions: ['--chat', 'web'], openWindow, violations, close: () => browser.close() }
+  return { setupFlags: { chat: 'web' }, openWindow, violations, close: () => browser.close() }
 }
 
 async function listWebCards(page: Page): Promise<ShownCard[]> {
   const cards = await page.locator('.messages .card').evaluateAll((elements: HTMLElement[]) =>
     elements.map((card) => ({
       id: card.dataset.id!,
+      place: card.closest('.replies') ? ('thread' as const) : ('channel' as const),
       text: card.innerText,
       buttons: [...card.querySelectorAll<HTMLElement>(':scope > .actions button')].map((button) => ({
         label: button.innerText,

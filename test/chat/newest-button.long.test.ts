@@ -57,7 +57,7 @@ test.for(walks)('$chat in $language, $team: $clicks clicks', { timeout: 900_000 
 
   const platform = await platforms[chat](['ana', 'luis'], language)
   onTestFinished(() => platform.close())
-  const setupOptions = [...platform.setupOptions, '--language', language, '--admin', 'ana', ...teams[team]]
+  const setupOptions = [...toOptions(platform.setupFlags), '--language', language, '--admin', 'ana', ...teams[team]]
   const site = await installWithoutPasswords({ speed: 20 }, onTestFinished, setupOptions)
   const { cluster } = site.sim
   if (walk.images === 'none') removeImages(cluster)
@@ -93,6 +93,12 @@ test.for(walks)('$chat in $language, $team: $clicks clicks', { timeout: 900_000 
   expect(admin.clicks, admin.clicks.join(', ')).toHaveLength(walk.clicks)
   expect(platform.violations).toEqual([])
 })
+
+/** Writes `{ slackApiUrl: URL }` as `--slack-api-url URL`. */
+function toOptions(flags: object): string[] {
+  const toOption = (name: string) => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+  return Object.entries(flags).flatMap(([name, value]) => [toOption(name), value])
+}
 
 function removeImages({ nodes, shared }: SimCluster): void {
   for (const backing of [...shared.values(), ...nodes.flatMap(({ local }) => [...local.values()])]) {

@@ -17,7 +17,7 @@ import { briefId, briefQueue, type HealthStore, RedisHealthStore } from '../../f
 import type { DispatchServices } from '../../orders/events.ts'
 import type { Runtime } from '../runtime.ts'
 import { openIncidents } from './incidents/incidents.ts'
-import type { Feature, Running } from './types.ts'
+import type { Feature, ProcessContext, Running } from './types.ts'
 
 declare module '../../core/services.ts' {
   interface Services {
@@ -30,7 +30,7 @@ export const healthFeature = {
     health: new RedisHealthStore({ redis: queueRedis, prefix, recordCrypto, now }),
   }),
   startInWorker: ({ runtime, services }) => startBriefs(runtime, services),
-  startInWorkerProcess: ({ runtime, services, lab }) => startHealthChecks(runtime, services, lab),
+  startInWorkerProcess: startHealthChecks,
 } satisfies Feature
 
 const briefPollIntervalMs = 15_000
@@ -38,7 +38,7 @@ const briefPollIntervalMs = 15_000
 const leaseMs = 90_000
 
 /** Checks each cluster again and again, first after one interval. */
-function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): Running {
+function startHealthChecks({ runtime, services, lab, tempo = 1 }: ProcessContext): Running {
   const { config, queueRedis: redis, prefix, loops } = runtime
   const { isInBackground, intervalMs } = config.health
   const { posts } = openIncidents(runtime, lab)
@@ -51,7 +51,7 @@ function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: bo
     if (!hasLease) return
 
     const wait = async (): Promise<void> => {
-      await pause(requestPauseMs, signal)
+      await pause(requestPauseMs / tempo, signal)
       signal.throwIfAborted()
       await redis.pexpire(key, leaseMs)
       progress()

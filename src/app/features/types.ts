@@ -90,6 +90,8 @@ export interface ServiceContext extends BaseContext {
 
 export interface ProcessContext extends BaseContext {
   services: DispatchServices
+  /** For tests on a fast simulator: how much shorter the pauses between requests are. @default 1 */
+  tempo?: number | undefined
 }
 
 export interface WorkerContext extends ProcessContext {

@@ -81,6 +81,7 @@ export async function startWorker(
     environment: options.environment,
     lab,
     services: worker.services,
+    tempo: options.tempo,
   })
   const volumeLists = answerVolumeLists(queues, writers, (error) =>
     runtime.log.warn({ error: error.message }, 'volume lists'),

@@ -54,8 +54,9 @@ function listAnswers({ card, earlierIds }: Press, threads: readonly Thread[]): C
   const newCards = threads.map((thread) => thread.card).filter(isNew)
   const answers = inThread.length > 0 ? inThread : newCards.slice(0, 1)
 
-  // After a typed line or another card, such as an incident, the conversation has moved on.
-  const hasMovedOn =
-    answers.some(({ author }) => author !== 'quorum') || newCards.some((other) => !answers.includes(other))
+  // After a typed line or unasked news, such as an incident, the conversation has moved on. A card with a request does
+  // not count, because the click itself may have posted it, as "Ask an admin" does.
+  const isNews = (other: ChatMessage): boolean => !answers.includes(other) && other.message.request === undefined
+  const hasMovedOn = answers.some(({ author }) => author !== 'quorum') || newCards.some(isNews)
   return hasMovedOn ? undefined : answers
 }
