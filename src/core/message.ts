@@ -50,6 +50,10 @@ export interface Message {
   replacedBy?: string
   /** On the card of a change: who asked for it. */
   request?: Requested
+  /** On the card of a job: its command in English and without arguments, such as `cluster join`. */
+  command?: string
+  /** The command that the first button runs, if that button is the site's next step. */
+  nextStep?: string
   /** What people see in place of these parts, where the whole does not fit a phone. Programs go on reading the whole. */
   abridged?: Abridged
   /** Something harmless could not be read, so people see the state `ok` as `info`. */
@@ -382,15 +386,15 @@ export function listActionIds({ actions = [], abridged }: Message): ActionId[] {
   return [...actions, ...(abridged?.actions ?? [])].map(({ id }) => id)
 }
 
-/** Removes buttons from a card, and from its abridged form. */
-export function withoutActions(message: Message, ids: readonly ActionId[]): Message {
-  const { actions, abridged } = message
-  const isKept = ({ id }: Action): boolean => !ids.includes(id)
+/** Hides buttons from people. Programs still find them in `actions`, as in earlier releases. */
+export function withHiddenActions(message: Message, ids: readonly ActionId[]): Message {
+  const { text, fields, table, actions = message.actions ?? [] } = message.abridged ?? message
 
-  const changed: Message = { ...message }
-  if (actions) changed.actions = actions.filter(isKept)
-  if (abridged?.actions) changed.abridged = { ...abridged, actions: abridged.actions.filter(isKept) }
-  return changed
+  const abridged: Abridged = { actions: actions.filter(({ id }) => !ids.includes(id)) }
+  if (text !== undefined) abridged.text = text
+  if (fields) abridged.fields = fields
+  if (table) abridged.table = table
+  return { ...message, abridged }
 }
 
 /** Changes the fields of a card, and those of its abridged form. */

@@ -46,7 +46,7 @@ export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
 
 export function jobCard(record: JobRecord, order: number, message: Message): Card {
   const { card: key, target, thread, language, cluster } = record
-  const shown = { ...message, job: record.id, request: describeRequest(record) }
+  const shown = { ...message, job: record.id, command: record.path, request: describeRequest(record) }
   const stage = stageOf(record, order)
 
   if (thread === undefined) return { key, target, language, cluster, order: stage, message: shown }

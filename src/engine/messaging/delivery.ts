@@ -13,7 +13,7 @@ import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
 import { Gone, isTransientState, Throttled } from '../../core/cards/sending.ts'
 import type { Log } from '../../core/log.ts'
-import { type Message, withoutActions } from '../../core/message.ts'
+import { type Message, withHiddenActions } from '../../core/message.ts'
 import type { Loops } from '../loops/loops.ts'
 import { watchReconnect } from '../store/data-loss.ts'
 import { type Job, startQueueWorker, type Worker } from '../store/queues.ts'
@@ -237,7 +237,7 @@ async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T>
 
 async function presentCard(stored: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> {
   const { message, hiddenActions } = stored
-  const card = hiddenActions ? { ...stored, message: withoutActions(message, hiddenActions) } : stored
+  const card = hiddenActions ? { ...stored, message: withHiddenActions(message, hiddenActions) } : stored
   return present ? { ...card, message: await present(card) } : card
 }
 

@@ -36,7 +36,7 @@ export interface StoredCard extends Card {
   replaced?: { posted: string; version: number } | undefined
   /** Its files have been shown. */
   attached: boolean
-  /** The buttons that the delivery leaves out. `message` keeps them, so that a click which is under way still works. */
+  /** The buttons that people no longer see. `message` keeps them, so that a click which is under way still works. */
   hiddenActions?: ActionId[]
 }
 

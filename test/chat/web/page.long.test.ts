@@ -320,6 +320,23 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await barriers(page)).toEqual([])
   })
 
+  test('a step that was typed is no longer offered, unless its job has failed', async () => {
+    const step = { ...commandButton('cluster join pve2', 'Join pve2'), style: 'primary' } as const
+    const actions = [step, commandButton('status', 'Status')]
+    const offer = fixture.say({ title: 'Created', state: 'ok', text: 'One node', actions, nextStep: 'cluster join' })
+    fixture.say({ title: 'Started', state: 'ok', command: 'vm start' })
+    const page = await open()
+    const listLabels = () => card(page, offer).getByRole('button').allInnerTexts()
+    await expect.poll(listLabels).toEqual(['Join pve2', 'Status'])
+
+    const job = fixture.say({ title: 'Joining', state: 'running', command: 'cluster join' })
+    await expect.poll(listLabels).toEqual(['Status'])
+    expect(await card(page, offer).innerText()).toContain('One node')
+
+    fixture.edit(job, { title: 'Not joined', state: 'failed', command: 'cluster join' })
+    await expect.poll(listLabels).toEqual(['Join pve2', 'Status'])
+  })
+
   test('the tour is highlighted only while no card has a step', async () => {
     fixture.lab = { ...demoLab(), scenario: 'cluster' }
     const page = await open()

@@ -114,7 +114,9 @@ describe.concurrent('the outbox', () => {
       return outbox.put({ key: 'a', target: 'toy:room', order: CardStage.waiting, message })
     }
     const waitForButtons = (title: string, actions: Action[]) => {
-      const expected = { title, state: 'failed', actions, abridged: { actions } }
+      // Programs go on reading the hidden button.
+      const offered = [start, log]
+      const expected = { title, state: 'failed', actions: offered, abridged: { actions } }
       return until(() => isDeepStrictEqual(chat.shown.get('ts-1')?.message, expected), title)
     }
     deliver()

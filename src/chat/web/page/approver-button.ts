@@ -7,8 +7,7 @@
 import type { Action, Message } from '../../../core/message.ts'
 import { listMessages } from './hooks/use-answers.ts'
 import { labPeople } from './settings.ts'
-import type { Thread } from './timeline.ts'
-import type { ChatMessage } from './wire.ts'
+import { mapMessages, type Thread } from './timeline.ts'
 
 const actionPrefix = 'run.speak-as.'
 
@@ -26,8 +25,7 @@ export function withApproverButton(threads: Thread[], user: string, speakAsLabel
 
   const button: Action = { id: `${actionPrefix}${approver}`, label: `${speakAsLabel} ${approver}`, style: 'primary' }
   const message: Message = { ...refusal.message, actions: [button] }
-  const addButton = (listed: ChatMessage): ChatMessage => (listed === refusal ? { ...listed, message } : listed)
-  return threads.map((thread) => ({ ...thread, card: addButton(thread.card), replies: thread.replies.map(addButton) }))
+  return mapMessages(threads, (listed) => (listed === refusal ? { ...listed, message } : listed))
 }
 
 /** Returns the person to speak as if the action is that of the button above, and otherwise undefined. */

@@ -123,11 +123,11 @@ function Parts({ message }: { message: Message }): VNode {
   const hasHintButton = message.actions?.some(({ label }) => label === error?.hint)
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
+  const longFields = table ? mainFields.filter(({ value }) => value.length > maxShortFieldLength) : []
   // Bars come first, so that they stand side by side.
   const shortFields = mainFields
-    .filter(({ value }) => value.length <= maxShortFieldLength)
+    .filter((field) => !longFields.includes(field))
     .sort((a, b) => Number('percent' in b) - Number('percent' in a))
-  const longFields = mainFields.filter(({ value }) => value.length > maxShortFieldLength)
   return html`
     ${text && html`<${RichText} text=${text} />`}
     ${quote && html`<p class="text quote">${quote}</p>`}

@@ -22,6 +22,7 @@ import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { withLocalTimes } from './local-times.ts'
 import { MessageList } from './message-list.ts'
+import { withoutTakenSteps } from './newest-step.ts'
 import { OpenIncidents } from './open-incidents.ts'
 import { type Page, PageContext } from './page-context.ts'
 import { hrefOf, type Route, useRoute } from './route.ts'
@@ -88,7 +89,8 @@ function App(): VNode {
 
   const isSharedLab = panel.Tour !== undefined
   const allThreads = useMemo(() => {
-    const threads = groupIntoThreads(withLocalTimes(withoutPicturesOfOthers(chat.timeline, speaker.user), language))
+    const timeline = withLocalTimes(withoutPicturesOfOthers(chat.timeline, speaker.user), language)
+    const threads = withoutTakenSteps(groupIntoThreads(timeline))
     return isSharedLab ? withApproverButton(threads, user, strings.speakAs) : threads
   }, [chat.timeline, speaker.user, language, isSharedLab])
   const thread = route.thread === undefined ? undefined : findThread(allThreads, route.thread)

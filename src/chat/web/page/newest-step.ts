@@ -1,14 +1,14 @@
 /**
- * Chooses the one button that the web chat highlights.
+ * Chooses the one button that the web chat highlights, and removes the buttons of steps that have been taken.
  *
  * Many cards have a main button, and they stay in the list. If all of them were highlighted, a newcomer could not tell
  * which one to press next.
  */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import { type Action, forPeople, lineOfAction } from '../../../core/message.ts'
+import { type Action, forPeople, lineOfAction, type State, withHiddenActions } from '../../../core/message.ts'
 import { listMessages } from './hooks/use-answers.ts'
-import type { Thread } from './timeline.ts'
+import { mapMessages, type Thread } from './timeline.ts'
 import type { ChatMessage } from './wire.ts'
 
 export interface NewestStep {
@@ -52,6 +52,27 @@ export function findNewestStep(threads: readonly Thread[]): NewestStep | undefin
     if (message.request && message.job) hasLaterChange = true
   }
   return undefined
+}
+
+const takingStates: ReadonlySet<State> = new Set(['queued', 'running', 'ok', 'warning'])
+
+/**
+ * Removes a card's next step if a later job runs that command and has not failed. The server removes only a button that
+ * was pressed, but the step can also be typed, or taken on another card.
+ */
+export function withoutTakenSteps(threads: Thread[]): Thread[] {
+  const laterCommands = new Set<string>()
+  const outdated = new Set<ChatMessage>()
+  for (const listed of listNewestFirst(threads)) {
+    const { nextStep, command, state } = listed.message
+    if (nextStep !== undefined && laterCommands.has(nextStep)) outdated.add(listed)
+    if (command !== undefined && takingStates.has(state)) laterCommands.add(command)
+  }
+
+  return mapMessages(threads, (listed) => {
+    const step = listed.message.actions?.[0]
+    return step && outdated.has(listed) ? { ...listed, message: withHiddenActions(listed.message, [step.id]) } : listed
+  })
 }
 
 /** Sorts by time, because a reply in an old thread can be newer than the last card of the channel. */

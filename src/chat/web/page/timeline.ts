@@ -117,3 +117,8 @@ export function withoutPicturesOfOthers(timeline: Timeline, user: string | undef
   const identity = `web:${user.trim().normalize('NFC').replace(/^web:/, '')}`
   return new Map([...timeline].filter(([, { onlyTo = identity }]) => onlyTo === identity))
 }
+
+/** Applies a change to the first message and the replies of each thread. */
+export function mapMessages(threads: readonly Thread[], change: (listed: ChatMessage) => ChatMessage): Thread[] {
+  return threads.map((thread) => ({ ...thread, card: change(thread.card), replies: thread.replies.map(change) }))
+}

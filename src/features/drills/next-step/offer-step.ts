@@ -116,7 +116,9 @@ export async function withNextStep<Card extends Answer>(
   if (!isRoleAtLeast(caller.role, roleToRequest(services.catalogue.commandAt(step.path)))) return card
 
   const jobs = await services.work.listUnfinished(cluster, (job) => job.path === step.path && job.card !== ownCard)
-  return jobs.length === 0 ? withMainButton(card, createButton(step, context)) : card
+  if (jobs.length > 0) return card
+
+  return { ...withMainButton(card, createButton(step, context)), nextStep: step.path }
 }
 
 async function offerAfter<Card extends Answer>(
