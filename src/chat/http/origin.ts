@@ -28,7 +28,9 @@ export function isPublicHost(host: string, publicUrl: string | undefined): boole
 /** Whether an `Origin` is that of the page under this `Host` or under the public address. */
 export function isOurOrigin(origin: string, host: string, publicUrl: string | undefined): boolean {
   if (publicUrl !== undefined && origin === new URL(publicUrl).origin) return true
-  // The public `Host` may have lost its port, and a page on another port of that name is another site.
-  if (isPublicHost(host, publicUrl)) return false
+
+  // If a proxy has removed the port from the public `Host`, a page on the default port would match. It is another site.
+  const isRewritten = isPublicHost(host, publicUrl) && host.toLowerCase() !== new URL(publicUrl!).host
+  if (isRewritten) return false
   return origin === `http://${host}` || origin === `https://${host}`
 }

@@ -7,7 +7,9 @@
 /** Returns the path of the public address without a trailing slash: `/quorum`, or an empty string if it has none. */
 export function getPublicPath(publicUrl: string | undefined): string {
   if (publicUrl === undefined) return ''
-  return new URL(publicUrl).pathname.replace(/\/+$/, '')
+
+  const segments = new URL(publicUrl).pathname.split('/').filter((segment) => segment !== '')
+  return segments.map((segment) => `/${segment}`).join('')
 }
 
 /**

@@ -46,12 +46,15 @@ function getCookieNames(publicUrl: string | undefined): { secure: string; plain:
 
 /** The session cookie of a request. At the public https address only the one with the prefix counts. */
 export function sessionCookie(c: Context, publicUrl: string | undefined): string | undefined {
-  const cookieNames = getCookieNames(publicUrl)
-  const secureCookie = getCookie(c, cookieNames.secure)
+  // Sessions of Quorum 0.5.0 and earlier have the names without a path.
+  const readCookie = (kind: 'secure' | 'plain'): string | undefined =>
+    getCookie(c, getCookieNames(publicUrl)[kind]) ?? getCookie(c, getCookieNames(undefined)[kind])
+
+  const secureCookie = readCookie('secure')
   if (secureCookie !== undefined) return secureCookie
 
   const isPublic = isSecure(publicUrl) && isPublicHost(c.req.header('host') ?? '', publicUrl)
-  return isPublic ? undefined : getCookie(c, cookieNames.plain)
+  return isPublic ? undefined : readCookie('plain')
 }
 
 const isSecure = (publicUrl: string | undefined) => publicUrl?.startsWith('https://') === true
