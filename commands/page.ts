@@ -67,8 +67,9 @@ const text = defineTexts({
       noOncall: 'Nobody is on call.',
       how: 'To page somebody and say why, write `page NAME` and the reason.',
       handOver: 'Hand over to {person}',
+      incident: 'Incident',
       whichIncident: 'Which incident do you want to hand over?',
-      toWhom: 'Who should take over: {title}?',
+      toWhom: 'Who should take over?',
       howHandover: 'They are paged, and the incident stays yours until they accept.',
       noOperators: 'Quorum knows no other operator by name. To name one, write `page NAME handover:true`.',
     },
@@ -90,8 +91,9 @@ const text = defineTexts({
       noOncall: 'Nadie está de guardia.',
       how: 'Para avisar a alguien y decirle por qué, escribe `page NAME` y el motivo.',
       handOver: 'Traspasar a {person}',
+      incident: 'Incidente',
       whichIncident: '¿Qué incidente quieres traspasar?',
-      toWhom: '¿Quién debe asumir: {title}?',
+      toWhom: '¿Quién debe asumir el incidente?',
       howHandover: 'Recibirá un aviso, y el incidente sigue a tu cargo hasta que acepte.',
       noOperators: 'Quorum no conoce por nombre a otro operador. Para indicar uno, escribe `page NAME handover:true`.',
     },
@@ -306,8 +308,9 @@ async function offerOperators(context: Context, incident: Incident) {
   }
 
   return answer({
-    title: translate('toWhom', { title: writeTitle(incident, caller.language, context) }),
+    title: translate('toWhom'),
     text: translate(actions.length > 0 ? 'howHandover' : 'noOperators'),
+    fields: [{ name: translate('incident'), value: writeTitle(incident, caller.language, context) }],
     actions,
   })
 }

@@ -103,7 +103,7 @@ test('during an incident the request pages an admin, and only once', async () =>
   expect(refusal.text).toBe('An incident is open, so "Ask an admin" pages admin.')
   const { reply } = await harness.click(refusal.key, 'run.ask.admin')
   expect(reply?.title).toBe('Paging admin: not acknowledged yet')
-  expect(harness.pages.sent[0]?.request.text).toContain('node reboot pve3. My request is in web:general')
+  expect(harness.pages.sent[0]?.request.text).toContain('node reboot pve3. My request is in the channel.')
   expect((await ask('node reboot pve3', 'operator')).title).toMatch(/already asked/)
 
   const laterMs = Date.now() + 20 * 60_000

@@ -44,7 +44,7 @@ const texts = defineTexts({
     repeated: 'You have already asked for this, so nobody is asked again',
     urgent: 'If it is urgent, call them too.',
     silent: 'It notifies nobody. If it is urgent, call them too.',
-    pageReason: 'I need the role {role} for: {line}. My request is in {channel}.',
+    pageReason: 'I need the role {role} for: {line}. My request is in the channel.',
     pageReasonDirect: 'I need the role {role} for: {line}. My request went to {who} as a direct message.',
     notPaged: 'No page was sent to {person}, who may have been paged too often just now. If it is urgent, call them.',
   },
@@ -60,7 +60,7 @@ const texts = defineTexts({
     repeated: 'Ya pediste esto, así que no se vuelve a pedir',
     urgent: 'Si es urgente, llama también por teléfono.',
     silent: 'No genera ninguna notificación. Si es urgente, llama también por teléfono.',
-    pageReason: 'Necesito el rol {role} para: {line}. Mi solicitud está en {channel}.',
+    pageReason: 'Necesito el rol {role} para: {line}. Mi solicitud está en el canal.',
     pageReasonDirect: 'Necesito el rol {role} para: {line}. Mi solicitud fue a {who} como mensaje directo.',
     notPaged:
       'No se avisó a {person}, que quizá acaba de recibir demasiados avisos. Si es urgente, llama por teléfono.',
@@ -266,7 +266,7 @@ async function ask(
 
   const shortLine = line.length > maxPagedLineLength ? `${line.slice(0, maxPagedLineLength)}…` : line
   const reasonTemplate = kind === 'direct' ? labels.pageReasonDirect : labels.pageReason
-  const reason = interpolate(reasonTemplate, { role, line: shortLine, channel: target, who })
+  const reason = interpolate(reasonTemplate, { role, line: shortLine, who })
   try {
     await sendPage({ ...page, text: reason }, refusal, clicked, locale, services)
   } catch (error) {

@@ -271,6 +271,7 @@ function listResponseFields(incident: Incident, context: RenderContext): Field[]
   const notifications = listNewestNotifications(incident)
   const value = notifications.map((notification) => notificationText(notification, context)).join('\n')
   const short = notifications.map((notification) => plainNotificationText(notification, context)).join('\n')
+  // Before a shutdown on battery, the channel must see whether anybody was woken.
   const notified = isPowerCut(incident)
     ? buildOncallField(incident, value, context)
     : asDetail({ name: labels.told, value })

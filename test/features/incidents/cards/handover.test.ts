@@ -134,12 +134,12 @@ test.each([
 })
 
 test('a name that fits nobody leads to the choice of colleagues', async () => {
-  expect((await harness.say('page nobody handover:true')).title).toBe('Who should take over: Node pve3 offline?')
+  expect((await harness.say('page nobody handover:true')).title).toBe('Who should take over?')
 })
 
 test("of several incidents it takes the sender's own, or asks by title", async () => {
   harness.incidents.begin('i-000002', { kind: 'node.lost', node: 'pve2' })
-  expect((await harness.say('page handover:true')).title).toContain('pve3')
+  expect((await harness.say('page handover:true')).fields?.[0]?.value).toBe('Node pve3 offline')
 
   await harness.say('incident ack i-000002')
   const { actions = [] } = await harness.say('page admin handover:true')

@@ -2,8 +2,9 @@
  * Stores pages (one person waking another) in Redis, and limits how often somebody can be paged.
  *
  * Each page is a hash with one signed field for each fact: the request, each delivery result, the acknowledgement and
- * a handover's outcome. Fields are only added, so processes never conflict and the first acknowledgement wins. A request
- * whose id is already stored is admitted again without counting against the limit, which makes it safe to repeat after a crash.
+ * a handover's outcome. Fields are only added, so processes never conflict and the first acknowledgement wins. A
+ * request whose id is already stored is admitted again without counting against the limit, which makes it safe to
+ * repeat after a crash.
  */
 import type { Keyspace } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
