@@ -3,20 +3,67 @@ import { z } from 'zod'
 import { parseExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { readAllSnapshots } from '../../src/cluster/guests/snapshots/all-snapshots.ts'
+import { type AllSnapshots, readAllSnapshots } from '../../src/cluster/guests/snapshots/all-snapshots.ts'
 import { joinFirstNames } from '../../src/core/cards/name-list.ts'
-import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { readResources } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { describeReason, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { redact } from '../../src/core/redact.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import type { GuestSnapshot } from '../../src/proxmox/port.ts'
 
 const maxRows = 500
 const maxNamedGuests = 5
+
+const args = z.object({ guest: arg.guest().optional(), older: arg.lifetime().optional() })
+
+const text = defineTexts({
+  en: {
+    summary: 'List snapshots',
+    args: { guest: 'Name or VMID. Default: all guests', older: 'Only those older than this, such as 7d' },
+    strings: {
+      title: 'Snapshots of {guest}: {count}',
+      allTitle: 'Snapshots in {cluster}: {count}',
+      containersTitle: 'Snapshots of containers in {cluster}: {count}',
+      older: '{title} older than {age}',
+      incomplete: '{title}; {count} guests unknown',
+      unread: 'Unknown for {guests}: {reason}',
+      skipped:
+        'The cluster is too large to read at once, so {count} guests were left out. Name a guest, or see the old snapshots of all: `/pve health snapshots`',
+      more: 'Only the oldest {count} are shown.',
+      guest: 'Guest',
+      age: 'Age',
+      taken: 'Taken',
+      description: 'Description',
+      next: 'To go back: `/pve vm rollback {vmid} {name}`\nTo delete: `/pve vm delsnapshot {vmid} {name}`',
+    },
+  },
+  es: {
+    summary: 'Listar los snapshots',
+    args: { guest: 'Nombre o VMID. Por defecto: todos los guests', older: 'Solo los de más de este tiempo, como 7d' },
+    strings: {
+      title: 'Snapshots de {guest}: {count}',
+      allTitle: 'Snapshots en {cluster}: {count}',
+      containersTitle: 'Snapshots de contenedores en {cluster}: {count}',
+      older: '{title} de más de {age}',
+      incomplete: '{title}; {count} guests desconocidos',
+      unread: 'Se desconocen los de {guests}: {reason}',
+      skipped:
+        'El clúster es demasiado grande para leerlo de una vez, así que se omitió a {count} guests. Nombra un guest, o mira los snapshots viejos de todos: `/pve health snapshots`',
+      more: 'Solo se muestran los {count} más viejos.',
+      guest: 'Guest',
+      age: 'Antigüedad',
+      taken: 'Creado',
+      description: 'Descripción',
+      next: 'Para revertir: `/pve vm rollback {vmid} {name}`\nPara eliminar: `/pve vm delsnapshot {vmid} {name}`',
+    },
+  },
+})
+
+type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 export default defineCommand({
   also: ['ct'],
@@ -25,51 +72,10 @@ export default defineCommand({
   risk: 'reads',
   pools: 'shown',
   permissions: [readPermissions.guests, readPermissions.nodes],
-  args: z.object({ guest: arg.guest().optional(), older: arg.lifetime().optional() }),
+  args,
   positionals: ['guest'],
   mainArguments: ['guest', 'older'],
-  text: {
-    en: {
-      summary: 'List snapshots',
-      args: { guest: 'Name or VMID. Default: all guests', older: 'Only those older than this, such as 7d' },
-      strings: {
-        title: 'Snapshots of {guest}: {count}',
-        allTitle: 'Snapshots in {cluster}: {count}',
-        containersTitle: 'Snapshots of containers in {cluster}: {count}',
-        older: '{title} older than {age}',
-        incomplete: '{title}; {count} guests unknown',
-        unread: 'Unknown for {guests}: {reason}',
-        skipped:
-          'The cluster is too large to read at once, so {count} guests were left out. Name a guest, or see the old snapshots of all: `/pve health snapshots`',
-        more: 'Only the oldest {count} are shown.',
-        guest: 'Guest',
-        age: 'Age',
-        taken: 'Taken',
-        description: 'Description',
-        next: 'To go back: `/pve vm rollback {vmid} {name}`\nTo delete: `/pve vm delsnapshot {vmid} {name}`',
-      },
-    },
-    es: {
-      summary: 'Listar los snapshots',
-      args: { guest: 'Nombre o VMID. Por defecto: todos los guests', older: 'Solo los de más de este tiempo, como 7d' },
-      strings: {
-        title: 'Snapshots de {guest}: {count}',
-        allTitle: 'Snapshots en {cluster}: {count}',
-        containersTitle: 'Snapshots de contenedores en {cluster}: {count}',
-        older: '{title} de más de {age}',
-        incomplete: '{title}; {count} guests desconocidos',
-        unread: 'Se desconocen los de {guests}: {reason}',
-        skipped:
-          'El clúster es demasiado grande para leerlo de una vez, así que se omitió a {count} guests. Nombra un guest, o mira los snapshots viejos de todos: `/pve health snapshots`',
-        more: 'Solo se muestran los {count} más viejos.',
-        guest: 'Guest',
-        age: 'Antigüedad',
-        taken: 'Creado',
-        description: 'Descripción',
-        next: 'Para revertir: `/pve vm rollback {vmid} {name}`\nPara eliminar: `/pve vm delsnapshot {vmid} {name}`',
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(snapshots|list snapshot|which snapshot) of {guest}',
@@ -89,90 +95,112 @@ export default defineCommand({
     { input: 'vm snapshots older:7d', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, path, signal } = context
-    const strings = services.strings[caller.language]
-
-    // A node writes the time of a snapshot, so the age is measured with the cluster's clock if that can be read.
-    const needsAge = args.guest === undefined || args.older !== undefined
-    const clock = needsAge ? await observe(proxmox.nodeTime('localhost', { signal })) : undefined
-    const nowSeconds = clock?.isKnown ? clock.value : Date.now() / 1000
-    const isListed = ({ takenAt }: GuestSnapshot): boolean =>
-      args.older === undefined || nowSeconds - takenAt > args.older
-    const withAge = (title: string): string =>
-      args.older === undefined ? title : translate('older', { title, age: formatDuration(args.older) })
-    const formatTime = (seconds: number | undefined) => (seconds ? timestampMarkup(seconds * 1000, caller) : '')
-
-    if (args.guest === undefined) return answer(await listForAllGuests())
-
-    const { guest } = await readGuest(proxmox, args.guest, cluster, signal)
-    const snapshots = (await proxmox.snapshots(guest, { signal })).filter(isListed).toReversed()
-
-    const title = withAge(translate('title', { guest: guestTitle(guest), count: snapshots.length }))
-    const [newest] = snapshots
-    if (!newest) return answer({ title, actions: [guestButton('vm snapshot', guest.vmid, strings)] })
-
-    return answer({
-      title,
-      text: translate('next', { vmid: guest.vmid, name: newest.name }),
-      table: {
-        columns: [
-          strings.labels.name,
-          translate('taken'),
-          strings.labels.memory,
-          strings.guests.expires,
-          translate('description'),
-        ],
-        rows: snapshots.map(({ name, takenAt, hasMemory, description }) => [
-          name,
-          formatTime(takenAt),
-          hasMemory ? strings.common.yes : strings.common.no,
-          formatTime(parseExpiry(description)),
-          redact(withExpiry(description, undefined).slice(0, 255)),
-        ]),
-      },
-    })
-
-    async function listForAllGuests(): Promise<Answer> {
-      const { guests: all, nodes } = await readResources(proxmox, signal)
-      const isForContainers = path.startsWith('ct')
-      const guests = all.filter(({ kind, template }) => !template && (kind === 'lxc' || !isForContainers))
-      const { snapshots, unread, skippedCount } = await readAllSnapshots(proxmox, { guests, nodes }, signal)
-      const listed = snapshots.filter(({ snapshot }) => isListed(snapshot))
-
-      const notes: string[] = []
-      const causes = unread.map(({ reason }) => describeReason(reason, caller.language))
-      for (const reason of new Set(causes)) {
-        const names = unread.filter((_, index) => causes[index] === reason).map(({ guest }) => guest.name)
-        notes.push(translate('unread', { guests: joinFirstNames(names, caller.language, maxNamedGuests), reason }))
-      }
-      if (skippedCount > 0) notes.push(translate('skipped', { count: skippedCount }))
-      if (listed.length > maxRows) notes.push(translate('more', { count: maxRows }))
-
-      const title = withAge(
-        translate(isForContainers ? 'containersTitle' : 'allTitle', { cluster, count: listed.length }),
-      )
-      const unknownCount = unread.length + skippedCount
-      const card: Answer = { title }
-      if (unknownCount > 0) {
-        card.title = translate('incomplete', { title, count: unknownCount })
-        card.state = 'warning'
-      }
-      if (notes.length > 0) card.text = notes.join('\n')
-      if (listed.length === 0) return card
-
-      const leading = [translate('guest'), strings.labels.name, translate('age')]
-      const rows = listed
-        .slice(0, maxRows)
-        .map(({ guest, snapshot: { name, takenAt, description } }) => [
-          String(guest.vmid),
-          guest.name,
-          name,
-          takenAt ? formatDuration(nowSeconds - takenAt) : strings.common.unknown,
-          formatTime(takenAt),
-          formatTime(parseExpiry(description)),
-        ])
-      card.table = tableOf(['VMID', ...leading, translate('taken'), strings.guests.expires], rows, leading)
-      return card
-    }
+    const { guest } = context.args
+    return answer(guest === undefined ? await listForAllGuests(context) : await listForGuest(context, guest))
   },
 })
+
+async function listForGuest(context: Context, typedGuest: string): Promise<Answer> {
+  const { args, proxmox, cluster, translate, services, caller, signal } = context
+  const strings = services.strings[caller.language]
+
+  const { guest } = await readGuest(proxmox, typedGuest, cluster, signal)
+  let snapshots = (await proxmox.snapshots(guest, { signal })).toReversed()
+  if (args.older !== undefined) {
+    const latestSeconds = (await readNowSeconds(context)) - args.older
+    snapshots = snapshots.filter(({ takenAt }) => takenAt < latestSeconds)
+  }
+
+  const title = withAgeLimit(translate('title', { guest: guestTitle(guest), count: snapshots.length }), context)
+  const [newest] = snapshots
+  if (!newest) return { title, actions: [guestButton('vm snapshot', guest.vmid, strings)] }
+
+  return {
+    title,
+    text: translate('next', { vmid: guest.vmid, name: newest.name }),
+    table: {
+      columns: [
+        strings.labels.name,
+        translate('taken'),
+        strings.labels.memory,
+        strings.guests.expires,
+        translate('description'),
+      ],
+      rows: snapshots.map(({ name, takenAt, hasMemory, description }) => [
+        name,
+        formatTime(takenAt, context),
+        hasMemory ? strings.common.yes : strings.common.no,
+        formatTime(parseExpiry(description), context),
+        redact(withExpiry(description, undefined).slice(0, 255)),
+      ]),
+    },
+  }
+}
+
+async function listForAllGuests(context: Context): Promise<Answer> {
+  const { args, proxmox, cluster, translate, services, caller, path, signal } = context
+  const strings = services.strings[caller.language]
+
+  const { guests: allGuests, nodes } = await readResources(proxmox, signal)
+  const isForContainers = path.startsWith('ct')
+  const guests = allGuests.filter(({ kind, template }) => !template && (kind === 'lxc' || !isForContainers))
+  const reading = await readAllSnapshots(proxmox, { guests, nodes }, signal)
+
+  const nowSeconds = await readNowSeconds(context)
+  const listed = reading.snapshots.filter(
+    ({ snapshot }) => args.older === undefined || nowSeconds - snapshot.takenAt > args.older,
+  )
+
+  const heading = translate(isForContainers ? 'containersTitle' : 'allTitle', { cluster, count: listed.length })
+  const card: Answer = { title: withAgeLimit(heading, context) }
+  const unknownCount = reading.unread.length + reading.skippedCount
+  if (unknownCount > 0) {
+    card.title = translate('incomplete', { title: card.title, count: unknownCount })
+    card.state = 'warning'
+  }
+
+  const notes = describeUnreadGuests(reading, context)
+  if (listed.length > maxRows) notes.push(translate('more', { count: maxRows }))
+  if (notes.length > 0) card.text = notes.join('\n')
+  if (listed.length === 0) return card
+
+  const leading = [translate('guest'), strings.labels.name, translate('age')]
+  const rows = listed
+    .slice(0, maxRows)
+    .map(({ guest, snapshot: { name, takenAt, description } }) => [
+      String(guest.vmid),
+      guest.name,
+      name,
+      takenAt ? formatDuration(nowSeconds - takenAt) : strings.common.unknown,
+      formatTime(takenAt, context),
+      formatTime(parseExpiry(description), context),
+    ])
+  card.table = tableOf(['VMID', ...leading, translate('taken'), strings.guests.expires], rows, leading)
+  return card
+}
+
+/** Returns one sentence for each reason why guests were not read. */
+function describeUnreadGuests({ unread, skippedCount }: AllSnapshots, { translate, caller }: Context): string[] {
+  const reasons = unread.map(({ reason }) => describeReason(reason, caller.language))
+  const sentences = [...new Set(reasons)].map((reason) => {
+    const names = unread.filter((_, index) => reasons[index] === reason).map(({ guest }) => guest.name)
+    return translate('unread', { guests: joinFirstNames(names, caller.language, maxNamedGuests), reason })
+  })
+
+  if (skippedCount > 0) sentences.push(translate('skipped', { count: skippedCount }))
+  return sentences
+}
+
+/** A node writes the time of a snapshot, so ages are measured with the cluster's clock if that can be read. */
+async function readNowSeconds({ proxmox, signal }: Context): Promise<number> {
+  const clock = await observe(proxmox.nodeTime('localhost', { signal }))
+  return clock.isKnown ? clock.value : Date.now() / 1000
+}
+
+function withAgeLimit(title: string, { args, translate }: Context): string {
+  return args.older === undefined ? title : translate('older', { title, age: formatDuration(args.older) })
+}
+
+function formatTime(seconds: number | undefined, { caller }: Context): string {
+  return seconds ? timestampMarkup(seconds * 1000, caller) : ''
+}

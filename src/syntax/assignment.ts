@@ -48,10 +48,10 @@ export interface ReadArguments {
 }
 
 /** `--key=value` or `--key`; chat clients turn two hyphens into a dash. */
-const optionPattern = /^(?:--|—|–)([a-záéíóú][\wáéíóúñ-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
+const optionPattern = /^(?:--|—|–)([a-záéíóú][\wáéíóúüñ-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
 const isOption = ({ text, quoted }: Token): boolean => !quoted && optionPattern.test(text)
 
-const pairPattern = /^([a-záéíóú][\wáéíóúñ-]*)\p{Cf}*[:=]([\s\S]*)$/iu
+const pairPattern = /^([a-záéíóú][\wáéíóúüñ-]*)\p{Cf}*[:=]([\s\S]*)$/iu
 /** In `almacenamiento:iso/a.iso`, the Spanish word is the name of a storage. */
 const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d{3,})\//
 

@@ -136,7 +136,9 @@ function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Candidate | 
   if (alone) {
     const isAboutAll =
       asksForSubjectPattern.test(normalizeWord(text)) || words.some((word) => hasTerm(word, 'cluster', 'all', 'node'))
-    return !alone.isChange && !isAboutAll && continuationPattern.test(normalizeWord(text))
+    // Somebody who looks for old snapshots does not know yet which guests have them.
+    const isSearch = 'older' in alone.values || words.some(({ term }) => term === 'old')
+    return !alone.isChange && !isAboutAll && !isSearch && continuationPattern.test(normalizeWord(text))
   }
 
   const { candidates, hasUnknownWords } = reader.interpret(text)

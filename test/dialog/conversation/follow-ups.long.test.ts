@@ -141,6 +141,8 @@ test.each([
   ['@test1 por qué?', 'why test1'],
   ['does web1 have snapshots? / what about db1', 'vm snapshots db1'],
   ['is web1 up / any snapshots?', 'vm snapshots web1'],
+  ['is web1 up / show snapshots older than 7 days', 'vm snapshots older:7d'],
+  ['is web1 up / list its snapshots older than 7 days', 'vm snapshots web1 older:7d'],
   ['is web1 up / and its backups?', 'backup list web1'],
   ['is web1 up / where is it running', 'vm show web1'],
   ['is web1 up / list vms', 'vm list'],
