@@ -290,8 +290,10 @@ async function planStoredFile(
       return { name, compression: unpacking.compression }
     case 'needs-newer-version':
       throw downloadError('unpacking-too-new', { ending: unpacking.ending, needed: unpacking.needed })
-    default:
-      throw downloadError(unpacking.kind, { ending: unpacking.ending })
+    case 'packed-disk':
+      throw downloadError('packed-disk', { ending: unpacking.ending })
+    case 'unknown-packing':
+      throw downloadError('unknown-packing', { ending: unpacking.ending })
   }
 }
 

@@ -84,6 +84,7 @@ const rooms: Record<string, string[]> = {
     'src/cluster/guests/create/from-template',
     'src/cluster/guests/create/new-guest',
     'src/cluster/guests/create/provision',
+    'src/cluster/guests/create/stored-image',
   ],
   'commands/ceph/osd/replace': ['src/cluster/ceph/replace/safety'],
   'workers/ceph/ceph-setup': ['src/cluster/hosts/packages/install-packages'],

@@ -5,8 +5,8 @@
  * wanted size, and cloud-init sets the user, SSH key and address at the first start. A container template is an archive
  * of a root file system.
  *
- * If the node lacks an official image or a template, the plan includes its download. Nothing is changed here: the worker `guest-provision`
- * does that.
+ * If the node lacks an official image or a template, the plan includes its download. Nothing is changed here: the
+ * worker `guest-provision` does that.
  */
 
 import { type CommonPlanContext, type Plan, planJob } from '../../../core/command.ts'
