@@ -271,10 +271,14 @@ export function plainNotificationText(
   context: Pick<RenderContext, 'strings' | 'language'> & Partial<Pick<RenderContext, 'nameOf'>>,
 ): string {
   const { how, to, result, detail } = notification
-  if (isPushService(how) || detail !== undefined) return notificationText(notification, context)
-
   const texts = context.strings.incidents.toldPlainly
-  if (how === 'pager') return result === 'delivered' ? texts.pager : notificationText(notification, context)
+
+  if (how === 'pager' && result === 'delivered') {
+    // The detail of such a delivery is the action that was sent.
+    if (detail === 'acknowledge') return texts.pagerAcknowledged
+    return detail === 'resolve' ? texts.pagerResolved : texts.pager
+  }
+  if (how !== 'person' || detail !== undefined) return notificationText(notification, context)
 
   // A delivery is stored as `ana (slack)`, and a person without a name as their account.
   const [, person = to, platform] = /^(.*) \((slack|discord|web)\)$/.exec(to) ?? []
