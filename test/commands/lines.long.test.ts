@@ -84,7 +84,13 @@ const outsideOfChat: Record<string, string[]> = {
   'Quorum has no command that starts a service of a node': ['src/features/health/checks/services.ts'],
   'no API replaces a disk of a ZFS pool': ['src/features/health/checks/zfs.ts'],
   'Quorum creates no replication jobs': ['no-replication'],
-  'the login to a new guest': ['src/cluster/guests/create/first-start.ts fields'],
+  'the login to a guest': ['src/cluster/guests/create/first-start.ts fields', 'src/cluster/guests/configured-login.ts'],
+  'no API activates the OSDs of a reinstalled node, or removes a monitor that has lost its data': [
+    'activateOsdsLine',
+    'removeMonitorEn',
+    'removeMonitorEs',
+    'src/cluster/nodes/membership/reinstall-texts.ts',
+  ],
   'no API repairs packages, shows a pinned kernel, or runs apt for a token': [
     'src/cluster/hosts/packages/texts.ts',
     'update-old-kernel',

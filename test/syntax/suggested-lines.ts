@@ -145,6 +145,8 @@ export function faultOf({ line, whole }: Suggested, catalogue: Catalogue): strin
   if (first?.text === 'quorum' && second && shell.has(second.text)) return undefined
   // With a script, `node` is Node.js and not the chat's group of commands.
   if (first?.text === 'node' && second && /\.m?js$/.test(second.text)) return undefined
+  // `ceph mon` is a command of Ceph's own tool, which has the same name as the chat's group.
+  if (first?.text === 'ceph' && second?.text === 'mon') return undefined
   if (!first) return 'is empty'
   const found = catalogue.findExact(tokens)
   if (!found) {
