@@ -30,10 +30,13 @@ async function start(cwd: string) {
   }
 }
 
+/** Redis appends to the increment, or before version 7 to its only file. */
+const isGrowingFile = (file: string) => /(?:incr|appendonly)\.aof$/.test(file)
+
 /** Leaves the file of Redis as a power cut can. */
 function appendZeros(cwd: string): void {
   const folder = join(cwd, '.quorum/redis')
-  const name = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find((file) => file.endsWith('.aof'))
+  const name = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find(isGrowingFile)
   appendFileSync(join(folder, name!), Buffer.alloc(4096))
 }
 
