@@ -15,6 +15,7 @@ import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { startWorker } from '../../../src/app/worker/worker.ts'
 import { answerCardKey } from '../../../src/core/cards/card-keys.ts'
+import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import type { Action, Message } from '../../../src/core/message.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
 import { StoredWork } from '../../../src/engine/jobs/own-work.ts'
@@ -41,6 +42,8 @@ const tickMs = 20
 const quietMs = 4
 const tickSeconds = 5
 const watchIntervalSeconds = 12
+/** The cluster's clock goes on between the start of a poll and the watcher's own reading of it. */
+const pollTimeSlackMs = 500
 /** The watcher calls a guest dead after 30 s, and needs some polls before and after. */
 const restSeconds = 60
 const endTimeoutMs = 45_000
@@ -144,6 +147,7 @@ export class Trial {
   readonly #events: EventLog<WatchState>
   readonly #closers: (() => Promise<unknown>)[] = []
   #watcher: Watcher | undefined
+  readonly #pollTimes: { labMs: number; realMs: number }[] = []
   #watchedAtSeconds = 0
   #requestCount = 0
   #answerCount = 0
@@ -187,6 +191,14 @@ export class Trial {
     const { recordCrypto } = this.#site.installation
     const runs = new Runs(this.#redis, prefix, recordCrypto)
     const expectations = new Expectations({ redis: this.#redis, prefix, recordCrypto, now: Date.now })
+    const append = this.#events.append.bind(this.#events)
+    this.#events.append = (lease, stored, state, events) =>
+      append(
+        lease,
+        stored,
+        state,
+        events.map((event) => this.#withRealBeginning(event)),
+      )
     this.#watcher = createWatcher({
       work: new StoredWork(runs, await loadCatalogue(), expectations),
       cluster: 'main',
@@ -199,6 +211,19 @@ export class Trial {
       warn: () => {},
     })
     for (let polls = 0; polls < 2; polls++) await this.#pass(watchIntervalSeconds)
+  }
+
+  /**
+   * Converts the beginning of an event to the real clock, by which jobs are dated. The watcher subtracts a duration
+   * from its real time, and here that duration is measured on the cluster's clock, which runs much faster.
+   */
+  #withRealBeginning(event: ClusterEvent): ClusterEvent {
+    const { seenAt, beganAt } = event
+    if (seenAt === undefined || beganAt === undefined) return event
+
+    const beganAtLabMs = this.#pollTimes.at(-1)!.labMs - (seenAt - beganAt)
+    const firstPoll = this.#pollTimes.find(({ labMs }) => labMs >= beganAtLabMs - pollTimeSlackMs)!
+    return { ...event, beganAt: firstPoll.realMs }
   }
 
   async #startProcesses(): Promise<void> {
@@ -220,6 +245,7 @@ export class Trial {
     if (clock.now() - this.#watchedAtSeconds < watchIntervalSeconds) return
 
     this.#watchedAtSeconds = clock.now()
+    this.#pollTimes.push({ labMs: this.#labTime(), realMs: Date.now() })
     await this.#watcher?.pollOnce()
   }
 
