@@ -201,7 +201,7 @@ test('a real power loss right after a drill pages, and the drill changes no earl
   await until(() => called('trigger') === 1, 'the pager')
   await setPower('pve1', 'on')
   // The thread of the incident ends with this line and with the verdict on the node, in either order.
-  const isEnd = ({ title }: Message) => title.endsWith(': resolve')
+  const isEnd = ({ title }: Message) => title === 'Notified the pager that it is resolved'
   const { message: earlier } = await world.chat.card(isEnd, 'the end of the incident', 'ops')
   await world.waitUntilHealthy()
   const ofEarlier = async () => (await incidentMessages()).filter(({ incident }) => incident === earlier.incident)
