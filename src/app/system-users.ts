@@ -26,8 +26,8 @@ process.setuid(Number(uid))
 try { fs.accessSync(path, fs.constants.R_OK) } catch (error) { console.log(error.code) }`
 
 /**
- * Tests whether another user may read a file. A child process tries it as that user, so that groups, ACLs and the folders
- * above the file all count. Only root can change its user; anybody else gets `unknown`.
+ * Tests whether another user may read a file. A child process tries it as that user, so that groups, ACLs and the
+ * folders above the file all count. Only root can change its user; anybody else gets `unknown`.
  */
 export function testReadAccess(path: string, uid: number): 'allowed' | 'denied' | 'unknown' {
   if (getOwnUid() !== 0) return 'unknown'

@@ -1,6 +1,6 @@
 /**
- * Installs the servers of long tests that the package managers of systems lack, or have in another version. They come from
- * conda-forge, and each gets a folder of its own in `node_modules/.cache`.
+ * Installs the servers of long tests that the package managers of systems lack, or have in another version. They come
+ * from conda-forge, and each gets a folder of its own in `node_modules/.cache`.
  */
 import { spawnSync } from 'node:child_process'
 import { rmSync } from 'node:fs'

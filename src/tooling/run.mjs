@@ -54,7 +54,8 @@ async function main([name = '', ...args]) {
   // Both end before either's error is thrown, so that it is the last thing printed.
   await Promise.allSettled(installs)
   await Promise.all(installs)
-  // This comes second, because programs from conda-forge are kept in node_modules, which installing the packages empties.
+  // This comes second, because programs from conda-forge are kept in node_modules, which installing the packages
+  // empties.
   for (const program of command.optional ?? []) await tryToInstallProgram(program)
 
   await build()

@@ -48,7 +48,8 @@ export function describeConfiguredLogin(facts: Facts, reported: readonly string[
   const user = config.ciuser
   if (user === undefined || guest.template || !reachesCloudInit(facts, 'user')) return fields
 
-  // An agent also reports addresses that are useless outside the guest, such as Docker's, so the login never uses those.
+  // An agent also reports addresses that are useless outside the guest, such as Docker's, so the login never uses
+  // those.
   const address = configured.find((candidate) => reported.length === 0 || reported.includes(candidate))
   const isWindows = config.ostype?.startsWith('w') === true
   if (address === undefined || isWindows) return [...fields, { name: labels.user, value: user }]

@@ -1,5 +1,6 @@
 /**
- * Decides whether a download must be unpacked, and whether Proxmox can do that. `storage download` and blueprints use it.
+ * Decides whether a download must be unpacked, and whether Proxmox can do that. `storage download` and blueprints use
+ * it.
  *
  * Proxmox saves whatever bytes it gets under the name that it is given, and no VM boots from a packed image. With the
  * parameter `compression` it unpacks the file first, but only for the content type `iso` and only four formats. It
@@ -73,7 +74,9 @@ export function decideUnpacking(url: URL, name: string, version: Version): Unpac
   return { kind: 'needs-newer-version', ending, needed: `${first.major}.${first.minor}` }
 }
 
-/** Returns the file that a URL names. Some sites have it elsewhere than at the end: `/a.iso.gz/download`, `?f=a.iso.gz`. */
+/**
+ * Returns the file that a URL names. Some sites have it elsewhere than at the end: `/a.iso.gz/download`, `?f=a.iso.gz`.
+ */
 function findSourceName(url: URL): string {
   const segments = url.pathname.split('/').map(decodeIfValid)
   const last = segments.at(-1) ?? ''

@@ -1,4 +1,6 @@
-/** Says which files and storages can be the source of a new VM's disk. Completion and `vm create` must agree on that. */
+/**
+ * Says which files and storages can be the source of a new VM's disk. Completion and `vm create` must agree on that.
+ */
 
 /** The endings of the files that Proxmox imports as a disk. It accepts them only in lower case. */
 export const diskImageEndings = ['.qcow2', '.raw', '.vmdk'] as const

@@ -170,8 +170,8 @@ function preferRecovery(decision: Decision, context: MatchContext): Decision {
 
   const meant = likeliestOf(decision)
   if (meant?.isChange && !meant.isIncomplete) {
-    // A node that is said to be dying may still let its guests migrate. If the sentence does not speak of the node at all,
-    // the command's refusal must first tell that it is offline.
+    // A node that is said to be dying may still let its guests migrate. If the sentence does not speak of the node at
+    // all, the command's refusal must first tell that it is offline.
     const isImpossible = dead.isNamed && (dead.isOffline || decision.verdict === 'partial')
     const needsLiveNode = ['vm start', 'vm migrate', 'node drain'].includes(meant.entry.file)
     if (!needsLiveNode || !isImpossible) return decision
@@ -326,7 +326,7 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
   if (isChange(match) && isLoneVerb(match, sentence)) return false
   const isAboutGuest = (word: Word) => word.thing?.guest && used.has(findLocation(word, sentence.words)!)
   if (isChange(match) && entry.group === 'node' && sentence.words.some(isAboutGuest)) return false
-  // A role in the team covers the whole cluster, which is more than a sentence about one guest or pool asks for.
+  // Rejects `team add` if the sentence names a guest or pool, because it would give a role on the whole cluster.
   const isLeftOver = (word: Word): boolean => !used.has(word) && !match.asides.has(word)
   if (entry.path === 'team add' && namesPartOfCluster(sentence.words.filter(isLeftOver))) return false
   if (entry.path === 'vm create' && !asksForNewVm(match, sentence)) return false

@@ -100,7 +100,7 @@ export async function preview(asked: Candidate, inexactLine: InexactLine): Promi
   }
 }
 
-/** Names the act and its subject, such as "Update pve2", for an offer that has no plan to take its title from. */
+/** Builds a title such as "Update pve2" from a command and its first argument. It is used if no plan gives a title. */
 function nameAct({ entry, values }: Candidate, language: Language, catalogue: Catalogue): string {
   const [subject = ''] = entry.command.positionals ?? []
   const named = values[subject] === undefined ? values : { [subject]: values[subject] }

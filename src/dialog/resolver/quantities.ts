@@ -72,7 +72,7 @@ export function labelQuantities(words: readonly Word[]): void {
   labelLargeAddition(words)
 }
 
-/** The number in "ubuntu 22.04" has the shape of a time of day, and is none. */
+/** Marks a version such as the one in "ubuntu 22.04" as an unknown word, because it would be read as the time 22:04. */
 function labelVersions(words: readonly Word[]): void {
   for (const [index, word] of words.entries()) {
     const isBesideImage = words[index - 1]?.thing?.kind === 'system' || words[index + 1]?.term === 'iso'
@@ -88,7 +88,9 @@ const longUnits = [
   { names: /^(?:years?|anos?)$/, days: 365 },
 ]
 
-/** Months and years have no fixed length, so they count as durations only in the age of a snapshot, which may be rough. */
+/**
+ * Months and years have no fixed length, so they count as durations only in the age of a snapshot, which may be rough.
+ */
 function labelLongAges(words: readonly Word[]): void {
   if (!words.some(({ term }) => term === 'snapshots')) return
 

@@ -36,8 +36,8 @@ export async function beginsWithSnapshot(folder: string): Promise<boolean> {
 }
 
 /**
- * Returns the arguments with which a server also tries a snapshot of a newer Redis. Valkey 9 then loads one that has only
- * the types of data that it knows, and refuses any other. Other servers would not start with this setting.
+ * Returns the arguments with which a server also tries a snapshot of a newer Redis. Valkey 9 then loads one that has
+ * only the types of data that it knows, and refuses any other. Other servers would not start with this setting.
  */
 export function listSnapshotArguments(binary: string): string[] {
   const server = findServer([binary])
@@ -45,7 +45,9 @@ export function listSnapshotArguments(binary: string): string[] {
   return canTryNewerFormat ? ['--rdb-version-check', 'relaxed'] : []
 }
 
-/** Has the running server rewrite its file, and waits for that. A failure is only a warning: the old file still works. */
+/**
+ * Has the running server rewrite its file, and waits for that. A failure is only a warning: the old file still works.
+ */
 export async function replaceSnapshot(folder: string, socketPath: string, warn: (line: string) => void): Promise<void> {
   await bestEffort(rewriteAof(socketPath), 'the file itself shows whether it was rewritten')
   if (!(await beginsWithSnapshot(folder))) return
@@ -66,7 +68,9 @@ async function rewriteAof(socketPath: string): Promise<void> {
   }
 }
 
-/** Explains a failed start if the server's log shows that another server wrote the data. Otherwise returns undefined. */
+/**
+ * Explains a failed start if the server's log shows that another server wrote the data. Otherwise returns undefined.
+ */
 export async function describeForeignData(folder: string, binary: string, log: string): Promise<string | undefined> {
   if (!foreignDataPattern.test(log)) return undefined
 

@@ -14,7 +14,10 @@ import type { Disturbance } from './disturbances.ts'
 import { rulesByKind } from './explained.ts'
 import type { ListedFinding } from './report.ts'
 
-/** The kinds that end with the job that explains them. Ceph's findings only refer to `ceph status`, which knows the jobs. */
+/**
+ * The kinds that end with the job that explains them. Ceph's findings only refer to `ceph status`, which knows the
+ * jobs.
+ */
 const passingKinds = [
   'version-behind',
   'reboot-pending',

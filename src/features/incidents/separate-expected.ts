@@ -169,7 +169,9 @@ function matchesChange(event: ClusterEvent, { kinds, nodes, guests, storages }: 
   )
 }
 
-/** Jobs stop daemons of Ceph and set its flags. No job means to cause any other check, such as a monitor's full disk. */
+/**
+ * Jobs stop daemons of Ceph and set its flags. No job means to cause any other check, such as a monitor's full disk.
+ */
 function isOwnFaultOfCeph({ kind, values }: ClusterEvent): boolean {
   if (kind !== 'ceph.unhealthy' || values?.item === undefined) return false
   return values.item !== 'OSDMAP_FLAGS' && !followsFromOutage(String(values.item))

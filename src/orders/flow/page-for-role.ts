@@ -70,7 +70,9 @@ export async function findRolePage(
   return person === undefined ? undefined : { person, incident: incident.id }
 }
 
-/** Returns the incident of the thread, or else the most urgent one. Planned maintenance is no reason to wake anybody. */
+/**
+ * Returns the incident of the thread, or else the most urgent one. Planned maintenance is no reason to wake anybody.
+ */
 async function findOpenIncident(cluster: string | undefined, asker: Conversation, services: DispatchServices) {
   const { alerts, incidents, oncall } = services
   const filter = { live: true, limit: maxIncidents }

@@ -20,7 +20,9 @@ export interface CephDaemon {
   command: 'start' | 'stop'
   commandAt: number
   lastSeenAt: number
-  /** Set when its node was installed anew and has no service for it. Ceph still reports the version that it last ran. */
+  /**
+   * Set when its node was installed anew and has no service for it. Ceph still reports the version that it last ran.
+   */
   lostWith?: CephPackages
 }
 

@@ -1,4 +1,6 @@
-/** A Ceph node loses its boot disk and is installed anew. Each story follows the steps on Quorum's card, in their order. */
+/**
+ * A Ceph node loses its boot disk and is installed anew. Each story follows the steps on Quorum's card, in their order.
+ */
 import { afterEach, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { setMonitorBlocked } from '../../../src/simulator/ceph/controls.ts'

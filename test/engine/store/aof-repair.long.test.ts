@@ -13,7 +13,9 @@ const encode = (...words: string[]): string =>
   `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
 const overwrite = encode('SET', 'new', 'overwritten')
 
-/** A killed server that has the key `old` in its base, and `new` in the commands after it. Earlier releases wrote `rdb`. */
+/**
+ * A killed server that has the key `old` in its base, and `new` in the commands after it. Earlier releases wrote `rdb`.
+ */
 async function crashRedis(base: 'aof' | 'rdb' = 'aof') {
   const dir = await mkdtemp(join(tmpdir(), "quorum ana's-"))
   const warnings: string[] = []

@@ -27,8 +27,8 @@ export interface Person {
   /** Presses a button: `button` is its custom_id, the beginning of it, or its label. */
   click(at: { user: string; message: DiscordMessage; button: string }): Promise<Delivery>
   /**
-   * Picks options, by their values, in the menu of a message. The menu keeps a person's pick until the message is edited,
-   * and Discord drops the same pick meanwhile (discord-api-docs, issues 3441 and 4801).
+   * Picks options, by their values, in the menu of a message. The menu keeps a person's pick until the message is
+   * edited, and Discord drops the same pick meanwhile (discord-api-docs, issues 3441 and 4801).
    */
   pick(at: { user: string; message: DiscordMessage; values: string[] }): Promise<Delivery | 'dropped'>
   /** The modal this person has in front. */

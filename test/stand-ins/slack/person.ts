@@ -27,8 +27,8 @@ export interface Person {
   /** Presses a button: `actionId` is its action_id, the beginning of it, or its label. A confirm dialog is confirmed. */
   click(at: { user: string; target: Target; actionId: string }): Promise<Delivery>
   /**
-   * Picks from a menu in a message (in a modal, `submit` with the value). A menu keeps a person's pick until its message
-   * is drawn again, and the same pick is dropped meanwhile. An overflow menu keeps none.
+   * Picks from a menu in a message (in a modal, `submit` with the value). A menu keeps a person's pick until its
+   * message is drawn again, and the same pick is dropped meanwhile. An overflow menu keeps none.
    */
   select(at: { user: string; target: Target; actionId: string; value: FieldValue }): Promise<Delivery | 'dropped'>
   /** Types into an external menu; `options` is what the bot offered. */

@@ -35,8 +35,8 @@ export function findCertificateProblems(config: Config, viewpoint: Viewpoint): C
 }
 
 /**
- * Returns the user as whom the bot runs: the owner of the data folder. Returns this process's user if there is no folder
- * yet, or if that user is not root and may write to it, as with a container's volume that belongs to root.
+ * Returns the user as whom the bot runs: the owner of the data folder. Returns this process's user if there is no
+ * folder yet, or if that user is not root and may write to it, as with a container's volume that belongs to root.
  */
 function findBotUser(dataDir: string): number {
   if (!existsSync(dataDir)) return getOwnUid()

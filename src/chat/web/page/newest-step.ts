@@ -32,7 +32,9 @@ export function useButtonClass(messageId: string): (action: Pick<Action, 'id' | 
   }
 }
 
-/** These buttons are red if the change is dangerous, but they are still the main button of their question. */
+/**
+ * The buttons that agree to a question. They are listed because a dangerous one has the style `danger`, not `primary`.
+ */
 const agreeingActions: ReadonlySet<string> = new Set(['confirm', 'approve', 'form.submit'])
 
 const isMainButton = ({ id, style }: Action): boolean => style === 'primary' || agreeingActions.has(id)
@@ -54,6 +56,7 @@ export function findNewestStep(threads: readonly Thread[]): NewestStep | undefin
   return undefined
 }
 
+/** A job in one of these states has done its step or is still going to. */
 const takingStates: ReadonlySet<State> = new Set(['queued', 'running', 'ok', 'warning'])
 
 /**

@@ -18,7 +18,9 @@ export interface Page {
   act(click: Click): Promise<ApiError | undefined>
   /** Puts a command into the input line without sending it. */
   suggest(text: string): void
-  /** Scrolls to the end of the messages. Call it when a line is sent, so that the line and its answer come into view. */
+  /**
+   * Scrolls to the end of the messages. Call it when a line is sent, so that the line and its answer come into view.
+   */
   scrollToNewest(): void
 }
 

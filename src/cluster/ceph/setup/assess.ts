@@ -41,7 +41,9 @@ function listKeptOsds({ osds, disks }: Survey): Survey['osds'] {
   )
 }
 
-/** Returns the OSDs that hold data now, those that return with a node that gets its packages again, and the new ones. */
+/**
+ * Returns the OSDs that hold data now, those that return with a node that gets its packages again, and the new ones.
+ */
 export function osdsAfter(survey: Survey, disks: ChosenDisk[]): SizedOsd[] {
   const nodesWithoutCeph = survey.nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
   const returning = listKeptOsds(survey).filter(({ node }) => nodesWithoutCeph.includes(node))

@@ -90,8 +90,8 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
 }
 
 /**
- * Builds the clone's description from the source's notes and this job's marker. Proxmox would copy the notes only if the
- * call had no description. The source's own marker and expiry date are dropped, or the clone would count as another
+ * Builds the clone's description from the source's notes and this job's marker. Proxmox would copy the notes only if
+ * the call had no description. The source's own marker and expiry date are dropped, or the clone would count as another
  * job's guest and expire with its source. Notes may hold passwords, so they are not stored in a step.
  */
 async function buildDescription(context: CloneContext, source: GuestRef): Promise<string> {

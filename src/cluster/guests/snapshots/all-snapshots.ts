@@ -9,7 +9,7 @@ import { observe, type Reason, unobserved } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestSnapshot, Proxmox, Resources } from '../../../proxmox/port.ts'
 
-/** As many as `health` reads while somebody waits for its answer. */
+/** Limits the requests of one command, so that its answer comes quickly. The command `health` has the same limit. */
 const maxGuests = 100
 
 export interface AllSnapshots {

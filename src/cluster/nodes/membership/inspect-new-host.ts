@@ -39,8 +39,8 @@ interface Request {
 
 /**
  * Finds out what the plan of a join can know about a host that was named in the chat. This is the only place where a typed
- * address makes Quorum connect before anybody has agreed, and it does so last: when nothing else refuses the join, or to
- * see whether an offline member was reinstalled.
+ * address makes Quorum connect before anybody has agreed, and it does so last: when nothing else refuses the join, or
+ * to see whether an offline member was reinstalled.
  * @throws UserError
  */
 export async function inspectNewHost(

@@ -129,7 +129,8 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
   const { text, button } = progress.state === 'finished' ? describeEnd() : describeStep(progress)
   const isOffer = progress.state === 'ready' && progress.number === 1
   const cardStep = findNewestStep(threads)
-  // An open question on a card comes before the tour's next step. At an approval, the tour's button leads to the answer.
+  // An open question on a card comes before the tour's next step. At an approval, the tour's button leads to the
+  // answer.
   const isQuestionOpen = cardStep?.kind === 'question' && progress.state !== 'approval'
   // Somebody who has not begun the tour is following the cards instead.
   const followsCards = isOffer && cardStep !== undefined

@@ -167,7 +167,9 @@ export class PageService implements Pages {
     if (page.request.isHandover) await this.#notifySender(page)
   }
 
-  /** Tells the sender of an acceptance or a long silence in a direct message, because an edited card notifies nobody. */
+  /**
+   * Tells the sender of an acceptance or a long silence in a direct message, because an edited card notifies nobody.
+   */
   async #notifySender(page: PageState): Promise<void> {
     const { outbox, cards, renderContextOf, now } = this.#options
     const { id, by, atMs } = page.request
