@@ -1,11 +1,12 @@
 /**
- * Keeps what a token may not see from counting as evidence.
+ * Detects when Proxmox's lists are incomplete because Quorum's API token is missing a privilege.
  *
- * Proxmox leaves guests, storages, bridges and more out of its lists without an error. To a token without `VM.Audit`, a node
- * full of frozen VMs looks empty and healthy. Only the token's permissions tell the two apart. So a card says that guests or
- * storages may be missing, a guard refuses, and "there is no such thing" comes with the name of the privilege.
+ * Proxmox silently omits the guests, storages, bridges and other entries that a token isn't allowed to see. Without
+ * `VM.Audit`, a node full of frozen VMs looks empty and healthy, and only the token's permissions reveal the
+ * difference. The functions here use those permissions to warn that entries may be missing, to fail safety checks that
+ * need a complete list, and to add the missing privilege to "not found" errors.
  *
- * `NoAccess` on a single guest or storage does not show in the token's permissions, so it is not detected.
+ * `NoAccess` on a single guest or storage doesn't show up in the token's permissions, so we can't detect it.
  */
 
 import type { Command, CommonPlanContext, Plan } from '../command.ts'
@@ -19,26 +20,31 @@ import type { ProxmoxPort } from '../ports.ts'
 type Permissions = Awaited<ReturnType<ProxmoxPort['permissions']>>
 type List = 'guests' | 'storages'
 
+/** A list that may be incomplete, and why. */
 export interface HiddenList {
   list: List
   reason: Reason
 }
 
-const lists: readonly List[] = ['guests', 'storages']
+const resourceLists: readonly List[] = ['guests', 'storages']
 
+/** The permissions that a token needs in order to see every entry of a list. */
 interface ListFilter {
-  /** The path of the list. Proxmox reports a deep one only if it has an ACL entry, so its parents follow. */
+  /**
+   * The ACL path of the list, followed by fallbacks such as its parents. Proxmox only reports the permissions for a
+   * deep path if that path has its own ACL entry.
+   */
   paths: readonly [string, ...string[]]
-  /** One of these is enough. */
+  /** Any one of these privileges is enough. */
   privileges: readonly [string, ...string[]]
-  /** With `list`, a privilege on the path itself shows all entries. */
+  /** Whether Proxmox checks the privilege on each entry, or just once on the list's own path. */
   checkedOn: 'entry' | 'list'
 }
 
 const filters = {
   guests: { paths: ['/vms'], privileges: readPermissions.guests.privileges, checkedOn: 'entry' },
   storages: { paths: ['/storage'], privileges: readPermissions.storages.privileges, checkedOn: 'entry' },
-  // Before 8.1, Proxmox reports the inherited privileges under `/pools`.
+  // Before version 8.1, Proxmox reports the inherited privileges under `/pools`.
   pools: { paths: ['/pool', '/pools'], privileges: ['Pool.Audit'], checkedOn: 'entry' },
   bridges: {
     paths: ['/sdn/zones/localnetwork', '/sdn/zones', '/sdn'],
@@ -52,7 +58,10 @@ const filters = {
 
 type FilteredList = keyof typeof filters
 
-/** A list is whole if its privilege propagates to the entries, and no role on a single one replaces it. */
+/**
+ * Returns the privilege that the token is missing to see the whole list, such as `VM.Audit (/vms)`, or `undefined` if
+ * nothing is missing.
+ */
 function findMissingPrivilege(permissions: Permissions, list: FilteredList): string | undefined {
   const { paths, privileges, checkedOn }: ListFilter = filters[list]
   const [listPath] = paths
@@ -60,22 +69,29 @@ function findMissingPrivilege(permissions: Permissions, list: FilteredList): str
   const describe = (path: string): string => `${privileges[0]} (${path})`
   if (checkedOn === 'list') return isGrantedOn(listPath) ? undefined : describe(listPath)
 
+  // The privilege must propagate from the list to its entries. Proxmox reports that as a truthy value.
   const nearestPath = paths.find((path) => path in permissions) ?? listPath
   const propagates = privileges.some((name) => permissions[nearestPath]?.[name])
   if (!propagates) return describe(listPath)
 
+  // A role on a single entry, such as `/vms/100`, replaces the inherited one and may not include the privilege.
   const withheldPath = Object.keys(permissions).find((path) => path.startsWith(`${listPath}/`) && !isGrantedOn(path))
   return withheldPath === undefined ? undefined : describe(withheldPath)
 }
 
+/** Returns which of the guest and storage lists a token with these permissions can't see in full. */
 export function findHiddenLists(permissions: Permissions): HiddenList[] {
-  return lists.flatMap((list): HiddenList[] => {
+  return resourceLists.flatMap((list): HiddenList[] => {
     const detail = findMissingPrivilege(permissions, list)
     return detail === undefined ? [] : [{ list, reason: { kind: 'privilege', detail } }]
   })
 }
 
-/** For a guard that rests on what these lists do not contain. @throws UserError `list-hidden` */
+/**
+ * Throws unless the token can see every entry of the `required` lists. Call this before a safety check that relies on
+ * something not being listed.
+ * @throws UserError `list-hidden`
+ */
 export async function requireWholeLists(
   proxmox: Pick<ProxmoxPort, 'permissions'>,
   required: readonly FilteredList[],
@@ -88,7 +104,7 @@ export async function requireWholeLists(
   }
 }
 
-/** For a card that shows these lists: a field if they may lack entries. */
+/** Returns a warning field for a card that displays the `shown` lists, or no fields if those lists are complete. */
 export async function describeHiddenEntries(
   { proxmox, caller, signal }: Pick<CommonPlanContext, 'proxmox' | 'caller' | 'signal'>,
   shown: readonly FilteredList[],
@@ -101,7 +117,7 @@ export async function describeHiddenEntries(
   return [{ name: label, value: interpolate(entries, { privileges }), tone: 'unknown' }]
 }
 
-/** The refusals which say that something does not exist, with the list in which it was looked for. */
+/** Maps the code of each "not found" error to the list that was searched. */
 const listsByAbsenceCode: Readonly<Record<string, FilteredList>> = {
   'unknown-guest': 'guests',
   'unknown-guest-near': 'guests',
@@ -125,8 +141,10 @@ const listsByAbsenceCode: Readonly<Record<string, FilteredList>> = {
 }
 
 /**
- * Adds `hiddenWithout`, the missing privilege, to a refusal which denies something that the token may just not see. Its code
- * and its next step stay, because the name is more often mistyped.
+ * Adds the missing privilege (`hiddenWithout`) to a "not found" error if the token may simply be unable to see the
+ * item. Any other error is returned unchanged.
+ *
+ * The error keeps its code and its suggested next step, because a mistyped name is the more likely cause.
  */
 export async function qualifyAbsence(proxmox: ProxmoxPort, error: unknown, signal: AbortSignal): Promise<unknown> {
   if (!(error instanceof UserError)) return error
@@ -138,17 +156,21 @@ export async function qualifyAbsence(proxmox: ProxmoxPort, error: unknown, signa
   return UserError.unchecked(error.code, { ...error.values, hiddenWithout }, { raw: error.raw, others: error.others })
 }
 
-/** A client whose list says what it lacks, in `hidden`. It reads the permissions once, so it serves one plan. */
+/**
+ * Wraps a client so that `resources()` reports incomplete lists, both in the `hidden` property of its result and by
+ * calling `onHidden`. The wrapper fetches the permissions only once, so create a new one for each plan.
+ */
 export function withHiddenLists(proxmox: ProxmoxPort, onHidden: (hidden: HiddenList[]) => void): ProxmoxPort {
-  let reading: Promise<Observed<Permissions>> | undefined
+  let permissionsRequest: Promise<Observed<Permissions>> | undefined
 
   const resources: ProxmoxPort['resources'] = async (options) => {
-    reading ??= observe(proxmox.permissions(options))
-    const [listed, permissions] = await Promise.all([proxmox.resources(options), reading])
+    permissionsRequest ??= observe(proxmox.permissions(options))
+    const [listed, permissions] = await Promise.all([proxmox.resources(options), permissionsRequest])
 
+    // If the permissions can't be fetched, assume that an empty list is hidden.
     const hidden = permissions.isKnown
       ? findHiddenLists(permissions.value)
-      : lists.filter((list) => listed[list].length === 0).map((list) => ({ list, reason: permissions.reason }))
+      : resourceLists.filter((list) => listed[list].length === 0).map((list) => ({ list, reason: permissions.reason }))
     if (hidden.length === 0) return listed
 
     onHidden(hidden)
@@ -157,7 +179,10 @@ export function withHiddenLists(proxmox: ProxmoxPort, onHidden: (hidden: HiddenL
   return new Proxy(proxmox, { get: (client, name) => (name === 'resources' ? resources : Reflect.get(client, name)) })
 }
 
-/** A command that acts on the guests that were named has found them, and claims nothing about the others. */
+/**
+ * Returns whether the command may draw conclusions from whole lists. If `pools` is an array, the command acts on guests
+ * that the user named. It has already found those and makes no claims about other guests.
+ */
 export const judgesWholeLists = ({ pools }: Command): boolean => !Array.isArray(pools)
 
 const en = {
@@ -179,7 +204,10 @@ const texts = defineTexts({
   },
 })
 
-/** Names the hidden lists on which the command depends. A green answer loses its colour, and its title, which is its verdict. */
+/**
+ * Adds a warning to the plan for each hidden list that the command depends on. An `ok` answer is downgraded to
+ * `warning` and gets a new title, because the original title states a conclusion that may be wrong.
+ */
 export function noteHiddenLists(
   plan: Plan,
   hidden: readonly HiddenList[],

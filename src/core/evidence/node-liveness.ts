@@ -1,27 +1,35 @@
 /**
- * Decides whether a node is up.
+ * Determines whether a node is up.
  *
- * Proxmox calls a node `offline` when it has left corosync, the cluster's membership service.
- * Such a node may still run its guests behind a broken cable, so only
- * a power device can show that it is off. A node is `unknown` while it sends no statistics, which is neither up nor gone:
- * `!isUp(node)` and `hasLeftCluster(node)` are different questions.
+ * Proxmox reports a node as `offline` when it has left corosync, the cluster's membership service. An offline node may
+ * just have a broken cable and still be running its guests, so only a power device can prove that it is off.
+ *
+ * Proxmox reports a node as `unknown` while it sends no statistics. In that state the node is neither up nor gone, so
+ * `!isUp(node)` is not the same as `hasLeftCluster(node)`.
  */
 import { bootLimitMs } from './node-boot.ts'
 
 export type Liveness = 'up' | 'no-api' | 'not-in-cluster' | 'powered-off' | 'unknown'
 
-/** What has been read about a node. A row of `/cluster/resources` or of `/cluster/status` fits as it is. */
+/** What we know about a node. A row from `/cluster/resources` or `/cluster/status` can be passed in directly. */
 export interface LivenessFacts {
-  /** Its status in `/cluster/resources`: `online`, `offline` or `unknown`. */
+  /** The node's status in `/cluster/resources`: `online`, `offline` or `unknown`. */
   status?: string | undefined
-  /** Whether `/cluster/status` has it as a member of corosync. This is newer than `status`. */
+  /** Whether `/cluster/status` lists the node as a corosync member. This is more up to date than `status`. */
   online?: boolean | undefined
-  /** What came of a request to the node itself. An error status is an answer, and only a running machine refuses a connection. */
+  /**
+   * The outcome of a request to the node itself. An HTTP error also counts as `answers`. `refuses` means that the
+   * connection was refused, which shows that the machine is running. `silent` means that there was no response.
+   */
   api?: 'answers' | 'refuses' | 'silent' | undefined
-  /** What its power device reports. */
+  /** The state reported by the node's power device. */
   power?: 'on' | 'off' | 'unknown' | undefined
 }
 
+/**
+ * Combines the available facts into one state. `no-api` means that the node is running but its API isn't responding. A
+ * power reading of `off` is ignored if the node reacted to a request.
+ */
 export function judgeLiveness({ status, online, api, power }: LivenessFacts): Liveness {
   const showsLife = api === 'answers' || api === 'refuses'
   if (power === 'off' && !showsLife) return 'powered-off'
@@ -38,7 +46,7 @@ export function judgeLiveness({ status, online, api, power }: LivenessFacts): Li
 
 export const isUp = (node: LivenessFacts): boolean => judgeLiveness(node) === 'up'
 
-/** Whether the node is certainly on: corosync counts it, or it has reacted to a request. */
+/** Returns whether the node is definitely running: it is a corosync member, or it reacted to a request. */
 export const isAlive = (liveness: Liveness): boolean => liveness === 'up' || liveness === 'no-api'
 
 export function hasLeftCluster(node: LivenessFacts): boolean {
@@ -50,30 +58,42 @@ type NamedNode = LivenessFacts & { name: string; uptime?: number | undefined }
 
 export const listUpNodes = (nodes: readonly NamedNode[]): string[] => nodes.filter(isUp).map(({ name }) => name)
 
-/** The names of the nodes that have left the cluster. */
+/** Returns the names of the nodes that have left the cluster. */
 export const listAbsentNodes = (nodes: readonly NamedNode[]): string[] =>
   nodes.filter(hasLeftCluster).map(({ name }) => name)
 
-/** The names of the nodes that are worth asking: those that are up, and those whose state is unknown. */
+/**
+ * Returns the names of the nodes that haven't left the cluster and so are worth querying, even if their state is
+ * unknown.
+ */
 export const listRemainingNodes = (nodes: readonly NamedNode[]): string[] =>
   nodes.filter((node) => !hasLeftCluster(node)).map(({ name }) => name)
 
-/** Whether the load of a node is current. An online node has none in its first seconds, or while its `pvestatd` hangs. */
+/**
+ * Returns whether the node's load statistics are current. An online node has none during its first few seconds, or
+ * while its `pvestatd` is hung.
+ */
 export const hasStatistics = (node: LivenessFacts & { maxMemory: number }): boolean => isUp(node) && node.maxMemory > 0
 
-/** For the answer of `/cluster/status`. A node that is in no cluster needs no votes, and counts as quorate. */
+/** Returns whether a `/cluster/status` response shows quorum. A standalone node needs no votes, so it is quorate. */
 export const hasQuorum = ({ cluster }: { cluster?: { quorate: boolean } | undefined }): boolean =>
   cluster?.quorate ?? true
 
 export const mayBeBooting = ({ uptime = 0 }: Pick<NamedNode, 'uptime'>): boolean => uptime * 1000 <= bootLimitMs
 
-/** An online node for a request that any can serve. One that has just booted comes last, since it votes before its API answers. */
+/**
+ * Picks an online node for a request that any node can handle. Prefers one that didn't boot recently, because a booting
+ * node is listed as online before its API responds.
+ */
 export function pickOnlineNode(nodes: readonly NamedNode[]): string | undefined {
   const online = nodes.filter(isUp)
   const longRunning = online.find((node) => !mayBeBooting(node))
   return (longRunning ?? online[0])?.name
 }
 
-/** Any online node: its clock dates a job that runs on no node in particular. */
+/**
+ * Picks the node whose clock is used to timestamp a job that doesn't run on a particular node. Falls back to the first
+ * node if none is online, and to an empty string if the list is empty.
+ */
 export const pickClockNode = ({ nodes }: { nodes: readonly NamedNode[] }): string =>
   pickOnlineNode(nodes) ?? nodes[0]?.name ?? ''

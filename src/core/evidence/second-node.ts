@@ -1,9 +1,9 @@
 /**
- * Decides whether a site has a second node. Without one, quorum, fencing, HA, migration, drills, replication and shared
- * storage are of no use, so no card speaks of them or advises them unasked.
+ * Determines whether an installation has more than one node. With a single node, quorum, fencing, HA, migration,
+ * drills, replication and shared storage are of no use, so cards don't mention or recommend them unless the user asks.
  *
- * A host in no cluster and a cluster of one node are alike in this. A node that is offline counts, since it can return.
+ * A standalone host and a one-node cluster are treated the same. Offline nodes are counted, because they can come back.
  */
 
-/** @param nodes all nodes of the cluster, whether online or not */
+/** @param nodes All nodes of the cluster, whether online or not. */
 export const hasSecondNode = (nodes: readonly unknown[]): boolean => nodes.length > 1

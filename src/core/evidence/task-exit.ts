@@ -1,6 +1,6 @@
 /**
- * Decides whether a Proxmox task has succeeded. An ended task has the exit status `OK`, `WARNINGS: n` or its error.
- * One that still runs has none, so it has neither succeeded nor failed.
+ * Interprets the exit status of a Proxmox task. A finished task has the status `OK`, `WARNINGS: n` or an error message.
+ * A running task has no exit status, so it has neither succeeded nor failed.
  */
 
 interface TaskEnd {
@@ -11,6 +11,6 @@ export const hasSucceeded = ({ exit = '' }: TaskEnd): boolean => exit === 'OK' |
 
 export const hasFailed = (task: TaskEnd): boolean => task.exit !== undefined && !hasSucceeded(task)
 
-/** The error of a failed start quotes 2 KB of QEMU's arguments, which explain nothing. */
+/** Shortens the error of a failed VM start by removing QEMU's arguments, which take up 2 KB and explain nothing. */
 export const withoutQemuArguments = (error: string): string =>
   error.replace(/(\/usr\/bin\/kvm) .*' failed/, "$1 …' failed")

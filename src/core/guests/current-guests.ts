@@ -1,9 +1,9 @@
 /**
- * Corrects the power states in Proxmox's list of guests, which lags behind.
+ * Corrects the power states in Proxmox's guest list, which lags behind reality.
  *
- * Each node reports its guests to `/cluster/resources` every 10 s, but tasks are listed at once. So right after
- * `vm stop web1`, the list still says `running` although a stop task has ended. Where the two disagree, the guest's
- * node is asked. That usually costs one more request, for the tasks.
+ * Each node reports its guests to `/cluster/resources` every 10 seconds, whereas tasks are listed immediately. So right
+ * after `vm stop web1`, the list still says `running` although the stop task has finished. When the list and the tasks
+ * disagree, we query the guest's node. Usually the only extra cost is one request for the task list.
  */
 import { markBackups, markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
@@ -14,36 +14,43 @@ import { type Guest, type Resources, readFromNodes } from './find.ts'
 
 type Task = Awaited<ReturnType<ProxmoxPort['clusterTasks']>>[number]
 
-const startingTask = /^(?:qm|vz)(?:start|reboot)$/
-const stoppingTask = /^(?:qm|vz)(?:stop|shutdown|suspend|rollback)$/
+const startTaskPattern = /^(?:qm|vz)(?:start|reboot)$/
+const stopTaskPattern = /^(?:qm|vz)(?:stop|shutdown|suspend|rollback)$/
 
-/** Only a request for the single VM shows a pause at once. The list catches up with any further ones. */
+/**
+ * The maximum number of VMs whose pause state we query. A new pause only shows up in a request for the individual VM,
+ * so any further VMs keep their listed state until the list catches up.
+ */
 const maxPauseReads = 5
 
-/** Wraps a client so that `resources` has current states. The tasks also give guests their `openStart` and `backup`. */
+/**
+ * Wraps a client so that `resources()` returns up-to-date power states. It also sets `openStart` (a start that is still
+ * running or has failed) and `backup` (a running backup) on the affected guests.
+ */
 export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
   const resources: ProxmoxPort['resources'] = async (options) => {
     const [listed, tasks] = await Promise.all([proxmox.resources(options), observe(proxmox.clusterTasks(options))])
-    // `status`, `down` and `why` read the tasks too, and say so if that fails.
+    // Fall back to the uncorrected list. The `status`, `down` and `why` commands also fetch the tasks and report a
+    // failure themselves.
     if (!tasks.isKnown) return listed
 
     const [currentByVmid, qemuStatusByVmid] = await Promise.all([
-      readFromNodes(proxmox, findDoubtfulGuests(listed, tasks.value)),
-      readQemuStatuses(proxmox, findDoubtfulPauses(listed, tasks.value)),
+      readFromNodes(proxmox, findStalePowerStates(listed, tasks.value)),
+      readQemuStatuses(proxmox, findStalePauseStates(listed, tasks.value)),
     ])
     const guests = markOpenStarts(markBackups(listed.guests, tasks.value), tasks.value).map((guest) => {
       const qemuStatus = qemuStatusByVmid.get(guest.vmid)
       if (qemuStatus !== undefined) return { ...guest, status: qemuStatus }
 
       const current = currentByVmid.get(guest.vmid)
-      // The list of a node calls a paused VM running, so it only tells whether a guest is stopped.
+      // A node's guest list shows a paused VM as running, so only use it to decide whether the guest is stopped.
       if (!current || isStopped(current) === isStopped(guest)) return guest
-      // That list also calls the process running which a backup starts for a VM that is off.
+      // Backing up a stopped VM starts a QEMU process, which the node's list also shows as running.
       if (guest.backup && guest.kind === 'qemu' && isStopped(guest)) return guest
       return { ...guest, status: current.status, uptime: current.uptime }
     })
 
-    // Plans that get the same list share further answers.
+    // Return the original object if nothing changed. Plans that get the same object can share follow-up responses.
     const isUnchanged = guests.every((guest, index) => guest === listed.guests[index])
     return isUnchanged ? listed : { ...listed, guests }
   }
@@ -52,11 +59,11 @@ export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
 
 const isStopped = ({ status }: Pick<Guest, 'status'>): boolean => status === 'stopped'
 
-/** The guests on online nodes whose listed state is not what their last power task leads to. */
-function findDoubtfulGuests({ guests, nodes }: Resources, tasks: readonly Task[]): Guest[] {
+/** Returns the guests on online nodes whose listed state contradicts their latest start or stop task. */
+function findStalePowerStates({ guests, nodes }: Resources, tasks: readonly Task[]): Guest[] {
   const lastTaskByVmid = new Map<number, Task>()
   for (const task of tasks) {
-    if (!startingTask.test(task.type) && !stoppingTask.test(task.type)) continue
+    if (!startTaskPattern.test(task.type) && !stopTaskPattern.test(task.type)) continue
     if (hasFailed(task)) continue
     const last = lastTaskByVmid.get(Number(task.id))
     if (!last || task.starttime > last.starttime) lastTaskByVmid.set(Number(task.id), task)
@@ -65,20 +72,20 @@ function findDoubtfulGuests({ guests, nodes }: Resources, tasks: readonly Task[]
   const online = new Set(listUpNodes(nodes))
   return guests.filter((guest) => {
     const task = lastTaskByVmid.get(guest.vmid)
-    return task !== undefined && online.has(guest.node) && isStopped(guest) !== stoppingTask.test(task.type)
+    return task !== undefined && online.has(guest.node) && isStopped(guest) !== stopTaskPattern.test(task.type)
   })
 }
 
-/** The VMs on online nodes whose listed state is not what their last pause or resume leads to. */
-function findDoubtfulPauses({ guests, nodes }: Resources, tasks: readonly Task[]): Guest[] {
-  const findLastTimes = (type: RegExp) => {
+/** Returns the VMs on online nodes whose listed state contradicts their latest pause or resume task. */
+function findStalePauseStates({ guests, nodes }: Resources, tasks: readonly Task[]): Guest[] {
+  const getLatestTimesByVmid = (type: RegExp) => {
     const matching = tasks.filter((task) => type.test(task.type) && !hasFailed(task))
     return new Map(
       matching.sort((a, b) => a.starttime - b.starttime).map(({ id, starttime }) => [Number(id), starttime]),
     )
   }
-  const pauses = findLastTimes(/^qm(?:pause|suspend)$/)
-  const resumes = findLastTimes(/^qm(?:resume|start)$/)
+  const pauses = getLatestTimesByVmid(/^qm(?:pause|suspend)$/)
+  const resumes = getLatestTimesByVmid(/^qm(?:resume|start)$/)
 
   const online = new Set(listUpNodes(nodes))
   return guests.filter(({ vmid, node, status }) => {
@@ -90,6 +97,7 @@ function findDoubtfulPauses({ guests, nodes }: Resources, tasks: readonly Task[]
   })
 }
 
+/** Fetches the status of up to `maxPauseReads` VMs, keyed by VMID. A failed request results in `unknown`. */
 async function readQemuStatuses(proxmox: ProxmoxPort, guests: readonly Guest[]): Promise<Map<number, Guest['status']>> {
   const statuses = guests.slice(0, maxPauseReads).map(async (guest): Promise<[number, Guest['status']]> => {
     const state = await observe(proxmox.guestState(guest, { wait: 'urgent' }))

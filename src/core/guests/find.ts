@@ -1,9 +1,10 @@
 /**
- * Finds the guest (VM or container) or the node that a person has named, or explains why there is none.
+ * Looks up the guest or node that a user specified, and throws a helpful error if there is no match.
  *
- * A guest is named by its VMID, as `vm:100`, or by its name, which Proxmox does not keep unique. Proxmox's list can
- * also lack names: for a guest that is seconds old, and for the guests of a node that has been offline for minutes. So
- * new guests are looked up on their node, and a name that may be among the missing ones is not called unknown.
+ * A guest can be specified by VMID (`100` or `vm:100`) or by name, although Proxmox doesn't keep names unique.
+ * Proxmox's list is also missing the names of guests that are only seconds old, and of guests whose node has been
+ * offline for minutes. So we fetch the names of new guests from their node, and we don't claim that a guest doesn't
+ * exist if it could be one of the unnamed ones.
  */
 import { closestMatches } from '../closest-matches.ts'
 import { UserError } from '../errors.ts'
@@ -15,17 +16,22 @@ import type { ProxmoxPort } from '../ports.ts'
 export type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 export type Guest = Resources['guests'][number]
 
-/** Lists whose new guests have been asked for their names: plans that share a list share the answers too. */
-const namedLists = new WeakMap<Resources, Promise<Resources>>()
+/**
+ * Caches the result of `fillInNewGuests` for each resource list, so that plans sharing a list don't repeat its
+ * requests.
+ */
+const completedResourcesCache = new WeakMap<Resources, Promise<Resources>>()
 
 /**
- * Guests, nodes and storages of a cluster. For up to 10 s Proxmox lists a new guest without name, size and power state
- * (status `unknown`); name and state of those are read from the list of their node, so that a guest is found by name at once.
+ * Fetches the guests, nodes and storages of a cluster.
+ *
+ * For up to 10 seconds, Proxmox lists a new guest with the status `unknown` and without a name or size. We fetch the
+ * name and power state of these guests from their node, so that they can be found by name immediately.
  */
 export async function readResources(proxmox: ProxmoxPort, signal?: AbortSignal): Promise<Resources> {
   const resources = await proxmox.resources(signal === undefined ? {} : { signal })
-  const result = namedLists.get(resources) ?? nameNewGuests(proxmox, resources)
-  namedLists.set(resources, result)
+  const result = completedResourcesCache.get(resources) ?? fillInNewGuests(proxmox, resources)
+  completedResourcesCache.set(resources, result)
   return result
 }
 
@@ -33,11 +39,14 @@ const hasNoStatistics = ({ status, maxMemory }: Guest): boolean => status === 'u
 
 const statisticsIntervalSeconds = 10
 
-/** Statistics that were taken during the creation of a guest carry Proxmox's default name until the next ones. */
+/**
+ * Returns whether the guest may be so new that it is still listed under Proxmox's default name, such as `VM 100`. If
+ * statistics were collected while the guest was being created, that name stays until the next update.
+ */
 const mayBeJustCreated = ({ name, uptime }: Guest): boolean =>
   uptime <= statisticsIntervalSeconds && /^(?:VM |CT ?)\d+$/.test(name)
 
-async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
+async function fillInNewGuests(proxmox: ProxmoxPort, resources: Resources): Promise<Resources> {
   const online = new Set(listUpNodes(resources.nodes))
   const isNew = (guest: Guest): boolean => online.has(guest.node) && (hasNoStatistics(guest) || mayBeJustCreated(guest))
   const byVmid = await readFromNodes(proxmox, resources.guests.filter(isNew))
@@ -49,37 +58,46 @@ async function nameNewGuests(proxmox: ProxmoxPort, resources: Resources): Promis
   return { ...resources, guests }
 }
 
-/** The current name and state of guests by VMID, in at most two requests for each node. Nodes that do not answer are left out. */
+/**
+ * Fetches the current name and state of guests from their nodes, keyed by VMID. Makes at most two requests per node,
+ * one for VMs and one for containers. Nodes that don't respond are skipped.
+ */
 export async function readFromNodes(
   proxmox: ProxmoxPort,
   guests: readonly Guest[],
   onTimeout?: (node: string) => void,
 ): Promise<Map<number, Pick<Guest, 'name' | 'status' | 'uptime'>>> {
   const lists = new Map(guests.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
-  const answers = await requestEach([...lists.values()], async ({ node, kind }) => {
+  const responses = await requestEach([...lists.values()], async ({ node, kind }) => {
     const list = await observe(proxmox.nodeGuests(node, kind, { wait: 'probe' }))
     if (list.isKnown) return list.value
 
     if (list.reason.isTimeout) onTimeout?.(node)
     return []
   })
-  return new Map(answers.flat().map((guest) => [guest.vmid, guest]))
+  return new Map(responses.flat().map((guest) => [guest.vmid, guest]))
 }
 
-interface Named {
+interface NamedGuest {
   vmid: number
   name: string
   node?: string
   status?: string
 }
 
-/** Five minutes after the last report of a node, Proxmox lists its guests without name and state. */
-const isNameUnknown = ({ name, status }: Named): boolean => status === 'unknown' && /^(?:VM|CT) \d+$/.test(name)
+/**
+ * Returns whether the guest has only a placeholder name. Five minutes after a node's last report, Proxmox starts
+ * listing its guests without their names and states.
+ */
+const isNameUnknown = ({ name, status }: NamedGuest): boolean => status === 'unknown' && /^(?:VM|CT) \d+$/.test(name)
 
 const maxListedVmids = 20
 
-/** @throws UserError `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
-function refuseUnknownNames(guests: readonly Named[], given: string, similarNames: readonly string[]): void {
+/**
+ * Throws if `given` could be the name of a guest whose name Proxmox isn't reporting.
+ * @throws UserError `guest-names-unknown`
+ */
+function throwIfNamesUnknown(guests: readonly NamedGuest[], given: string, similarNames: readonly string[]): void {
   const unnamed = guests.filter(isNameUnknown)
   const [first] = unnamed
   if (first?.node === undefined) return
@@ -95,10 +113,10 @@ function refuseUnknownNames(guests: readonly Named[], given: string, similarName
 }
 
 /**
- * The guest that a person means by its VMID, `vm:100`, or its name.
+ * Finds the guest that the user specified by VMID (`100`, `vm:100` or `ct:100`) or by name, ignoring case.
  * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `guest-names-unknown`
  */
-export function findGuest<G extends Named>(guests: readonly G[], given: string, cluster: string): G {
+export function findGuest<G extends NamedGuest>(guests: readonly G[], given: string, cluster: string): G {
   const typedVmid = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
   const matches =
     typedVmid === undefined
@@ -115,18 +133,18 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
   }
 
   const similarNames = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
-  if (typedVmid === undefined) refuseUnknownNames(guests, given, similarNames)
+  if (typedVmid === undefined) throwIfNamesUnknown(guests, given, similarNames)
   if (similarNames.length > 0)
     throw new UserError('unknown-guest-near', { given, cluster, near: similarNames.join(', ') })
   throw new UserError('unknown-guest', { given, cluster })
 }
 
-/** The VMIDs that have this name; Proxmox lets several guests have the same one. */
-export const findVmidsByName = (guests: readonly Named[], given: string): number[] =>
+/** Returns the VMIDs of all guests with this name. Proxmox allows several guests to share a name. */
+export const findVmidsByName = (guests: readonly NamedGuest[], given: string): number[] =>
   guests.filter(({ name }) => name.toLowerCase() === given.toLowerCase()).map(({ vmid }) => vmid)
 
 /**
- * The node of that name, whether it is online or not.
+ * Finds a node by name, whether it is online or not.
  * @throws UserError `unknown-node`
  */
 export function findAnyNode<N extends { name: string }>(nodes: readonly N[], given: string, cluster: string): N {
@@ -136,7 +154,7 @@ export function findAnyNode<N extends { name: string }>(nodes: readonly N[], giv
 }
 
 /**
- * The node of that name, to do something on it.
+ * Finds a node by name and checks that it is online, for callers that want to act on it.
  * @throws UserError `unknown-node`, `node-offline`
  */
 export function findNode<N extends { name: string; status: string }>(
@@ -149,7 +167,10 @@ export function findNode<N extends { name: string; status: string }>(
   return node
 }
 
-/** @throws UserError `node-offline`, with the way to get the guest back */
+/**
+ * Throws if the guest's node isn't online. The error message explains how to get the guest back.
+ * @throws UserError `node-offline`
+ */
 export function requireNodeOfGuest(
   nodes: readonly { name: string; status: string }[],
   { name, node }: Pick<Guest, 'name' | 'node'>,
@@ -159,7 +180,10 @@ export function requireNodeOfGuest(
   throw new UserError('guest-node-offline', { name, node }).withCode('node-offline')
 }
 
-/** Storages as their nodes see them now: what a node last said before it went offline is not believed. */
+/**
+ * Returns the storages, with the status set to `unknown` on nodes that aren't online. What such a node last reported
+ * can't be trusted.
+ */
 export function markOfflineStorages<S extends { node: string; status: 'available' | 'unknown' }>(
   storages: readonly S[],
   nodes: readonly { name: string; status: string }[],
@@ -168,6 +192,9 @@ export function markOfflineStorages<S extends { node: string; status: 'available
   return storages.map((storage) => (online.has(storage.node) ? storage : { ...storage, status: 'unknown' }))
 }
 
-/** A typed node name as the cluster spells it. An unknown one is returned as typed, for the caller to refuse in its own words. */
+/**
+ * Returns a node name with the capitalization that the cluster uses. An unknown name is returned unchanged, so that the
+ * caller can reject it with its own error.
+ */
 export const spellNodeName = (nodes: readonly { name: string }[], given: string): string =>
   nodes.find(({ name }) => name.toLowerCase() === given.toLowerCase())?.name ?? given

@@ -1,6 +1,8 @@
 /**
- * Which guest had a VMID at which time. Proxmox gives a free VMID to the next guest, and a container has no id of its own, so
- * guests are told apart by the tasks that deleted, created and restored them. All times are seconds on the cluster's clock.
+ * Reconstructs which guest had a VMID at which time.
+ *
+ * Proxmox reuses free VMIDs, and a container has no other unique ID. So we distinguish guests by the tasks that
+ * deleted, created and restored them. All times are in seconds, on the cluster's clock.
  */
 import { hasLeftCluster, isUp } from '../evidence/node-liveness.ts'
 import { hasSucceeded } from '../evidence/task-exit.ts'
@@ -11,16 +13,16 @@ import type { ProxmoxPort } from '../ports.ts'
 type Task = Awaited<ReturnType<ProxmoxPort['tasks']>>[number]
 type Resources = Awaited<ReturnType<ProxmoxPort['resources']>>
 
-/** A moment at which a VMID was freed or given to a guest. */
+/** A point in time at which a VMID was freed or assigned to a guest. */
 export type VmidEvent =
   | { kind: 'deleted' | 'created'; atSeconds: number }
   | { kind: 'restored'; atSeconds: number; backupAtSeconds: number }
 
-/** More than the task index of a node holds. */
+/** A limit high enough to fetch a node's entire task index. */
 const taskLimit = 10_000
 const restoreLogLineCount = 100
 
-/** The events of each of these VMIDs, oldest first, with one request per online node. */
+/** Fetches the events of each VMID, oldest first. Makes one task list request per online node. */
 export async function readVmidEvents(
   proxmox: ProxmoxPort,
   resources: Pick<Resources, 'nodes' | 'guests'>,
@@ -38,7 +40,10 @@ export async function readVmidEvents(
   return new Map(entries)
 }
 
-/** Reads the tasks of all online nodes, oldest first. Proxmox can filter them for one VMID, but not for several. */
+/**
+ * Fetches the successful tasks of all online nodes, oldest first. Proxmox can only filter by a single VMID, so the
+ * result is unfiltered if there are several.
+ */
 async function readSucceededTasks(
   proxmox: ProxmoxPort,
   { nodes, guests }: Pick<Resources, 'nodes' | 'guests'>,
@@ -52,41 +57,45 @@ async function readSucceededTasks(
   const lists = await requestEach(online, ({ name, status }) => {
     if (name === nodeOfGuest && isUp({ status })) return proxmox.tasks(name, filter)
     return bestEffort(
-      // A node that has just failed is still listed as online, and must not hold up a click.
+      // Use a short timeout. A node that has just failed is still listed as online and mustn't delay the user's click.
       proxmox.tasks(name, filter, { wait: 'probe' }),
       'as for an offline node, the creation time of the guest then decides',
       [],
     )
   })
 
-  // Lists begin with the newest task. Reversing them keeps the order of tasks that began in the same second.
+  // Proxmox lists the newest task first. Reverse before sorting, so that tasks from the same second stay in order.
   const tasks = lists.flat().filter(hasSucceeded).reverse()
   return tasks.sort((a, b) => a.starttime - b.starttime)
 }
 
+/** Converts the tasks of one VMID, oldest first, to events. A restore only counts if it follows a deletion. */
 async function toEvents(proxmox: ProxmoxPort, tasks: readonly Task[]): Promise<VmidEvent[]> {
   const events: VmidEvent[] = []
-  let isFree = false
+  let isVmidFree = false
 
   for (const task of tasks) {
     const action = /^(?:qm|vz)(\w+)$/.exec(task.type)?.[1]
     if (action === 'destroy') events.push({ kind: 'deleted', atSeconds: task.starttime })
     if (action === 'create') events.push({ kind: 'created', atSeconds: task.starttime })
-    if (action === 'restore' && isFree) events.push(await readRestore(proxmox, task))
-    if (action !== undefined) isFree = action === 'destroy'
+    if (action === 'restore' && isVmidFree) events.push(await readRestore(proxmox, task))
+    if (action !== undefined) isVmidFree = action === 'destroy'
   }
   return events
 }
 
-/** A restore into a free VMID brings a deleted guest back if the backup is of that VMID. Only the log names the backup. */
+/**
+ * Returns the event for a restore into a free VMID. Restoring a backup of the same VMID brings a deleted guest back,
+ * while any other backup creates a new guest. Only the task log says which backup was used.
+ */
 async function readRestore(proxmox: ProxmoxPort, { upid, id, node, starttime: atSeconds }: Task): Promise<VmidEvent> {
   const log = (await proxmox.taskLog(upid, { start: 0, limit: restoreLogLineCount })).lines.join('\n')
 
-  // Proxmox Backup Server names a backup by its time in UTC.
+  // Proxmox Backup Server names backups by their UTC time, as in `vm/100/2026-01-31T09:05:00Z`.
   const [, utcTime] = new RegExp(`\\b(?:vm|ct)/${id}/([\\d-]{10}T[\\d:]{8}Z)`).exec(log) ?? []
   if (utcTime) return { kind: 'restored', atSeconds, backupAtSeconds: Date.parse(utcTime) / 1000 }
 
-  // The name of a vzdump file has the local time of the node.
+  // A vzdump file name contains the node's local time, as in `vzdump-qemu-100-2026_01_31-09_05_00`.
   const [, date, time] = new RegExp(`vzdump-(?:qemu|lxc)-${id}-([\\d_]{10})-([\\d_]{8})`).exec(log) ?? []
   if (!date || !time) return { kind: 'created', atSeconds }
 
@@ -94,14 +103,17 @@ async function readRestore(proxmox: ProxmoxPort, { upid, id, node, starttime: at
   return { kind: 'restored', atSeconds, backupAtSeconds: localSeconds - (await proxmox.utcOffsetSeconds(node)) }
 }
 
-/** Numbers the guests that have had a VMID. A restored guest has the number of the one that was backed up. */
+/**
+ * Returns a number that identifies which of the VMID's successive guests existed at `atSeconds`. A restored guest gets
+ * the same number as the guest that was backed up.
+ */
 function findGeneration(events: readonly VmidEvent[], atSeconds: number): number {
-  // A guest that is seen in the second of its deletion was seen before it.
+  // Shift deletions by one second: if a guest was seen in the same second as its deletion, it was seen first.
   const past = events.filter((event) => event.atSeconds + (event.kind === 'deleted' ? 1 : 0) <= atSeconds)
   const last = past.at(-1)
   return last?.kind === 'restored' ? findGeneration(past.slice(0, -1), last.backupAtSeconds) : past.length
 }
 
-/** Whether the guest that had the VMID at this time is the one that has it now. */
+/** Returns whether the guest that had the VMID at `atSeconds` is the same one that has it now. */
 export const isSameGuestSince = (events: readonly VmidEvent[], atSeconds: number): boolean =>
   findGeneration(events, atSeconds) === findGeneration(events, Number.POSITIVE_INFINITY)

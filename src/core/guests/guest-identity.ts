@@ -1,9 +1,9 @@
 /**
- * Checks that a VMID or a snapshot name still means what people saw, before a button, an order or a job acts on it.
+ * Checks that a VMID or snapshot name still refers to what the user saw, before a button, order or job acts on it.
  *
- * Proxmox gives a free VMID to the next guest. So a Delete button from last week could hit a VM that was created
- * yesterday. Whatever waits therefore stores a time on the cluster's clock, and this file searches the tasks since then
- * for a deletion or creation. See docs/guide/backups.md, "Reused VMIDs".
+ * Proxmox reuses free VMIDs, so a Delete button from last week could hit a VM that was created yesterday. To prevent
+ * that, anything that acts later stores a timestamp from the cluster's clock, and this file searches the tasks since
+ * then for a deletion or creation. See docs/guide/backups.md, "Reused VMIDs".
  */
 import { UserError } from '../errors.ts'
 import { hasLeftCluster } from '../evidence/node-liveness.ts'
@@ -14,10 +14,16 @@ import type { ProxmoxPort } from '../ports.ts'
 import { readResources } from './find.ts'
 import { isSameGuestSince, readVmidEvents } from './guest-history.ts'
 
-/** The cluster lists about 25 ended tasks of each node, so a shorter list is complete. */
-const completeListLength = 20
+/**
+ * The cluster's task list keeps about 25 finished tasks per node. If we find fewer recent tasks than this for a node,
+ * none of them can have been dropped.
+ */
+const truncationThreshold = 20
 
-/** Usually the cluster's recent tasks prove that nothing was replaced, which costs one request. */
+/**
+ * Returns `false` if the cluster's recent tasks prove that nothing was replaced. This is the usual case and costs a
+ * single request. `true` means that the full task history must be checked.
+ */
 async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot }: SeenGuests): Promise<boolean> {
   if (vmids.length === 0) return false
 
@@ -29,12 +35,13 @@ async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot 
     if (endtime >= atSeconds) recentCountByNode.set(node, (recentCountByNode.get(node) ?? 0) + 1)
   }
 
-  return [...recentCountByNode.values()].some((count) => count >= completeListLength)
+  return [...recentCountByNode.values()].some((count) => count >= truncationThreshold)
 }
 
+/** Returns the creation time in seconds from the `meta` entry of a VM's configuration, or 0 if there is none. */
 const readCreationTime = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
 
-/** A refusal for each VMID whose guest or snapshot is another one now. */
+/** Returns an error for each VMID whose guest or snapshot has been replaced since the user saw it. */
 async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<UserError[]> {
   if (!(await mayBeReplaced(proxmox, seen))) return []
 
@@ -43,12 +50,12 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
   const eventsByVmid = await readVmidEvents(proxmox, resources, vmids)
   const guests = resources.guests.filter(({ vmid }) => vmids.includes(vmid))
 
-  const refusals = await requestEach(guests, async (guest) => {
+  const errors = await requestEach(guests, async (guest) => {
     const { vmid, name, node } = guest
     const events = eventsByVmid.get(vmid)!
     const isOffline = resources.nodes.some((row) => row.name === node && hasLeftCluster(row))
 
-    // A busy node drops old tasks from its list, but a VM also records its creation itself.
+    // A busy node drops old tasks, so fall back to the creation time that a VM records in its configuration.
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
     const createdAtSeconds = needsConfig ? readCreationTime(await proxmox.guestConfig(guest)) : 0
     if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
@@ -61,26 +68,35 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
     )
     return isNewer ? [new UserError('another-snapshot', { vmid, snapshot })] : []
   })
-  return refusals.flat()
+  return errors.flat()
 }
 
-/** The VMIDs whose guest or snapshot is another one now. A VMID that is free is not among them. */
+/** Returns the VMIDs whose guest or snapshot has been replaced. VMIDs that are currently free aren't included. */
 export async function findReplacedGuests(proxmox: ProxmoxPort, seen: SeenGuests): Promise<number[]> {
   return (await findReplacements(proxmox, seen)).map(({ values }) => Number(values.vmid))
 }
 
-/** @throws UserError `another-guest`, `another-snapshot` */
+/**
+ * Throws if any of the guests, or the snapshot, has been replaced since the user saw it.
+ * @throws UserError `another-guest`, `another-snapshot`
+ */
 export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests): Promise<void> {
-  const [refusal] = await findReplacements(proxmox, seen)
-  if (refusal) throw refusal
+  const [error] = await findReplacements(proxmox, seen)
+  if (error) throw error
 }
 
-/** The buttons of `impact` and `status`. They name no guest, so those cards need not wait for the cluster's clock. */
-const guestlessLinePattern = /^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/
+/**
+ * Matches the button commands on the `impact` and `status` cards, such as `node list`. They don't refer to a guest, so
+ * those cards don't have to wait for the cluster's time.
+ */
+const guestlessCommandPattern = /^(?:drill plan \S+ kind:\w+|capacity|node list|incident (?:ack|show) \S+)$/
 
-/** The `seenAtSeconds` of a card. It is shown without one if it needs none, or if the cluster does not answer. */
+/**
+ * Fetches the cluster's current time, to be stored as a card's `seenAtSeconds`. Returns `undefined` if no button can
+ * refer to a guest or if the cluster doesn't respond. The card is then shown without a timestamp.
+ */
 export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
-  const mayNameGuest = message.actions?.some(({ line }) => line !== undefined && !guestlessLinePattern.test(line))
+  const mayNameGuest = message.actions?.some(({ line }) => line !== undefined && !guestlessCommandPattern.test(line))
   if (!mayNameGuest) return undefined
   try {
     return await proxmox().nodeTime('localhost', { wait: 'urgent' })

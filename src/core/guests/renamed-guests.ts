@@ -1,10 +1,10 @@
-/** Finds guests by name although Proxmox's list keeps the old name of a renamed guest for up to 10 s. */
+/** Handles guest lookups right after a rename, when Proxmox's list can show the old name for up to 10 seconds. */
 import { UserError } from '../errors.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
 
-const nameRefusals = [
+const nameLookupErrorCodes = [
   'unknown-guest',
   'unknown-guest-near',
   'ambiguous-guest',
@@ -13,8 +13,8 @@ const nameRefusals = [
 ]
 
 /**
- * Runs `read`, which looks for guests by name. If it refuses a name, the nodes are asked for their current names and
- * `read` runs again.
+ * Runs `read`, a callback that looks up guests by name. If a lookup fails, fetches the current names from the nodes and
+ * runs `read` once more.
  */
 export async function retryWithCurrentNames<T>(
   proxmox: ProxmoxPort,
@@ -23,11 +23,12 @@ export async function retryWithCurrentNames<T>(
   try {
     return await read(proxmox)
   } catch (error) {
-    if (!(error instanceof UserError) || !nameRefusals.includes(error.code)) throw error
+    if (!(error instanceof UserError) || !nameLookupErrorCodes.includes(error.code)) throw error
     return read(await withCurrentNames(proxmox))
   }
 }
 
+/** Wraps a client so that `resources()` returns a snapshot with the guest names that the online nodes report. */
 async function withCurrentNames(proxmox: ProxmoxPort): Promise<ProxmoxPort> {
   const resources = await proxmox.resources()
   const online = new Set(listUpNodes(resources.nodes))
@@ -36,15 +37,19 @@ async function withCurrentNames(proxmox: ProxmoxPort): Promise<ProxmoxPort> {
     resources.guests.filter(({ node }) => online.has(node)),
   )
   const guests = resources.guests.map((guest) => ({ ...guest, name: current.get(guest.vmid)?.name || guest.name }))
-  const readRenamed: ProxmoxPort['resources'] = async () => ({ ...resources, guests })
-  return new Proxy(proxmox, { get: (client, name) => (name === 'resources' ? readRenamed : Reflect.get(client, name)) })
+  const getRenamedResources: ProxmoxPort['resources'] = async () => ({ ...resources, guests })
+  return new Proxy(proxmox, {
+    get: (client, name) => (name === 'resources' ? getRenamedResources : Reflect.get(client, name)),
+  })
 }
 
 /**
- * Prevents acting on a guest that was found by a name which it no longer has: another guest may have that name now.
+ * Throws if the guest was found by a name that it no longer has. We mustn't act on it, because that name may now belong
+ * to another guest.
  * @throws UserError `unknown-guest`
  */
 export function refuseOldName(given: string, names: { listed: string; current: string }, cluster: string): void {
-  const isGiven = (name: string): boolean => name.toLowerCase() === given.trim().toLowerCase()
-  if (isGiven(names.listed) && !isGiven(names.current)) throw new UserError('unknown-guest', { given, cluster })
+  const matchesGiven = (name: string): boolean => name.toLowerCase() === given.trim().toLowerCase()
+  if (matchesGiven(names.listed) && !matchesGiven(names.current))
+    throw new UserError('unknown-guest', { given, cluster })
 }

@@ -1,9 +1,10 @@
 /**
- * The kinds of argument that commands declare, such as `arg.guest()` or `arg.size({ bare: 'G' })`.
+ * Defines the argument types that commands declare, such as `arg.guest()` or `arg.size({ bare: 'G' })`.
  *
- * Each is a zod schema that turns typed text into a value: `4G` into bytes, `7d` into seconds. It only checks the form;
- * whether a guest exists is for the command's plan to find out. Each schema is also registered with its kind and
- * limits, from which `describeArg` serves forms, completion, help and error messages.
+ * Each type is a zod schema that converts the user's text to a value, such as `4G` to bytes or `7d` to seconds. The
+ * schemas only validate the format; checking that a guest exists is up to the command's plan. Each schema is also
+ * registered with metadata (its kind and limits), which `describeArg` returns for use in forms, autocompletion, help
+ * and error messages.
  */
 import { z } from 'zod'
 import { parseBoolean } from './boolean.ts'
@@ -15,8 +16,8 @@ import { parseLaterTime } from './later-time.ts'
 import { parseSize } from './size.ts'
 
 /**
- * The kinds of argument. A kind knows how its text becomes a value, how to say what it wants (`strings.kinds`),
- * which form field asks for it, and what completes it (`complete.ts`).
+ * The kind of an argument. It determines how the text is parsed, how the expected format is described
+ * (`strings.kinds`), which form field is shown and how the argument is autocompleted (`src/syntax/complete.ts`).
  */
 export type ArgKind =
   | 'text'
@@ -52,23 +53,29 @@ interface ArgMeta {
   options?: readonly string[]
   min?: number
   max?: number
-  /** The greatest length in characters. The default is `maxWordLength`. */
+  /** The maximum length in characters. Defaults to `maxWordLength`. */
   longest?: number
-  /** How its values look. A typed word that looks otherwise is left to the next argument when this one may be left out. */
+  /**
+   * A pattern for valid values. If the argument is optional, a positional word that doesn't match is passed on to the
+   * next argument.
+   */
   looks?: RegExp
-  /** Only storages that take one of these content types are offered. */
+  /** Limits the suggestions to storages that support one of these content types. */
   content?: readonly string[]
-  /** Only these guests are offered. */
+  /** Limits which guests are suggested. */
   only?: 'vm-templates' | 'no-templates'
-  /** What a value names: an HA group, a host that has yet to join, or a disk image if it is none of the `options`. */
+  /**
+   * What the value refers to: an HA group, a host that hasn't joined the cluster yet, or a disk image (unless the value
+   * is one of the `options`).
+   */
   names?: 'group' | 'host' | 'image'
-  /** What a text lists. A form offers the items to be ticked. */
+  /** What the text is a list of. A form shows these items as a multiple-choice field. */
   lists?: 'rankedNodes' | 'guests' | 'guestsWithoutHa'
 }
 
 const maxTextLength = 2000
 const maxWordLength = 255
-/** DNS allows no longer label. */
+/** The maximum length of a DNS label. */
 export const maxNameLength = 63
 
 const registry = z.registry<ArgMeta>()
@@ -84,7 +91,7 @@ export const GiB = KiB ** 3
 
 export { parseSize }
 
-/** `4 GiB`, `1.5 TiB`: as Proxmox's own interface writes it. */
+/** Formats a number of bytes the way the Proxmox web interface does, such as `4 GiB` or `1.5 TiB`. */
 export function formatSize(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let value = bytes
@@ -99,31 +106,34 @@ export function formatSize(bytes: number): string {
 const text = (longest = maxTextLength) => z.string().trim().min(1).max(longest)
 const token = () => z.string().trim().min(1).max(maxWordLength)
 
-/** People read a text for the kind of the argument, so zod's own message is never shown. */
-const refuse = (context: z.core.$RefinementCtx<unknown>) => {
+/**
+ * Marks the value as invalid. The message here is a placeholder, because users are shown a description of the
+ * argument's kind instead.
+ */
+const rejectValue = (context: z.core.$RefinementCtx<unknown>) => {
   context.issues.push({ code: 'custom', input: context.value, message: 'kind' })
   return z.NEVER
 }
 
 const size = (options: { bare: 'M' | 'G' }) =>
   withMeta(
-    token().transform((value, context) => parseSize(value, options.bare) ?? refuse(context)),
+    token().transform((value, context) => parseSize(value, options.bare) ?? rejectValue(context)),
     { kind: 'size' },
   )
 
 export interface DiskArgument {
-  /** Without one, the command suggests a storage. */
+  /** If omitted, the command suggests a storage. */
   storage?: string
   bytes: number
 }
 
-/** `32G`, or with the storage before it: `Storage:32G`. A bare number counts GiB, as in Proxmox. */
+/** A disk size such as `32G`, optionally with a storage: `nas:32G`. As in Proxmox, a plain number means GiB. */
 const disk = () =>
   withMeta(
     token().transform((value, context): DiskArgument => {
       const colon = value.lastIndexOf(':')
       const bytes = parseSize(value.slice(colon + 1), 'G')
-      if (bytes === undefined || colon === 0) return refuse(context)
+      if (bytes === undefined || colon === 0) return rejectValue(context)
       return colon > 0 ? { storage: value.slice(0, colon), bytes } : { bytes }
     }),
     { kind: 'disk' },
@@ -133,25 +143,28 @@ const integer = (options: { min: number; max: number }) =>
   withMeta(
     token().transform((value, context) => {
       const number = /^[+-]?\d{1,15}$/.test(value) ? Number(value) : Number.NaN
-      return number >= options.min && number <= options.max ? number : refuse(context)
+      return number >= options.min && number <= options.max ? number : rejectValue(context)
     }),
     { kind: 'integer', min: options.min, max: options.max },
   )
 
 const boolean = () =>
   withMeta(
-    token().transform((value, context) => parseBoolean(value) ?? refuse(context)),
+    token().transform((value, context) => parseBoolean(value) ?? rejectValue(context)),
     { kind: 'boolean', options: ['true', 'false'] },
   )
 
-/** @param normalize turns other spellings into those of the options */
+/**
+ * One of a fixed set of options.
+ * @param normalize Converts alternative spellings to those in `options`.
+ */
 const choice = <const O extends readonly [string, ...string[]]>(options: O, normalize = (typed: string) => typed) =>
   withMeta(
-    token().transform((value, context): O[number] => parseChoice(options, normalize(value)) ?? refuse(context)),
+    token().transform((value, context): O[number] => parseChoice(options, normalize(value)) ?? rejectValue(context)),
     { kind: 'choice', options },
   )
 
-/** Proxmox's VMIDs: 100 to 999999999. */
+/** A VMID in the range that Proxmox allows. */
 const vmid = () => {
   const schema = integer({ min: 100, max: 999_999_999 })
   return withMeta(
@@ -164,78 +177,85 @@ const dnsNamePattern = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-
 const isDnsName = (value: string): boolean => value.length <= maxNameLength && dnsNamePattern.test(value)
 
 /**
- * Proxmox wants the name of a guest to be a DNS name. `max` is a lower limit of its length, which help and errors then state. The
- * command's plan checks it, so that it can offer a shorter name.
+ * A name that is valid in DNS, which Proxmox requires of guest names.
+ *
+ * `max` sets a stricter length limit, which is shown in help and error messages. It is enforced by the command's plan
+ * instead of here, so that the plan can suggest a shorter name.
  */
 const name = (limit: Pick<ArgMeta, 'max'> = {}) =>
   withMeta(
-    token().transform((value, context) => (isDnsName(value) ? value : refuse(context))),
+    token().transform((value, context) => (isDnsName(value) ? value : rejectValue(context))),
     { kind: 'name', longest: maxNameLength, ...limit },
   )
 
+/** Creates an argument type that accepts any value of up to `maxWordLength` characters. */
 const anyToken = (kind: ArgKind) => () =>
   withMeta(
     token().transform((value) => value),
     { kind },
   )
 
-const matching = (kind: ArgKind, isValid: (value: string) => boolean) => () =>
+/** Creates an argument type that accepts the values for which `isValid` returns true. */
+const validatedToken = (kind: ArgKind, isValid: (value: string) => boolean) => () =>
   withMeta(
-    token().transform((value, context) => (isValid(value) ? value : refuse(context))),
+    token().transform((value, context) => (isValid(value) ? value : rejectValue(context))),
     { kind },
   )
 
 const isTag = (value: string) => /^\w[\w+.-]*$/.test(value)
 
-/** A number of seconds, or a duration such as `2min`. */
+/** A duration in seconds, typed as a plain number or with a unit, such as `2min`. */
 const seconds = ({ min, max }: { min: number; max: number }): z.ZodType<number, string> =>
   withMeta(
     token().transform((value, context) => {
       const count = (parseDurationMs(value.replace(/^\+?(\d+)$/, '$1s')) ?? Number.NaN) / 1000
-      return Number.isInteger(count) && count >= min && count <= max ? count : refuse(context)
+      return Number.isInteger(count) && count >= min && count <= max ? count : rejectValue(context)
     }),
     { kind: 'integer', min, max },
   )
 
 const maxLifetimeSeconds = 999 * 7 * 86_400
 
-/** Seconds of `30min`, `12h`, `7d`, `2w`. */
+/** A guest's lifetime in seconds, typed as `30min`, `12h`, `7d` or `2w`. It must be at least one minute. */
 const lifetime = () =>
   withMeta(
     token().transform((value, context) => {
-      // For the life of a guest, `3M` can be months as well as minutes.
-      if (/^\d+\s*M$/.test(value)) return refuse(context)
+      // Reject `3M`, which for a lifetime could mean either months or minutes.
+      if (/^\d+\s*M$/.test(value)) return rejectValue(context)
       const lifetimeSeconds = Math.round((parseDurationMs(value) ?? 0) / 1000)
-      return lifetimeSeconds >= 60 && lifetimeSeconds <= maxLifetimeSeconds ? lifetimeSeconds : refuse(context)
+      return lifetimeSeconds >= 60 && lifetimeSeconds <= maxLifetimeSeconds ? lifetimeSeconds : rejectValue(context)
     }),
     { kind: 'lifetime' },
   )
 
-/** `64G`, or `+10G` for so much more. */
+/** An absolute size such as `64G`, or an increase such as `+10G`. */
 const newSize = () =>
   withMeta(
     token().transform((value, context) => {
       const bytes = parseSize(value.replace(/^\+/, ''), 'G')
-      return bytes === undefined ? refuse(context) : { bytes, isRelative: value.startsWith('+') }
+      return bytes === undefined ? rejectValue(context) : { bytes, isRelative: value.startsWith('+') }
     }),
     { kind: 'newSize' },
   )
 
-/** One of the options, or an image file. Files that cannot become a disk pass too, so that the plan can say why not. */
+/**
+ * One of the options, or the name of an image file. File types that can't be used as a disk are accepted too, so that
+ * the plan can explain the problem.
+ */
 const image = (options: readonly [string, ...string[]]) =>
   withMeta(
     token().transform((value, context): string => {
       const isImageFile = /^\S+\.(?:qcow2|raw|vmdk|img|iso|ova)$/i.test(value)
-      return isImageFile ? value : (parseChoice(options, value) ?? refuse(context))
+      return isImageFile ? value : (parseChoice(options, value) ?? rejectValue(context))
     }),
     { kind: 'choice', options, names: 'image' },
   )
 
-/** The argument kinds, as zod schemas over typed text. `.optional()` and `.default()` work as in zod. */
+/** Factories for all argument types. Each returns a zod schema, so `.optional()` and `.default()` work as usual. */
 export const arg = {
   /**
-   * Any text; what is left of the line when it is the last positional. `longest`: characters, where Proxmox takes fewer
-   * than 2000.
+   * Free text. As the last positional argument, it takes the rest of the command line. Set `longest` if Proxmox accepts
+   * fewer than the default 2000 characters.
    */
   text: ({ longest = maxTextLength, ...meta }: Pick<ArgMeta, 'longest' | 'names' | 'lists'> = {}) =>
     withMeta(
@@ -243,31 +263,31 @@ export const arg = {
       { kind: 'text', longest, ...meta },
     ),
   name,
-  /** A guest by VMID, name or `vm:100`; the plan finds it (`findGuest`). */
+  /** A guest, specified by VMID, by name or as `vm:100`. The plan looks it up with `findGuest`. */
   guest: anyToken('guest'),
   node: anyToken('node'),
-  /** A storage. With content types, such as `backup`, only storages that take one of them are offered. */
+  /** A storage. Pass content types such as `backup` to suggest only storages that support one of them. */
   storage: (...content: string[]) =>
     withMeta(
       token().transform((value) => value),
       { kind: 'storage', content },
     ),
-  /** A VM template by VMID or name. */
+  /** A VM template, specified by VMID or name. */
   vmTemplate: () =>
     withMeta(
       token().transform((value) => value),
       { kind: 'guest', only: 'vm-templates' },
     ),
-  /** An ISO image by file name or volume id. */
+  /** An ISO image, specified by file name or volume ID. */
   iso: anyToken('iso'),
-  /** A cloud image by its name, or a disk image on a storage by file name or volume id. */
+  /** The name of a cloud image, or the file name or volume ID of a disk image on a storage. */
   image,
-  /** A resource pool by its name. */
+  /** The name of a resource pool. */
   pool: anyToken('pool'),
-  /** A container template, by the beginning of its file name. */
+  /** A container template, specified by a prefix of its file name. */
   template: anyToken('template'),
   job: anyToken('job'),
-  /** `i-4f2a9c`, or its beginning. */
+  /** An incident ID such as `i-4f2a9c`, or a prefix of one. */
   incident: () =>
     withMeta(
       token().transform((value) => value),
@@ -278,35 +298,38 @@ export const arg = {
       text().transform((value) => value),
       { kind: 'command', longest: maxTextLength },
     ),
-  /** Without the separators of Proxmox's option lists, so that it cannot add an option. */
-  word: matching('word', (value) => /^\w[\w.+-]*$/.test(value)),
+  /** A single word. The separators of Proxmox's option lists aren't allowed, so the value can't inject an option. */
+  word: validatedToken('word', (value) => /^\w[\w.+-]*$/.test(value)),
   /** The key of a disk or device, such as `scsi0`. */
   device: () =>
     withMeta(
       token().transform((value) => value.toLowerCase()),
       { kind: 'word', looks: /^(?:[a-z]+\d+|rootfs)$/i },
     ),
-  tag: matching('tag', isTag),
-  tags: matching('tags', (value) => value.split(/[,; ]+/).every(isTag)),
-  snapshot: matching('snapshot', (value) => /^(?!(?:current|pending)$)[a-z][\w-]{1,39}$/i.test(value)),
+  tag: validatedToken('tag', isTag),
+  tags: validatedToken('tags', (value) => value.split(/[,; ]+/).every(isTag)),
+  /** A snapshot name of 2 to 40 characters that starts with a letter. `current` and `pending` aren't allowed. */
+  snapshot: validatedToken('snapshot', (value) => /^(?!(?:current|pending)$)[a-z][\w-]{1,39}$/i.test(value)),
   /** `dhcp`, or an IPv4 address with its prefix length. */
   address: () =>
     withMeta(
       token()
         .toLowerCase()
-        .transform((value, context) => (value === 'dhcp' || z.regexes.cidrv4.test(value) ? value : refuse(context))),
+        .transform((value, context) =>
+          value === 'dhcp' || z.regexes.cidrv4.test(value) ? value : rejectValue(context),
+        ),
       { kind: 'address' },
     ),
-  ip: matching('ip', (value) => z.regexes.ipv4.test(value)),
-  /** A time to come, such as `sat 22:00`. It stays text, since its moment depends on who asks and when. */
-  time: matching('time', (value) => parseLaterTime(value) !== undefined),
-  /** A past day, such as `yesterday`. It stays text, since its date depends on who asks and when. */
-  day: matching('day', (value) => parseDay(value) !== undefined),
+  ip: validatedToken('ip', (value) => z.regexes.ipv4.test(value)),
+  /** A future time, such as `sat 22:00`. It is kept as text, because its meaning depends on who asks and when. */
+  time: validatedToken('time', (value) => parseLaterTime(value) !== undefined),
+  /** A past day, such as `yesterday`. It is kept as text, because its meaning depends on who asks and when. */
+  day: validatedToken('day', (value) => parseDay(value) !== undefined),
   lifetime,
   seconds,
   newSize,
   vmid,
-  /** Bytes. */
+  /** A size in bytes. The `bare` option is the unit of a plain number. */
   size,
   disk,
   integer,
@@ -317,26 +340,26 @@ export const arg = {
 export interface ArgFacts extends ArgMeta {
   longest: number
   required: boolean
-  /** The default as one would type it. */
+  /** The default value, as a user would type it. */
   default?: string
 }
 
-/** Lists what a choice accepts, for its help and its refusal. */
+/** Returns the values that a `choice` argument accepts, for help and error messages. */
 export function listAcceptedOptions({ options = [], names }: ArgFacts): readonly string[] {
   return names === 'image' ? [...options, ...diskImageEndings.map((ending) => `*${ending}`)] : options
 }
 
-/** The argument with a name that somebody has sent, which may be `constructor`. */
+/** Looks up an argument's schema by name. The name is untrusted input, so ignore inherited keys like `constructor`. */
 export const findArg = ({ shape }: z.ZodObject, name: string): z.ZodType | undefined =>
   Object.hasOwn(shape, name) ? shape[name] : undefined
 
-/** What is known of one argument: its kind, whether it must be given, its default. */
+/** Returns an argument's metadata, including whether it is required and its default value. */
 export function describeArg(schema: z.ZodType): ArgFacts {
   let inner = schema
   let required = true
   let defaultValue: unknown
 
-  // `.optional()` and `.default()` wrap the schema, so they are unwrapped until the registered one is found.
+  // `.optional()` and `.default()` wrap the schema, so unwrap it until we reach the registered one.
   for (;;) {
     const meta = registry.get(inner as never) as ArgMeta | undefined
     if (meta) {
@@ -348,7 +371,7 @@ export function describeArg(schema: z.ZodType): ArgFacts {
     const def = inner.def as { type: string; innerType?: z.ZodType; defaultValue?: unknown }
     if (!def.innerType) throw new Error(`an argument must be made with arg.*, not bare zod (${def.type})`)
     if (def.type === 'optional') required = false
-    // A prefault is parsed like typed text, so that a default reads as one would type it.
+    // Unlike a default, a zod prefault is parsed like user input, so it can be written the way a user would type it.
     if (def.type === 'default' || def.type === 'prefault') {
       required = false
       defaultValue = def.defaultValue

@@ -1,3 +1,4 @@
+/** Parses yes/no values in English or Spanish, ignoring case and accents. */
 import { normalizeWord } from '../normalize-word.ts'
 
 const booleans: ReadonlyMap<string, boolean> = new Map([

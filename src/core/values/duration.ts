@@ -1,3 +1,4 @@
+/** Parses durations that users type in English or Spanish. */
 import { normalizeWord } from '../normalize-word.ts'
 import { parseDecimal } from './number.ts'
 
@@ -10,17 +11,21 @@ const units: readonly { names: RegExp; ms: number }[] = [
   { names: /^(?:w|wks?|weeks?|sem|semanas?)$/, ms: 604_800_000 },
 ]
 
-const part = /([\d.,]+)\s*([a-z]+)\s*/gy
+/** Matches one number with its unit, such as `30 min`. */
+const partPattern = /([\d.,]+)\s*([a-z]+)\s*/gy
 
-/** Milliseconds of `30min`, `3 días`, `1,5h` or `1 h 30 min`. A number without a unit is no duration. */
+/**
+ * Parses a duration such as `30min`, `3 días`, `1,5h` or `1 h 30 min` into milliseconds. Returns `undefined` for
+ * invalid input, including a number without a unit.
+ */
 export function parseDurationMs(text: string): number | undefined {
-  const written = normalizeWord(text.trim())
-  if (written === '' || written.replace(part, '') !== '') return undefined
+  const normalized = normalizeWord(text.trim())
+  if (normalized === '' || normalized.replace(partPattern, '') !== '') return undefined
   let totalMs = 0
   let previousUnitMs = Number.POSITIVE_INFINITY
-  for (const [, number = '', name = ''] of written.matchAll(part)) {
+  for (const [, number = '', name = ''] of normalized.matchAll(partPattern)) {
     const unit = units.find(({ names }) => names.test(name))
-    // Units must get smaller: the m of `1m 2d` would be a month.
+    // Require units in descending order. In `1m 2d`, the `m` would mean a month rather than a minute.
     if (!unit || unit.ms >= previousUnitMs) return undefined
     totalMs += parseDecimal(number) * unit.ms
     previousUnitMs = unit.ms
