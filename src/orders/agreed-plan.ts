@@ -1,16 +1,21 @@
 /**
- * Decides whether a new plan is still the one that people agreed to.
+ * Checks whether a newly made plan is still the one that users agreed to.
  *
- * A plan says what a command would do, and it is made again right before its job runs. After a confirmation, `planHash`
- * must match the agreed one, unless the plan only has fewer warnings. A scheduled job may wait for days, so it can also
- * match by its `essentials`, the facts that the command names as decisive. For example, new tags on the guest do not
- * stop such a job, but another memory size does.
+ * A plan describes what a command would do, and it is rebuilt right before its job runs. After a confirmation, its
+ * `planHash` must match the agreed hash, unless the only difference is that it has fewer warnings.
+ *
+ * A scheduled job may wait for days, so it is also accepted if its `essentials` match. These are the facts that the
+ * command declares as decisive. For example, new tags on the guest don't stop a scheduled job, but a different memory
+ * size does.
  */
 import type { ChangePlan, RunPlan } from '../core/command.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { DispatchServices } from './events.ts'
 
-/** Identifies what people confirm and approve: if the plan changes in a way that matters, so does its hash. */
+/**
+ * Returns the hash that identifies a plan in confirmations and approvals. It changes if the plan changes in any way
+ * that matters.
+ */
 export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: DispatchServices): string {
   const risk = plan.risk === undefined ? {} : { risk: plan.risk }
   if (plan.kind === 'act') return hash({ values: order.values, state: plan.state ?? null, ...risk })
@@ -18,7 +23,10 @@ export function planHash(order: Order, plan: ChangePlan, { catalogue, hash }: Di
   return hash({ worker: catalogue.workerName(worker), payload, cluster: order.cluster, state: plan.state, ...risk })
 }
 
-/** Whether people who agreed to the plan with `agreedHash` have agreed to this one: it is the same, or has fewer warnings. */
+/**
+ * Returns whether agreeing to the plan with `agreedHash` also covers `plan`, because it is identical or only has fewer
+ * warnings.
+ */
 export function isAgreedPlan(
   plan: ChangePlan,
   agreedHash: string | undefined,
@@ -30,23 +38,29 @@ export function isAgreedPlan(
   return [plan.state, ...riskierStates].some((state) => planHash(order, { ...plan, state }, services) === agreedHash)
 }
 
-/** A guest's notes and tags. A job that depends on one has it in its payload, which is compared. */
-const harmlessParts = ['config.description', 'config.tags']
+/**
+ * A guest's notes and tags, which we ignore when comparing essentials. A job that does depend on them has them in its
+ * payload, which is compared.
+ */
+const ignoredParts = ['config.description', 'config.tags']
 
 /**
- * Identifies a plan over days, in which more changes around it than in the minutes of a confirmation. Not every plan can be.
- * Each part, such as `node` or `config.memory`, has a hash of its own, so that a difference can be named.
+ * Hashes the plan's essentials, so that a scheduled job can be compared days later, when more has changed than during a
+ * confirmation. Returns `undefined` if the plan declares no essentials.
+ *
+ * Each part, such as `node` or `config.memory`, is hashed separately, so that we can tell the user what changed.
  */
 export function hashEssentials(plan: RunPlan, services: DispatchServices): Record<string, string> | undefined {
   if (plan.essentials === undefined) return undefined
 
   const { worker, essentials, risk } = describeEssentials(plan, services)
-  const parts = Object.entries({ ...(essentials as object), worker, risk }).flatMap(splitPart)
-  const compared = parts.filter(([name, value]) => value !== undefined && !harmlessParts.includes(name))
+  const parts = Object.entries({ ...(essentials as object), worker, risk }).flatMap(flattenPart)
+  const compared = parts.filter(([name, value]) => value !== undefined && !ignoredParts.includes(name))
   return Object.fromEntries(compared.map(([name, value]) => [name, services.hash(value)]))
 }
 
-function splitPart([name, value]: [string, unknown]): [string, unknown][] {
+/** Flattens one level of nesting, so that `config` becomes `config.memory`, `config.cores` and so on. */
+function flattenPart([name, value]: [string, unknown]): [string, unknown][] {
   if (typeof value !== 'object' || value === null) return [[name, value]]
   return Object.entries(value).map(([key, inner]) => [`${name}.${key}`, inner])
 }
@@ -57,13 +71,18 @@ const describeEssentials = ({ essentials, job, risk }: RunPlan, { catalogue }: D
   risk: risk ?? null,
 })
 
+/** Returns whether the plan has the essentials that the job was scheduled with, or `false` if the job stored none. */
 export function hasSameEssentials(job: OrderedJob, plan: RunPlan, services: DispatchServices): boolean {
   if (job.essentials === undefined) return false
+  // Jobs in an older storage format have a single hash for all essentials.
   if (typeof job.essentials === 'string') return job.essentials === services.hash(describeEssentials(plan, services))
   return listChangedEssentials(job, plan, services).length === 0
 }
 
-/** The names of the parts that differ, such as `memory`. A job that has no hashes of parts gives none. */
+/**
+ * Returns the names of the essentials that have changed, such as `memory`. The list is empty if the job has no per-part
+ * hashes.
+ */
 export function listChangedEssentials({ essentials }: OrderedJob, plan: RunPlan, services: DispatchServices): string[] {
   if (typeof essentials !== 'object') return []
 

@@ -1,35 +1,43 @@
+/**
+ * Declares what command handling needs to know about alerts, so that a reply to an alert can be understood in its
+ * context. The incidents feature provides the implementation.
+ */
 import type { Speaker } from '../core/direct-messages.ts'
 import type { Order } from '../core/order.ts'
 
-/** Where a line was typed. */
+/** Who sent a message, and where. */
 export interface Conversation extends Speaker {
-  /** The card in whose thread it was typed. */
+  /** The key of the card in whose thread the message was sent, if any. */
   thread?: string | undefined
 }
 
+/** What an alert is about. */
 export interface AlertSubject {
   cluster: string
-  /** The node that has failed, if one has. */
+  /** The node that failed, if any. */
   node: string | undefined
   vmids: number[]
-  /** When its incident began, on the cluster's clock. The VMIDs mean the guests of that moment. */
+  /** When the incident began, on the cluster's clock. `vmids` refers to the guests that had those IDs at that time. */
   seenAtSeconds: number
-  /** How long ago it last alerted people. */
+  /** The time since users were last alerted about the incident. */
   ageMs: number
 }
 
-/** What orders need to know about the alerts that people answer. */
+/** Lookups for the alerts that a user may be replying to. */
 export interface Alerts {
-  /** The cluster of the alert in whose thread somebody writes. Undefined anywhere else. */
+  /** Returns the cluster of the alert in whose thread the user is writing, or `undefined` outside an alert's thread. */
   clusterOfThread(conversation: Conversation): Promise<string | undefined>
-  /** The id of that alert's incident. */
+  /** Returns the incident ID of the alert in whose thread the user is writing. */
   incidentOfThread(conversation: Conversation): Promise<string | undefined>
-  /** The clusters with an unresolved incident about which this account has got a direct message. */
+  /** Returns the clusters that have an unresolved incident about which this account received a direct message. */
   clustersAlerting(speaker: Speaker): Promise<string[]>
-  /** The alert of the thread. Outside of threads, the unresolved ones that were sent to this channel or direct message. */
+  /** Returns the thread's alert or, outside a thread, the unresolved alerts sent to this channel or direct message. */
   subjectsAbove(conversation: Conversation): Promise<AlertSubject[]>
-  /** The person on call, then those who come after. */
+  /** Returns the on-call rotation in escalation order, starting with the person who is on call now. */
   listPeopleOnCall(): Promise<string[]>
-  /** Shows a change that is asked for in a direct message in the thread of the incident, where it follows the order's card. */
+  /**
+   * Mirrors a change that was requested in a direct message to the incident's thread. The mirrored message is updated
+   * along with the order's card.
+   */
   traceChange(order: Order): Promise<void>
 }

@@ -1,13 +1,13 @@
 /**
- * Asks people to agree to a risky plan: the requester confirms it, and then others approve it if the configuration says
- * so.
+ * Asks users to agree to a risky plan. The requester confirms it first, and then other users approve it if the
+ * configuration requires that.
  *
- * The question is shown on the card of the order. A request for approval is also copied to the cluster's other
- * channels, each in its language. If nobody else could approve, the configuration may let the requester decide alone
- * ("solo"): by typing the name of the target (typed-name.ts), or by confirming again after an announced wait
+ * The question is shown on the order's chat card. An approval request is also copied to the cluster's other channels,
+ * each in its own language. If nobody else could approve, the configuration may let the requester decide alone
+ * ("solo"), either by typing the target's name (typed-name.ts) or by confirming again after an announced wait
  * (solo-wait.ts).
  *
- * The buttons Confirm and Approve carry the hash of the plan on their card. decisions.ts takes the clicks.
+ * The Confirm and Approve buttons carry the hash of the plan shown on their card. flow/decisions.ts handles the clicks.
  */
 
 import { copyCardKey } from '../core/cards/card-keys.ts'
@@ -35,22 +35,27 @@ import { findTargetName, nameField } from './typed-name.ts'
 
 const minutesToDecide = ({ decisionTimeoutMs }: DispatchServices): number => Math.round(decisionTimeoutMs / 60_000)
 
-/** For a question that nobody is waiting for: why it is asked, and until when it stays open (milliseconds). */
+/**
+ * A question that the user isn't expecting, such as one about a scheduled job. `text` explains why we are asking, and
+ * `expiresAt` is in milliseconds since the epoch.
+ */
 export interface LateQuestion {
   text: string
   expiresAt: number
 }
 
 export interface ConfirmOptions {
-  /** The form or the question that this one replaces. */
+  /** The form or question that this confirmation replaces. */
   after?: PendingOrder | undefined
-  /** The plan is no longer the one that people were asked about. */
+  /** Whether the plan has changed since users were last asked about it. */
   isChanged?: boolean
-  /** What people should know before they answer. The card begins with it. */
+  /** Something the user should know before answering. It is shown at the start of the card's text. */
   remark?: string
+  /** Replaces the default text and expiry time. */
   question?: LateQuestion
 }
 
+/** Stores the order as pending and shows its plan on the card, with buttons to confirm or cancel. */
 export async function askToConfirm(
   order: Order,
   plan: ChangePlan,
@@ -61,16 +66,17 @@ export async function askToConfirm(
   const { actions, common } = strings
   const hash = planHash(order, plan, services)
   const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash, questionAt: services.now() }
+  // Keep the guest on the node that the card shows, so that a later plan doesn't choose a different one.
   if (plan.kind === 'run' && plan.placement)
     pending.order = { ...pending.order, placement: settlePlacement(plan.placement) }
   if (question) pending.expiresAt = question.expiresAt
 
-  const caller = describeRequest(order).by
+  const requesterName = describeRequest(order).by
   const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
-  const usualText = hasCountdown
+  const defaultText = hasCountdown
     ? describeCountdown(pending)
-    : interpolate(common.confirmText, { asker: caller, minutes: minutesToDecide(services) })
-  const sentences = [question?.text ?? usualText]
+    : interpolate(common.confirmText, { asker: requesterName, minutes: minutesToDecide(services) })
+  const sentences = [question?.text ?? defaultText]
   if (isChanged) sentences.unshift(common.changedText)
   if (remark) sentences.unshift(remark)
   const agree = confirmButton(order, plan, services)
@@ -83,6 +89,7 @@ export async function askToConfirm(
     actions: [agree, cancel],
   }
 
+  // If nobody else could approve, turn the card into a form that asks for the target's name.
   if (needsTypedName(order, plan, services)) {
     const name = await findTargetName(order, plan, services)
     pending.nameToType = name
@@ -93,7 +100,7 @@ export async function askToConfirm(
 
   const abridged = abridgeQuestion(order, plan, services)
   if (abridged) {
-    // A question that is asked again begins with the reason for that.
+    // If we are asking again, put the reason for that before the summary.
     const parts = isChanged || remark || question ? [message.text, abridged.text] : [abridged.text, message.text]
     message.abridged = { text: parts.join('\n\n').trim(), fields: [...dueFields(order), ...abridged.fields] }
   }
@@ -102,7 +109,10 @@ export async function askToConfirm(
   if (hasCountdown) await startCountdown(pending, services)
 }
 
-/** What the requester sees of a plan that has a summary. It ends with the approvals that their click will ask for. */
+/**
+ * Returns the short version of the plan that the requester sees, or `undefined` if the full plan must be shown. If
+ * other users have to approve, the text ends by saying how many.
+ */
 export function abridgeQuestion(order: Order, plan: ChangePlan, services: DispatchServices): AbridgedPlan | undefined {
   const abridged = abridgePlan(plan)
   const count = approvalsNeeded(order, plan, services)
@@ -113,7 +123,7 @@ export function abridgeQuestion(order: Order, plan: ChangePlan, services: Dispat
   return { ...abridged, text: `${abridged.text}\n${approval}` }
 }
 
-/** The button with which the requester agrees to exactly this plan. */
+/** Builds the Confirm button. It carries the plan's hash, so that it confirms only this exact plan. */
 export function confirmButton(order: Order, plan: Summarized<ChangePlan>, services: DispatchServices): Action {
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
   const style = classes.some((approvalClass) => approvalClass !== 'endangers') ? 'danger' : 'primary'
@@ -121,13 +131,19 @@ export function confirmButton(order: Order, plan: Summarized<ChangePlan>, servic
   return { id: 'confirm', label, style, plan: planHash(order, plan, services) }
 }
 
-/** How many people besides the requester must approve: of several classes the strictest counts. */
+/**
+ * Returns how many users besides the requester must approve. If the plan falls into several approval classes, the
+ * strictest one applies.
+ */
 export function approvalsNeeded({ path }: Order, plan: ChangePlan, { approvals, catalogue }: DispatchServices): number {
   const classes = approvalClasses(catalogue.commandAt(path), plan)
   return Math.max(0, ...classes.map((approvalClass) => approvals(approvalClass)))
 }
 
-/** Who could approve, as the configuration names them: people and groups that hold the role in one of the channels. */
+/**
+ * Returns the users and groups, as written in the configuration, that could approve the order because they have the
+ * required role in one of the channels. The requester is excluded.
+ */
 export function possibleApprovers(order: Order, services: DispatchServices): string[] {
   const { role } = services.catalogue.commandAt(order.path)
   const channels = [order.target, ...otherChannels(order, services)]
@@ -140,11 +156,16 @@ export function possibleApprovers(order: Order, services: DispatchServices): str
 export const nameApprovers = (order: Order, services: DispatchServices): string[] =>
   possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
 
-/** Where the configuration allows it, a requester whom nobody could approve needs no approval. */
+/**
+ * Returns whether the requester may proceed without approval: the configuration allows it, and nobody else could
+ * approve.
+ */
 export const mayDecideAlone = (order: Order, services: DispatchServices): boolean =>
   (services.isSoloByName === true || services.soloMs !== undefined) && possibleApprovers(order, services).length === 0
 
-/** Whether the name of the target takes the place of both the confirmation and the approvals. */
+/**
+ * Returns whether the requester must type the target's name, which replaces both the confirmation and the approvals.
+ */
 export const needsTypedName = (order: Order, plan: ChangePlan, services: DispatchServices): boolean =>
   services.isSoloByName === true && approvalsNeeded(order, plan, services) > 0 && mayDecideAlone(order, services)
 
@@ -152,8 +173,9 @@ const otherChannels = ({ cluster, target }: Order, { channels }: DispatchService
   channels.posts(cluster).filter((channel) => channel !== target)
 
 /**
- * The next version of a confirmed order, which waits for approvals. The wait of a requester who decides alone begins here.
- * @param event the click that has confirmed it
+ * Returns the next version of a confirmed order, which waits for approvals. If the requester may decide alone, this
+ * also starts and announces their waiting period.
+ * @param event The ID of the click that confirmed the order.
  */
 export async function openApproval(
   confirmed: PendingOrder,
@@ -168,10 +190,10 @@ export async function openApproval(
   return next
 }
 
-/** Asks for the approvals of a plan that its requester has confirmed on an offer, without showing them the question again. */
+/** Requests approvals for a plan that the requester already confirmed on an offer card, without asking them again. */
 export async function askToApproveOffer(order: Order, plan: ChangePlan, services: DispatchServices): Promise<void> {
   const { pendingOrders } = services
-  // The click on the offer may be delivered again.
+  // The click on the offer may be delivered more than once, so check what has already been stored.
   const [stored, decision] = await Promise.all([pendingOrders.find(order.card), pendingOrders.decisionOf(order.card)])
   if (decision || stored?.kind === 'confirm') return
 
@@ -185,7 +207,10 @@ export async function askToApproveOffer(order: Order, plan: ChangePlan, services
   if (stored || (await pendingOrders.save(pending))) await askForApproval(pending, plan, services)
 }
 
-/** Asks for the missing approvals, or asks the requester to confirm a second time if nobody else could approve. */
+/**
+ * Asks for the remaining approvals on the order's card and in the cluster's other channels. If nobody else could
+ * approve, asks the requester to confirm a second time instead.
+ */
 export async function askForApproval(
   pending: PendingOrder,
   plan: ChangePlan,
@@ -214,14 +239,17 @@ export async function askForApproval(
   await notifyApprovers(cards, planHash(order, plan, services), services)
 }
 
-/** The button carries the hash of its plan, so that a click on an old card cannot agree to a new plan. */
+/** Builds a button that carries the plan's hash, so that a click on an outdated card can't agree to a newer plan. */
 function agreeButton(id: 'confirm' | 'approve', label: string, { plan }: PendingOrder): Action {
   const button: Action = { id, label, style: 'danger' }
   if (plan !== undefined) button.plan = plan
   return button
 }
 
-/** @param shownOrder the order itself, or its copy for another channel */
+/**
+ * Builds the message that asks for approval.
+ * @param shownOrder The order itself, or its copy for another channel.
+ */
 function approvalQuestion(pending: PendingOrder, shownOrder: Order, plan: ChangePlan, services: DispatchServices) {
   const strings = services.strings[shownOrder.language]
   const { actions } = strings
@@ -249,20 +277,20 @@ function approvalText(
   services: DispatchServices,
 ): string {
   const { common } = services.strings[shownOrder.language]
-  const caller = describeRequest(order).by
+  const requesterName = describeRequest(order).by
   const minutes = minutesToDecide(services)
   if (solo)
-    return interpolate(common.soloText, { asker: caller, time: timestampMarkup(solo.from, shownOrder), minutes })
+    return interpolate(common.soloText, { asker: requesterName, time: timestampMarkup(solo.from, shownOrder), minutes })
 
   const count = approvalsNeeded(order, plan, services) - approvedBy.length
   const who = [...new Set(nameApprovers(order, services))].join(', ') || common.none
   const { role } = services.catalogue.commandAt(order.path)
-  return interpolate(common.approveText, { asker: caller, count, role, who, minutes })
+  return interpolate(common.approveText, { asker: requesterName, count, role, who, minutes })
 }
 
 /**
- * The order as it is shown in the cluster's other channels, in each channel's language. The key depends on the plan: when
- * the plan changes, people get a new card, and the old one stays as it was closed.
+ * Returns a copy of the order for each of the cluster's other channels, in that channel's language. The card key
+ * depends on the plan's hash, so a changed plan gets a new card and the old card stays closed.
  */
 export function listCopies({ order, plan }: PendingOrder, services: DispatchServices): Order[] {
   const { thread: _thread, ...withoutThread } = order
@@ -274,7 +302,10 @@ export function listCopies({ order, plan }: PendingOrder, services: DispatchServ
   }))
 }
 
-/** Plans again in the language of a copy. If the cluster has changed meanwhile, the first plan is shown untranslated. */
+/**
+ * Rebuilds the plan in the language of a copy. Falls back to the untranslated plan if planning fails or the cluster has
+ * changed in the meantime.
+ */
 async function planInLanguageOf(
   { language }: Order,
   order: Order,
@@ -294,24 +325,28 @@ async function planInLanguageOf(
 }
 
 /**
- * Replaces the question in the other channels by what was decided. A requester who waited has a note instead.
- * @param stage `CardStage.waiting` lets the same plan ask there again
+ * Replaces the approval requests in the other channels with the outcome. A solo decision has no such copies, so its
+ * note about the waiting period is closed instead.
+ * @param stage Pass `CardStage.waiting` if the same plan may need to ask on these cards again.
  */
 export async function closeCopies(
   pending: PendingOrder,
   services: DispatchServices,
-  messageIn: (strings: Strings) => Message,
+  buildMessage: (strings: Strings) => Message,
   stage: number = CardStage.decided,
 ): Promise<void> {
   if (pending.solo) return closeWaitNote(pending, services)
   if (pending.kind !== 'approve') return
 
   for (const copy of listCopies(pending, services)) {
-    await showChange(copy, messageIn(services.strings[copy.language]), stage, services)
+    await showChange(copy, buildMessage(services.strings[copy.language]), stage, services)
   }
 }
 
-/** Announces in all channels that the requester may confirm a second time. Returns from when on, in milliseconds. */
+/**
+ * Announces in all channels that the requester will be able to confirm a second time. Returns the time from which they
+ * can, in milliseconds since the epoch.
+ */
 async function announceSolo(pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<number> {
   const { order } = pending
   const from = services.now() + (services.soloMs ?? 0)
@@ -323,7 +358,10 @@ async function announceSolo(pending: PendingOrder, plan: ChangePlan, services: D
   return from
 }
 
-/** Tells the channels that do not have the order's card, so that no decision without an approval stays private. */
+/**
+ * Announces in the cluster's other channels that the requester confirmed by typing the target's name, so that a
+ * decision without approval never stays private.
+ */
 export const announceTypedName = (pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> =>
   announce(pending, plan, otherChannels(pending.order, services), services, (who, language) =>
     interpolate(services.strings[language].common.soloNameConfirmed, { who }),
@@ -334,14 +372,14 @@ async function announce(
   { title }: ChangePlan,
   targets: readonly Target[],
   { channels, hash, outbox }: DispatchServices,
-  textIn: (requesterName: string, language: Language) => string,
+  buildText: (requesterName: string, language: Language) => string,
 ): Promise<void> {
   const request = describeRequest(order)
 
-  // In the requester's direct messages nobody else would read it.
+  // Skip the requester's direct messages, where nobody else would see the announcement.
   for (const target of targets.filter((channel) => !isDirectMessage({ identity: order.requester, target: channel }))) {
     const language = channels.languageOf(target) ?? order.language
-    const message: Message = { title, state: 'warning', text: textIn(request.by, language), request }
+    const message: Message = { title, state: 'warning', text: buildText(request.by, language), request }
     const key = `solo-${hash([order.card, version, target])}`
     await outbox.put({ key, target, message, language, order: CardStage.final })
   }

@@ -1,9 +1,9 @@
 /**
- * Decides whether a channel takes commands, and which cluster a line means.
+ * Decides whether a channel accepts commands, and which cluster a command is meant for.
  *
- * One installation can manage several clusters, but people rarely type `cluster:NAME`. So the cluster is inferred from
- * where they write, and they are asked if that leaves a doubt. Anybody can send the bot a direct message, so there an
- * answer names only the clusters in which the person has a role.
+ * One installation can manage several clusters, but users rarely type `cluster:NAME`. So we infer the cluster from
+ * where they are writing, and ask if it is ambiguous. Anyone can send the bot a direct message, so replies there only
+ * mention the clusters in which the user has a role.
  */
 import { isDirectMessage, type Speaker } from '../core/direct-messages.ts'
 import { UserError } from '../core/errors.ts'
@@ -12,12 +12,16 @@ import type { Access } from '../core/roles.ts'
 import type { Conversation } from './alerts.ts'
 import type { DispatchServices } from './events.ts'
 
+/** The services needed to check the channel and choose a cluster. */
 export interface Addressing extends Pick<DispatchServices, 'alerts' | 'clusterNames'> {
   access: Pick<Access, 'roleOf' | 'poolsOf'>
   channels: Pick<DispatchServices['channels'], 'clusterOf' | 'taken'>
 }
 
-/** The web chat and direct messages always take commands. Roles decide there who may run them. */
+/**
+ * Returns whether commands are accepted where the user is writing. The web chat and direct messages always accept them,
+ * and rely on roles to decide who may run them.
+ */
 export function takesCommands(speaker: Speaker, { channels }: Pick<Addressing, 'channels'>): boolean {
   const openChannels = channels.taken()
   const { target } = speaker
@@ -28,18 +32,24 @@ export function takesCommands(speaker: Speaker, { channels }: Pick<Addressing, '
 
 const platformOf = (target: Target): string => target.split(':')[0]!
 
-/** @throws UserError `wrong-channel` where the configuration takes commands in other channels only */
+/**
+ * Throws if the configuration only allows commands in other channels.
+ * @throws UserError `wrong-channel`
+ */
 export function requireOpenChannel(speaker: Speaker, services: Pick<Addressing, 'channels'>): void {
   if (takesCommands(speaker, services)) return
 
-  // A chat can link only its own channels, so those of another chat are given by the name of that chat.
+  // A chat platform can only link to its own channels. If it has none that accept commands, list the other platforms.
   const openChannels = services.channels.taken() ?? []
   const linkable = openChannels.filter((channel) => platformOf(channel) === platformOf(speaker.target))
-  const named = linkable.length > 0 ? linkable : openChannels.map(platformOf)
-  throw new UserError('wrong-channel', { channels: [...new Set(named)].join(', ') })
+  const suggestions = linkable.length > 0 ? linkable : openChannels.map(platformOf)
+  throw new UserError('wrong-channel', { channels: [...new Set(suggestions)].join(', ') })
 }
 
-/** The clusters whose names somebody may learn. Anybody can write a direct message, so there it takes a role. */
+/**
+ * Returns the clusters whose names the user may see. Anyone can send a direct message, so there the result is limited
+ * to the clusters in which the user has a role.
+ */
 export async function knownClusters(
   speaker: Speaker,
   { access, clusterNames }: Pick<Addressing, 'access' | 'clusterNames'>,
@@ -57,13 +67,18 @@ export async function knownClusters(
 }
 
 /**
- * The cluster that a line means: the one that was typed, else that of the alert in whose thread it stands, else the channel's,
- * else the only one. In a direct message it is also the only one that the person is being alerted about. No cluster is chosen if
- * that leaves several, or if the person may know of none.
+ * Returns the cluster that a command is meant for, using the first of these that applies:
+ *
+ * 1. The cluster that the user specified.
+ * 2. The only configured cluster.
+ * 3. The cluster of the alert in whose thread the user is writing, or else the channel's cluster.
+ * 4. In a direct message, the only cluster that the user may see, or else the only one they are being alerted about.
+ *
+ * Returns `undefined` if the cluster is still ambiguous, or if the user may not see any.
  * @throws UserError `unknown-cluster`
  */
 export async function chooseCluster(
-  named: string | undefined,
+  typedName: string | undefined,
   conversation: Conversation,
   services: Addressing,
 ): Promise<string | undefined> {
@@ -71,7 +86,8 @@ export async function chooseCluster(
   const known = await knownClusters(conversation, services)
   if (known.length === 0 && clusterNames.length > 0) return undefined
 
-  if (named !== undefined) return clusterNames.includes(named) ? named : findClusterInAnyCase(named, known)
+  if (typedName !== undefined)
+    return clusterNames.includes(typedName) ? typedName : findClusterIgnoringCase(typedName, known)
   if (clusterNames.length === 1) return clusterNames[0]
 
   const inferredCluster = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)
@@ -82,13 +98,13 @@ export async function chooseCluster(
   return alerting.length === 1 ? alerting[0] : undefined
 }
 
-function findClusterInAnyCase(named: string, known: readonly string[]): string {
-  const matches = known.filter((name) => name.toLowerCase() === named.toLowerCase())
+function findClusterIgnoringCase(typedName: string, known: readonly string[]): string {
+  const matches = known.filter((name) => name.toLowerCase() === typedName.toLowerCase())
   if (matches.length === 1) return matches[0]!
-  throw new UserError('unknown-cluster', { given: named, clusters: known.join(', '), first: known[0] ?? '' })
+  throw new UserError('unknown-cluster', { given: typedName, clusters: known.join(', '), first: known[0] ?? '' })
 }
 
-/** The answer to a line that needs a cluster where `chooseCluster` has found none. */
+/** Builds the error that asks the user to specify a cluster, for when `chooseCluster` returns `undefined`. */
 export async function askForCluster(speaker: Speaker, services: Addressing): Promise<UserError> {
   const known = await knownClusters(speaker, services)
   return new UserError('which-cluster', { clusters: known.join(', '), first: known[0] ?? '' })

@@ -1,6 +1,9 @@
 /**
- * A countdown is a confirmation that goes ahead unless it is cancelled. It serves `class cut`, which scripts send without ever
- * pressing a button. Its end is a click on Confirm that waits in the inbox, so it survives a restart and passes the same checks.
+ * Implements countdowns: confirmations that go ahead automatically unless the user cancels them. They are used for the
+ * `class cut` command, which is sent by scripts that never press a button.
+ *
+ * A countdown is a delayed click on Confirm that waits in the inbox. It therefore survives a restart and goes through
+ * the same checks as a real click.
  */
 
 import { defineTexts, interpolate } from '../core/language.ts'
@@ -17,12 +20,15 @@ const texts = defineTexts({
 export const describeCountdown = ({ order }: PendingOrder): string =>
   interpolate(texts[order.language].goesAhead, { seconds: countdownSeconds })
 
-/** A line that is delivered again starts the same countdown, because the inbox stores each event once. */
+/**
+ * Schedules the automatic click on Confirm. A redelivered command doesn't start a second countdown, because the inbox
+ * stores each event only once.
+ */
 export async function startCountdown(
   { order, version }: PendingOrder,
   { countdowns }: DispatchServices,
 ): Promise<void> {
-  const end: Click = {
+  const confirmClick: Click = {
     event: `countdown:${order.card}:${version}`,
     identity: order.requester,
     target: order.target,
@@ -31,10 +37,13 @@ export async function startCountdown(
     locales: [order.language],
     countdown: { version },
   }
-  await countdowns?.clickLater(end, countdownSeconds * 1000)
+  await countdowns?.clickLater(confirmClick, countdownSeconds * 1000)
 }
 
-/** Whether this is the end of a countdown whose question was answered or replaced meanwhile. Nobody waits for a reply to it. */
+/**
+ * Returns whether the click comes from a countdown whose question has since been answered or replaced. Nobody is
+ * waiting for a reply to such a click.
+ */
 export async function isOutdatedCountdown(
   { card, countdown }: Click,
   { pendingOrders }: DispatchServices,
@@ -42,6 +51,6 @@ export async function isOutdatedCountdown(
   if (!countdown) return false
 
   const pending = await pendingOrders.find(card)
-  // After a crash, an order that has begun must still be finished.
+  // An order that has already started isn't outdated, because it must still be completed after a crash.
   return pending?.version !== countdown.version && !pending?.hasBegun
 }

@@ -1,8 +1,9 @@
 /**
- * Reads the `at:` of an order, as in `vm stop web1 at:22:00`, and refuses orders that cannot wait.
+ * Parses the `at:` argument that schedules an order, as in `vm stop web1 at:22:00`, and rejects orders that can't be
+ * scheduled.
  *
- * Only a job can be scheduled, and only if it will need nobody: at its time, no one may be there to type a password or
- * paste a command.
+ * Only a job can be scheduled, and only if it can run unattended. When it is due, there may be nobody around to type a
+ * password or paste a command.
  */
 import type { Plan } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -17,12 +18,12 @@ import { writeLine } from '../syntax/write-line.ts'
 import type { DispatchServices } from './events.ts'
 
 /**
- * The moment that `at:` names for the requester, counted from the time of their message, so that a message which is delivered
- * again means the same one.
- * @throws UserError
+ * Resolves the value of `at:` to a timestamp, using the requester's time zone. Relative times are measured from when
+ * the message was sent, so a redelivered message gives the same result.
+ * @throws UserError if the command can't be scheduled, or the time is invalid, in the past or too far ahead
  */
 export function readDueAtMs(given: string, order: Order, services: DispatchServices): number {
-  const bare = writeBareLine(order, services)
+  const bare = formatLineWithoutTime(order, services)
   const obstacle = findAtObstacle(services.catalogue.commandAt(order.path))
   if (obstacle) throw new UserError(obstacle, { bare })
   if (given.length > maxTimeLength)
@@ -46,13 +47,14 @@ export function readDueAtMs(given: string, order: Order, services: DispatchServi
 }
 
 /**
- * Only a job that needs nobody can wait. Once its time has come, an order is planned as any other.
+ * Throws if the order is scheduled for the future but its plan isn't a job that can run unattended. Once the order is
+ * due, this check no longer applies.
  * @throws UserError
  */
 export async function refuseUnlessItCanWait(order: Order, plan: Plan, services: DispatchServices): Promise<void> {
   if (order.dueAtMs === undefined || order.dueAtMs <= services.now()) return
 
-  const bare = writeBareLine(order, services)
+  const bare = formatLineWithoutTime(order, services)
   if (plan.kind === 'answer') throw new UserError('at-nothing-to-do', { bare, answer: plan.answer.title })
   if (plan.kind === 'act') throw new UserError('at-acts-at-once', { bare })
 
@@ -63,8 +65,8 @@ export async function refuseUnlessItCanWait(order: Order, plan: Plan, services: 
 const needsPerson = ({ worker, payload }: JobRequest): boolean =>
   worker.needsPerson?.(payload) === true || (worker.parts?.(payload).some(needsPerson) ?? false)
 
-/** The line of an order without its time. */
-function writeBareLine({ path, values, cluster }: Order, { catalogue, clusters }: DispatchServices): string {
-  const namesCluster = cluster !== '' && clusters.names.length > 1
-  return writeLine(catalogue.get(path)!, namesCluster ? { ...values, cluster } : values)
+/** Returns the order's command line without `at:`, for use in error messages. */
+function formatLineWithoutTime({ path, values, cluster }: Order, { catalogue, clusters }: DispatchServices): string {
+  const needsClusterArgument = cluster !== '' && clusters.names.length > 1
+  return writeLine(catalogue.get(path)!, needsClusterArgument ? { ...values, cluster } : values)
 }

@@ -1,12 +1,12 @@
 /**
- * Decides whether a scheduled job, such as `vm stop web1 at:22:00`, still runs when its time has come.
+ * Decides whether a scheduled job, such as `vm stop web1 at:22:00`, should still run once it is due.
  *
- * People agreed to its plan hours or days ago. It runs unless it is late, its plan has changed, or it needs more
- * approvals by now. In those cases the job ends without a change, and a new card asks the requester whether to run it
- * now.
+ * Users agreed to the job's plan hours or days ago. The job runs unless it is late, its plan has changed or it now
+ * needs more approvals. In those cases it finishes without changing anything, and a new card asks the requester whether
+ * to run it now.
  *
- * The key of that card follows from the job's own. So a job that is started again after a crash finds its question, and
- * neither asks twice nor runs without an answer.
+ * The key of that card is derived from the job's card key. A job that restarts after a crash can therefore find its
+ * question, so it neither asks twice nor runs without an answer.
  */
 
 import { orderCardKey } from '../core/cards/card-keys.ts'
@@ -26,19 +26,19 @@ import { describeRequest } from './request.ts'
 import { formatDueTime, isLate, maxLateMinutes } from './schedule.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
-/** A question from Friday night can still be answered on Monday. */
+/** How long the question stays open. Three days lets a question from Friday night be answered on Monday. */
 const answerTimeoutMs = 72 * 3600_000
 
 export type DueJob = OrderedJob & { dueAtMs: number }
 
 export const hasDueTime = (job: OrderedJob): job is DueJob => job.dueAtMs !== undefined
 
-/** `lossy`: Redis may have lost data since the job was due, and with it the record of a run. */
+/** `lossy` means that Redis may have lost data since the job was due, so the job may have run without our knowing. */
 export type RunHistory = 'complete' | 'lossy'
 
 type Obstacle = keyof typeof scheduleTexts.en.obstacles
 
-/** Why people must decide again before this job runs. Undefined if they need not. */
+/** Returns the reason why users must decide again before the job runs, or `undefined` if it can go ahead. */
 export function findObstacle(
   job: DueJob,
   plan: RunPlan,
@@ -55,8 +55,11 @@ export function findObstacle(
 }
 
 /**
- * A new guest goes to the node with the most free memory, which changes by itself. This plans a job for the node that its card
- * names. Undefined if the person chose the node, or if that node has a refusal or a new warning by now.
+ * Replans a job that creates a guest, using the node that was shown on its card. By default a new guest goes to the
+ * node with the most free memory, which changes over time.
+ *
+ * Returns `undefined` if the job doesn't create a guest, if the user chose the node, or if planning for that node now
+ * results in a user error or a new warning.
  */
 export async function planOnAgreedNode(job: DueJob, services: DispatchServices): Promise<RunPlan | undefined> {
   const { args } = services.catalogue.commandAt(job.path)
@@ -73,16 +76,21 @@ export async function planOnAgreedNode(job: DueJob, services: DispatchServices):
   return hasNewWarning ? undefined : plan
 }
 
-/** The question gets a card of its own, because nobody looks at one from days ago. */
+/**
+ * Returns the key of the question's card. It gets a new card, because nobody would notice an edit to a days-old one.
+ */
 const getQuestionCardKey = ({ card }: Order, { hash }: DispatchServices): string => orderCardKey(hash([card, 'due']))
 
-/** Whether the job has asked before a crash. Then only the answer may run it, whatever the plan is by now. */
+/**
+ * Returns whether the job already asked its question before a crash. If so, only the user's answer may run it,
+ * regardless of the current plan.
+ */
 export const hasAsked = async (job: DueJob, services: DispatchServices): Promise<boolean> =>
   (await services.outbox.find(getQuestionCardKey(job, services))) !== undefined
 
 /**
- * Asks the requester whether to do now what was scheduled.
- * @param order the job's order without its time
+ * Asks the requester whether the scheduled job should run now, and explains the `obstacle` that stopped it. `order` is
+ * the job's order without its scheduled time.
  */
 export async function askWhenDue(
   job: DueJob,
@@ -104,17 +112,22 @@ export async function askWhenDue(
   await pointToQuestion(job, services)
 }
 
-/** Words a question that nobody is waiting for, and that therefore stays open for days. */
+/**
+ * Builds the text and expiry time of a question that the user isn't expecting, and which therefore stays open for days.
+ */
 export function describeLateQuestion(reason: string, order: Order, { now }: DispatchServices): LateQuestion {
   const expiresAt = now() + answerTimeoutMs
-  const offer = interpolate(scheduleTexts[order.language].confirmNow, {
+  const confirmPrompt = interpolate(scheduleTexts[order.language].confirmNow, {
     asker: describeRequest(order).by,
     until: timestampMarkup(expiresAt, order),
   })
-  return { text: `${reason}\n${offer}`, expiresAt }
+  return { text: `${reason}\n${confirmPrompt}`, expiresAt }
 }
 
-/** What differs since the order: the essentials of the plan, or else the fields of its card. */
+/**
+ * Returns the names of what changed since the job was scheduled: the plan's essentials if any differ, or else the
+ * fields on its card.
+ */
 function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): string[] {
   const essentials = listChangedEssentials(job, plan, services)
   if (essentials.length > 0) return essentials
@@ -124,7 +137,7 @@ function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): st
   return [...new Set(changed.map(({ name }) => name))]
 }
 
-/** Closes the card of the job, and notifies its requester of the question. */
+/** Closes the job's card and notifies the requester of the new question. */
 export async function pointToQuestion(job: DueJob, services: DispatchServices): Promise<void> {
   const { notRunTitle, askedAgain } = scheduleTexts[job.language]
   const title = interpolate(notRunTitle, { title: job.title })

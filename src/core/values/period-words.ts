@@ -1,3 +1,4 @@
+/** Recognizes English and Spanish phrases for a recent period of time, such as `yesterday` or `last week`. */
 import { normalizeWord } from '../normalize-word.ts'
 
 export type PeriodWord = 'today' | 'yesterday' | 'last-night' | 'weekend' | 'day-before-yesterday' | '7d' | '30d'
@@ -12,10 +13,12 @@ const spellings: readonly (readonly [PeriodWord, RegExp])[] = [
   ['30d', /^(?:(?:this |last )?month|last time|(?:el |este )?mes(?: pasado)?|ultima vez)$/],
 ]
 
-/** Reads `anoche`, `last-night` or `Last Night` as `last-night`. */
+/**
+ * Returns the period that the text refers to, if any. `anoche`, `last-night` and `Last Night` all give `last-night`.
+ */
 export function findPeriodWord(text: string): PeriodWord | undefined {
-  const written = normalizeWord(text.trim())
+  const normalized = normalizeWord(text.trim())
     .replace(/['’]/g, '')
     .replace(/[\s_-]+/g, ' ')
-  return spellings.find(([, spelling]) => spelling.test(written))?.[0]
+  return spellings.find(([, spelling]) => spelling.test(normalized))?.[0]
 }

@@ -1,9 +1,12 @@
+/** Pins a relative `day` argument, such as `yesterday`, to a fixed date. */
 import type { Order } from '../order.ts'
 import { findDay } from './day.ts'
 
 /**
- * The order with its `day` as a date, counted from the time of its message. So `yesterday` stays the same day when the order
- * is planned again after midnight. A text that is no day stays, and is refused with the other arguments.
+ * Returns the order with its `day` argument resolved to a date, relative to when the message was sent. This way,
+ * `yesterday` still means the same day if the order is planned again after midnight.
+ *
+ * An invalid value is left unchanged, and is rejected later when the arguments are validated.
  */
 export function pinDay(order: Order): Order {
   const day = findDay(order.values.day ?? '', order.askedAt, order)

@@ -1,9 +1,14 @@
+/** Parses and formats memory and disk sizes such as `8G`. As in Proxmox, units are powers of 1024. */
 import { parseDecimal } from './number.ts'
 
 const sizePattern = /^([\d.,]+)\s*([KMGTP](?:i?B|i)?|(?:kilo|mega|giga?|tera|peta)(?:byte)?s?)?$/i
 const maxBytes = 1000 * 1024 ** 5
 
-/** Bytes of `12G`, `1,5T`, `4 GiB` or `4 gigas`; a number alone counts in `bare`. Powers of 1024, as in Proxmox. */
+/**
+ * Parses a size such as `12G`, `1,5T`, `4 GiB` or `4 gigas` into bytes. Returns `undefined` if the size is invalid or
+ * out of range.
+ * @param bare The unit to assume for a number without one.
+ */
 export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
   const [, number = '', unit = bare] = sizePattern.exec(text.trim()) ?? []
   const exponent = 'KMGTP'.indexOf(unit[0]!.toUpperCase()) + 1
@@ -11,7 +16,7 @@ export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
   return bytes > 0 && bytes < maxBytes ? Math.round(bytes) : undefined
 }
 
-/** `8G`, in the largest unit that needs no fraction. */
+/** Rounds to whole MiB and formats the size in the largest unit that needs no fraction, such as `8G` or `1536M`. */
 export function writeSize(bytes: number): string {
   const megabytes = Math.round(bytes / 1024 ** 2)
   if (megabytes % 1024 ** 2 === 0 && megabytes > 0) return `${megabytes / 1024 ** 2}T`

@@ -1,10 +1,13 @@
 /**
- * Normalizes the ways in which people write weekdays and times of day in English and Spanish, for the parsers of
- * schedules.
+ * Normalizes the many ways of writing weekdays and times of day in English and Spanish, so that the date and schedule
+ * parsers only have to handle one format.
  */
 import { normalizeWord } from '../normalize-word.ts'
 
-/** In the order of cron. Spanish `mar` is left out, since it is March there. */
+/**
+ * The spellings of each weekday, in cron's order. The Spanish `mar` (Tuesday) is left out, because it means March in
+ * cron.
+ */
 const weekdayNames = {
   sun: /\b(?:sundays?|domingos?|dom)\b/g,
   mon: /\b(?:mondays?|lunes|lun)\b/g,
@@ -17,16 +20,19 @@ const weekdayNames = {
 
 export const weekdays: readonly string[] = Object.keys(weekdayNames)
 
+/** Matches 12-hour times such as `10pm` or `9:30 a. m.`. */
 const twelveHours = /(?<![\w:.])(0?[1-9]|1[0-2])(?:[:.]([0-5]\d))? ?([ap])\.? ?m\b\.?/g
+/** Matches 24-hour times such as `22:00`, `22h00` or `22.00 hrs`. */
 const hoursAndMinutes = /(?<![\w:./,])([01]?\d|2[0-3])[:h.]([0-5]\d)(?: ?(?:hr?s?|horas))?(?![\w:./])/g
-/** `every 2h` is an interval, not two o'clock. */
+/** Matches an hour such as `22h`, except in `every 2h`, which is an interval. */
 const hoursAlone = /(?<![\w:./,]|(?:every|each|cada) )([01]?\d|2[0-3]) ?hr?s?\b/g
 
 const formatClock = (hour: number, minute = '00'): string => `${String(hour).padStart(2, '0')}:${minute}`
 
 /**
- * Writes the weekdays and times of day in a text in one form: `Sábado 10 p. m.` and `Saturday 22h00` become `sat 22:00`.
- * All other words stay, in lower case, so that the caller refuses those that it does not know.
+ * Rewrites the weekdays and times of day in a text to a canonical form. For example, `Sábado 10 p. m.` and
+ * `Saturday 22h00` both become `sat 22:00`. Other words are kept, in lowercase and without accents, so that the caller
+ * can reject any that it doesn't recognize.
  */
 export function normalizeTimes(text: string): string {
   let normalized = normalizeWord(text.trim())
@@ -40,18 +46,21 @@ export function normalizeTimes(text: string): string {
     .replace(/\b(?:noon|mediodia)\b/g, '12:00')
 }
 
-const weekday = `(${weekdays.join('|')})`
+const weekdayGroup = `(${weekdays.join('|')})`
 
-/** A calendar event as Proxmox writes it: `de lunes a viernes a las 9pm` becomes `mon..fri 21:00`. */
+/**
+ * Rewrites a schedule in Proxmox's calendar event syntax. For example, `from monday to friday at 9pm` and
+ * `de lunes a viernes a las 9pm` both become `mon..fri 21:00`.
+ */
 export function normalizeCalendarEvent(text: string): string {
-  // Alone, `2h` can be an interval as well as a time, so it stays as it is and is refused.
+  // On its own, `2h` could be an interval or a time of day. Leave it unchanged, so that it is rejected later.
   if (/^\d+ ?h\w?s?$/i.test(text.trim())) return text
   return normalizeTimes(text)
     .replace(/\b(?:at|a las?) (?=\d)/, '')
     .replace(/^(?:daily|every day|diario|cada dia|todos los dias) (?=\d)/, '')
-    .replace(new RegExp(`^(?:every|on|from|cada|(?:todos )?los|el|de) (?=${weekday})`), '')
-    .replace(new RegExp(`${weekday}(?:-| to | a )(?=${weekday})`, 'g'), '$1..')
-    .replace(new RegExp(`${weekday}(?:, | and | y )(?=${weekday})`, 'g'), '$1,')
-    .replace(new RegExp(`${weekday}, (?=\\d)`), '$1 ')
+    .replace(new RegExp(`^(?:every|on|from|cada|(?:todos )?los|el|de) (?=${weekdayGroup})`), '')
+    .replace(new RegExp(`${weekdayGroup}(?:-| to | a )(?=${weekdayGroup})`, 'g'), '$1..')
+    .replace(new RegExp(`${weekdayGroup}(?:, | and | y )(?=${weekdayGroup})`, 'g'), '$1,')
+    .replace(new RegExp(`${weekdayGroup}, (?=\\d)`), '$1 ')
     .replace(/ utc$/, ' UTC')
 }

@@ -1,35 +1,43 @@
 /**
- * Local times of a time zone. A local time is a number of milliseconds as if it were UTC, so that days and weeks can be
- * added without regard to daylight saving time.
+ * Converts between timestamps and wall-clock times in a time zone.
+ *
+ * A wall-clock time is the local date and time, stored as milliseconds as if it were UTC. This lets us add days and
+ * weeks without having to account for daylight saving time.
  */
 const dayMs = 86_400_000
 
-const formats = new Map<string, Intl.DateTimeFormat>()
+const formattersByZone = new Map<string, Intl.DateTimeFormat>()
 
+/** Converts a timestamp in milliseconds to the wall-clock time in `tz`, truncated to whole seconds. */
 export function toWallClock(at: number, tz: string): number {
-  // Swedish writes `2026-01-31 09:05:00`. Making a format takes long, so each is kept.
+  // The Swedish locale gives an ISO-like format, `2026-01-31 09:05:00`. Formatters are slow to create, so cache them.
   const format =
-    formats.get(tz) ?? new Intl.DateTimeFormat('sv-SE', { timeZone: tz, dateStyle: 'short', timeStyle: 'medium' })
-  formats.set(tz, format)
+    formattersByZone.get(tz) ??
+    new Intl.DateTimeFormat('sv-SE', { timeZone: tz, dateStyle: 'short', timeStyle: 'medium' })
+  formattersByZone.set(tz, format)
   return Date.parse(`${format.format(at).replace(' ', 'T')}Z`)
 }
 
-/** The moments at which clocks show a local time: none if daylight saving time skips it, and two if it repeats it. */
+/**
+ * Returns the timestamps at which clocks in `tz` show the given time. There are none if daylight saving time skips that
+ * time, and two if it repeats it.
+ */
 export function listMoments(wall: number, tz: string): number[] {
+  // Try the UTC offsets of the day before and the day after, which differ if the clocks change in between.
   const candidates = new Set([wall - offsetAt(wall - dayMs, tz), wall - offsetAt(wall + dayMs, tz)])
   return [...candidates].filter((at) => toWallClock(at, tz) === wall).sort((a, b) => a - b)
 }
 
 /**
- * The moment of a local time: the first one if it occurs twice. A local time that daylight saving time skips counts as if the
- * clock had not been put forward.
+ * Converts a wall-clock time to a timestamp. If the time occurs twice, returns the first occurrence. If daylight saving
+ * time skips it, converts it as if the clocks hadn't been put forward.
  */
 export const fromWallClock = (wall: number, tz: string): number =>
   listMoments(wall, tz)[0] ?? wall - offsetAt(wall - dayMs, tz)
 
 const offsetAt = (at: number, tz: string): number => toWallClock(at, tz) - at
 
-/** Minutes since local midnight. */
+/** Returns the number of minutes since midnight in `tz`. */
 export const minuteOfDay = (at: number, tz: string): number => {
   const wall = toWallClock(at, tz)
   return Math.floor((wall - Math.floor(wall / dayMs) * dayMs) / 60_000)

@@ -1,23 +1,29 @@
-/** The lines that the bots are planning at this moment, in the order of their arrival. dialog/line-order.ts says why. */
+/**
+ * Declares the store that tracks, in order of arrival, the command lines that the bot processes are currently planning.
+ * It lets a command wait for an earlier one that it may depend on; see dialog/line-order.ts.
+ */
 import type { Identity } from '../roles.ts'
 import type { Subjects } from './subjects.ts'
 
+/** A command line that is being planned. */
 export interface Arrival {
+  /** The key of the card that will answer the command. */
   card: string
   identity: Identity
+  /** What the command changes and uses. */
   subjects: Subjects
-  /** The names and VMIDs by which it refers to existing guests. */
+  /** The names and VMIDs that the command uses to refer to existing guests. */
   guests: readonly string[]
 }
 
 export interface Arrivals {
-  /** Gives a line the last place, unless it has one. Returns the lines before it. */
+  /** Adds the arrival to the end of the list, unless it is already listed. Returns the arrivals ahead of it. */
   enter(arrival: Arrival): Promise<Arrival[]>
   has(arrival: Arrival): Promise<boolean>
   leave(arrival: Arrival): Promise<void>
   /**
-   * Records that a block was pasted, unless this paste is recorded already. Returns the last few earlier pastes of the
-   * same block, each as the cards of its lines.
+   * Records that a block of commands was pasted, unless this paste is already recorded. Returns the most recent earlier
+   * pastes of the same block, each as the card keys of its lines.
    */
   recordPaste(blockId: string, cards: readonly string[]): Promise<string[][]>
 }

@@ -1,9 +1,10 @@
 /**
- * Decides which of its guests a job on many guests, such as `backup run tag:lab` or `node drain pve1`, keeps from
- * a later line or job.
+ * Decides which guests a bulk job, such as `backup run tag:lab` or `node drain pve1`, holds. A later command or job has
+ * to wait before it can act on a held guest.
  *
- * A crashed VM must not stay off for a whole night's backup. So such a job usually holds only the guests that it is
- * working on. Orders ask here before they wait, and the engine asks again before it starts their jobs.
+ * A bulk job usually holds only the guests that it is currently working on, so that a crashed VM doesn't stay down for
+ * the whole of a nightly backup. Orders check this before they wait, and the engine checks again before it starts their
+ * jobs. Guests are identified by subjects such as `guest:100` (see subjects.ts).
  */
 import type { Command } from '../command.ts'
 import type { Order } from '../order.ts'
@@ -13,18 +14,21 @@ import { listLineSubjects, type Subjects } from './subjects.ts'
 
 export const coversManyGuests: WorkFilter = byWorker('guest-bulk', 'node-drain', 'node-undrain', 'ha-failback')
 
-/** What matters about the line or job that comes after the job on many guests. */
+/** The facts about a later command or job that determine which guests the bulk job holds against it. */
 export interface LaterWork {
   askedAt: number
   destroysData: boolean
   renamesGuest: boolean
-  /** It chooses a node for a guest, or acts on all guests of a node. */
+  /** Whether it chooses a node for a guest, or acts on all guests of a node. */
   concernsNodes: boolean
 }
 
-const isNodesGuests = (subject: string): boolean => subject.startsWith('guests-on:')
+const isGuestsOnNodeSubject = (subject: string): boolean => subject.startsWith('guests-on:')
 
-/** @param entry of the order's command in the catalogue. `file` is `vm set` for `ct set` too. */
+/**
+ * Builds the `LaterWork` for an order. The second parameter is the command's catalogue entry, whose `file` is the same
+ * for all variants of a command: it is `vm set` for `ct set` too.
+ */
 export function describeLaterWork(
   { askedAt, values }: Pick<Order, 'askedAt' | 'values'>,
   { file, command }: { file: string; command: Command },
@@ -32,25 +36,29 @@ export function describeLaterWork(
   const { changes, uses } = listLineSubjects(command, values)
   return {
     askedAt,
-    // An old snapshot may be all that is left if the job fails to make a new one.
+    // Deleting a snapshot counts too, because the old one may be all that is left if the job fails to take a new one.
     destroysData: mayDestroyData({ file, command }) || file === 'vm delsnapshot',
     renamesGuest: file === 'vm set' && values.name !== undefined,
-    concernsNodes: [...changes, ...uses].some(isNodesGuests),
+    concernsNodes: [...changes, ...uses].some(isGuestsOnNodeSubject),
   }
 }
 
-/** Returns the subjects of a job without the guests that it leaves to the later work. Most jobs leave none. */
+/**
+ * Returns the job's subjects, minus the guests that the later work may act on without waiting. Only a bulk job that has
+ * started releases any.
+ */
 export function listHeldSubjects({ subjects, guestProgress }: OwnJob, later: LaterWork): Subjects {
   if (guestProgress === undefined) return subjects
 
   const { beganAt, current, waiting, failed } = guestProgress
   const held = [...current]
-  // A line that was typed ahead must end as if it had been typed after the job.
+  // A command that was sent before the job started must have the same result as if it had been sent after the job.
   const isTypedAhead = later.askedAt <= beganAt
   if (isTypedAhead) held.push(...waiting)
-  // The job recognizes each guest by its name, and would take a renamed one for another guest.
+  // The job recognizes guests by name, and would mistake a renamed guest for a different one.
   if (later.renamesGuest) held.push(...waiting)
-  // The job may be a precaution. Where that has failed, its result must be shown before any data is destroyed.
+  // The job may be a precaution such as a backup. If that fails for a guest, the user must see the result before any
+  // data is destroyed.
   if (later.destroysData) held.push(...waiting, ...failed)
 
   const heldGuests = new Set(held)
@@ -58,12 +66,15 @@ export function listHeldSubjects({ subjects, guestProgress }: OwnJob, later: Lat
     if (subject.startsWith('guest:')) return heldGuests.has(subject)
     // A drain of pve1 holds `guests-on:pve1`. That must delay `vm create node:pve1`, but not `vm start` for a guest
     // that is already there.
-    return later.concernsNodes || !isNodesGuests(subject)
+    return later.concernsNodes || !isGuestsOnNodeSubject(subject)
   }
   return { changes: subjects.changes.filter(isHeld), uses: subjects.uses.filter(isHeld) }
 }
 
-/** Whether the later work has waited for some guests, given as subjects, and the job now holds none of them. */
+/**
+ * Returns whether the job has released all of `awaitedGuests`, the subjects that the later work was waiting for.
+ * Returns `false` if the list is empty.
+ */
 export function hasReleasedGuests(job: OwnJob, awaitedGuests: readonly string[], later: LaterWork): boolean {
   if (awaitedGuests.length === 0) return false
 

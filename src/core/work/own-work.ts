@@ -1,8 +1,10 @@
 /**
- * The one account of Quorum's own work: which jobs are unfinished, and what Quorum has just done on request.
+ * Declares `OwnWork`, the single source of truth about Quorum's own jobs: which are unfinished, and what they recently
+ * did.
  *
- * A cluster shows a change only once it is made, and never who asked for it. Plans, answers and the watcher ask here
- * before they call a guest missing, a node free, or a stopped task a failure. Asking sends nothing to Proxmox.
+ * A cluster only shows a change once it is made, and never shows who requested it. So commands and the cluster watcher
+ * check here before they report a guest as missing, a node as free or a stopped task as failed. None of these queries
+ * sends a request to Proxmox.
  */
 import { hasFailed } from '../evidence/task-exit.ts'
 import type { OrderedJob } from '../order.ts'
@@ -11,80 +13,85 @@ import type { StoredSteps } from '../steps.ts'
 import type { JobView } from '../worker.ts'
 import type { Subjects } from './subjects.ts'
 
-/** What is known of a job from the moment that it is queued. */
+/** The facts about a job that are known as soon as it is queued. */
 export interface OwnOrder
   extends Pick<OrderedJob, 'id' | 'card' | 'cluster' | 'path' | 'values' | 'worker' | 'requester' | 'requesterName'> {
   createdAt: number
+  /** What the job changes and uses. */
   subjects: Subjects
 }
 
 /**
- * How far a job on many guests has come. Each guest is a subject, such as `guest:100`. Those that are done are left
- * out.
+ * The progress of a job that works through many guests. Each guest is given as a subject, such as `guest:100`. Guests
+ * that are done aren't listed.
  */
 export interface GuestProgress {
-  /** When the job turned to its first guest, in milliseconds. */
+  /** When the job started on its first guest, in milliseconds since the epoch. */
   beganAt: number
   current: readonly string[]
   waiting: readonly string[]
   failed: readonly string[]
 }
 
-/** A job with its newest plan and state. */
+/** A job with its latest plan and state. */
 export interface OwnJob
   extends OwnOrder,
     Pick<OrderedJob, 'payload' | 'title' | 'node' | 'placement'>,
     Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'> {
-  /** Who has asked to cancel it. It may still run, or have reached its result all the same. */
+  /** Who asked to cancel the job. It may still be running, or may have completed anyway. */
   cancelledBy?: Identity | undefined
-  /** Only a job on many guests has this, once it has begun. */
+  /** Only set for a job on many guests, once it has started. */
   guestProgress?: GuestProgress | undefined
 }
 
+/** A job that was looked up by one of its Proxmox tasks. */
 export interface TaskJob extends OwnJob {
-  /** For whom Quorum has stopped this task. Another task of a cancelled job may have failed by itself. */
+  /** The user for whom Quorum stopped this task. Unlike `cancelledBy`, it isn't set if the task failed on its own. */
   taskStoppedBy?: Identity | undefined
 }
 
-/** A job takes a node down on purpose, or has done so: a reboot, a shutdown, an update or a drill. */
+/** A current or past outage that a job caused on purpose: a reboot, shutdown, update or drill. */
 export interface NodeOutage {
   job: OwnJob
   node: string
-  /** The guests that ran there before, as in `vm:100`. */
+  /** The guests that were running on the node beforehand, such as `vm:100`. */
   guests: readonly string[]
-  /** When the job's effect on the node ends at the latest, or has ended. */
+  /** When the job's effect on the node ended, or the latest time at which it will end. */
   untilMs: number
-  /** If the node is off now, that is the job's doing. Later only the watcher knows whether it has been back. */
+  /**
+   * Whether the job explains the node being off right now. Once this is `false`, only the cluster watcher knows whether
+   * the node has been back in the meantime.
+   */
   isExpected: boolean
 }
 
-/** Only the jobs that match are read from Redis, so a narrow filter stays fast beside hundreds of jobs. */
+/** Selects jobs. Only matching jobs are loaded from Redis, so a narrow filter stays fast even with hundreds of jobs. */
 export type WorkFilter = (job: OwnOrder) => boolean
 
 export interface OwnWork {
   find(id: string): Promise<OwnJob | undefined>
-  /** Like `listUnfinished`, but without reading any job's state. One that has just ended may still be listed. */
+  /** Like `listUnfinished`, but doesn't load each job's state, so it may include a job that has just finished. */
   listOrders(cluster: string): Promise<OwnOrder[]>
-  /** The jobs that are queued or run, newest first. Those that wait for their time are left out. */
+  /** Returns the queued and running jobs, newest first. Jobs that are scheduled for later aren't included. */
   listUnfinished(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
-  /** Those of the unfinished jobs that a worker has begun. The length of the queue does not slow this down. */
+  /** Returns the unfinished jobs that a worker has started. A long queue doesn't slow this down. */
   listRunning(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
   /**
-   * The unfinished jobs and those of the last minute, oldest first. They come from memory, so this stays fast beside hundreds
-   * of jobs, but the plan and the state of an unfinished one may be old.
+   * Returns the unfinished jobs and the jobs of the last minute, oldest first. They are cached in memory, so this is
+   * fast even with hundreds of jobs, but the plan and state of an unfinished job may be stale.
    */
   listCurrent(cluster: string): Promise<OwnJob[]>
-  /** Those of the newest jobs that have ended, newest first. */
+  /** Returns the finished jobs among the most recent ones, newest first. */
   listEnded(cluster: string, filter?: WorkFilter): Promise<OwnJob[]>
-  /** The job that has started this task of Proxmox within the last 30 days. */
+  /** Finds the job that started this Proxmox task within the last 30 days. */
   findByTask(cluster: string, upid: string): Promise<TaskJob | undefined>
-  /** The steps that a job has finished, with their results. */
+  /** Returns the steps that a job has completed, with their results. */
   readSteps(id: string): Promise<StoredSteps>
-  /** The outages of the last 30 days, newest first. */
+  /** Returns the outages of the last 30 days, newest first. */
   listOutages(cluster: string): Promise<NodeOutage[]>
 }
 
-/** Leaves out the tasks that Quorum has stopped on request. Proxmox lists them as failed. */
+/** Filters out the tasks that Quorum stopped at a user's request, which Proxmox lists as failed. */
 export async function withoutStoppedTasks<T extends { upid: string; exit?: string | undefined }>(
   tasks: readonly T[],
   { work, cluster }: { work: OwnWork | undefined; cluster: string },

@@ -1,7 +1,12 @@
-/** Tells the commands that can destroy a guest's data from those that save it, so that a precaution can go first. */
+/**
+ * Classifies commands as those that can destroy a guest's data and those that preserve it (precautions), so that a
+ * precaution can be run first.
+ */
 import type { Command } from '../command.ts'
 
-/** An entry of the catalogue. `file` is `vm snapshot` for `ct snapshot` too. */
+/**
+ * An entry in the command catalogue. `file` is the same for all variants: it is `vm snapshot` for `ct snapshot` too.
+ */
 interface CommandEntry {
   file: string
   command: Command
@@ -9,13 +14,13 @@ interface CommandEntry {
 
 const precautionCommands = ['vm snapshot', 'vm clone', 'backup run']
 
-/** These commands can destroy data, although their `risk` is lower because most of their plans are harmless. */
+/** Commands that can destroy data, but declare a lower `risk` because most of their plans are harmless. */
 const otherDestroyingCommands = ['backup restore', 'storage delete']
 
-/** Whether the command saves a guest's present state, which somebody may want to keep before a risky change. */
+/** Returns whether the command saves a guest's current state, as a user might do before a risky change. */
 export const isPrecaution = (entry: CommandEntry | undefined): boolean =>
   entry !== undefined && precautionCommands.includes(entry.file)
 
-/** Whether the command can destroy data. An unknown command may. */
+/** Returns whether the command can destroy data. We assume that an unknown command can. */
 export const mayDestroyData = (entry: CommandEntry | undefined): boolean =>
   entry === undefined || entry.command.risk === 'destroys' || otherDestroyingCommands.includes(entry.file)

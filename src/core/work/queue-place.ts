@@ -1,28 +1,30 @@
 /**
- * Decides which of two pending orders goes first.
+ * Decides which of two pending orders (user requests) goes first.
  *
- * An order takes its place in the queue when it is typed. One that asks a question has no place until somebody answers,
- * and then goes to the end. An order that must follow another is never ahead of it. All orders are compared by the same
- * two times, so they cannot wait for each other in a circle.
+ * An order normally joins the queue when it is typed. If it is waiting for a form, confirmation or approval, it has no
+ * position until a user responds, and then it joins at the end. An order that must follow another is never ahead of it.
+ *
+ * All orders are compared by the same two timestamps (the queue time, then `askedAt`), so they can't end up waiting for
+ * each other in a cycle.
  */
 import type { Order, PendingOrder } from '../order.ts'
 
-/** Pending orders by the key of their card. */
+/** Pending orders, indexed by card key. */
 export type PendingByCard = ReadonlyMap<string, PendingOrder>
 
 export const indexByCard = (orders: readonly PendingOrder[]): PendingByCard =>
   new Map(orders.map((pending) => [pending.order.card, pending]))
 
-/** Whether the order waits for a form, a confirmation or an approval. */
+/** Returns whether the order is waiting for a form, a confirmation or an approval. */
 export const awaitsAnswer = ({ kind, hasBegun }: PendingOrder): boolean => kind !== 'wait' && !hasBegun
 
-/** When the order took its place in the queue, in milliseconds. */
+/** Returns when the order joined the queue, in milliseconds since the epoch. */
 export const getQueueTime = ({ answeredAt, askedAt }: Order): number => answeredAt ?? askedAt
 
-/** Lists the order and the pending orders that it must follow, directly or through others. */
+/** Returns the order and all pending orders that it must follow, directly or indirectly. */
 function listWithPredecessors(pending: PendingOrder, all: PendingByCard): PendingOrder[] {
   const found = new Set([pending])
-  // A set also iterates over the items that are added meanwhile.
+  // Iterating over a `Set` also visits the items added during the loop, so this finds indirect predecessors too.
   for (const { order, needs = [] } of found) {
     for (const card of [...needs, ...(order.follows ?? [])]) {
       const predecessor = all.get(card)
@@ -32,21 +34,22 @@ function listWithPredecessors(pending: PendingOrder, all: PendingByCard): Pendin
   return [...found]
 }
 
-/** Lists the cards of the questions that must be answered before this order can go on. */
+/** Returns the card keys of the questions that must be answered before this order can continue. */
 export const listHoldingQuestions = (pending: PendingOrder, all: PendingByCard): string[] =>
   listWithPredecessors(pending, all)
     .filter(awaitsAnswer)
     .map(({ order }) => order.card)
     .sort()
 
-/** Whether `other` is ahead of `order` in the queue. */
+/** Returns whether `other` is ahead of `order` in the queue. */
 export function isAhead(other: PendingOrder, order: Order, all: PendingByCard): boolean {
   if (other.hasBegun) return true
 
+  // `other` can't go before the orders that it must follow, so it takes the latest queue time among them and itself.
   const chain = listWithPredecessors(other, all)
   if (chain.some(awaitsAnswer)) return false
 
   const otherTime = Math.max(...chain.map((pending) => getQueueTime(pending.order)))
-  const ownTime = getQueueTime(order)
-  return otherTime === ownTime ? other.order.askedAt < order.askedAt : otherTime < ownTime
+  const orderTime = getQueueTime(order)
+  return otherTime === orderTime ? other.order.askedAt < order.askedAt : otherTime < orderTime
 }

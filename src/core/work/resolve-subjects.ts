@@ -1,7 +1,8 @@
 /**
- * Adds to the subjects of a line what only the cluster knows.
+ * Expands a command's subjects (the things it changes and uses, see subjects.ts) with data from the cluster.
  *
- * `vm stop 100`, `vm stop web1`, `vm stop tag:lab` and `node drain pve1` may all concern one guest, although they share no word.
+ * This is needed to detect conflicts. `vm stop 100`, `vm stop web1`, `vm stop tag:lab` and `node drain pve1` may all
+ * affect the same guest, although their arguments have nothing in common.
  */
 
 import type { Guest, Resources } from '../guests/find.ts'
@@ -9,13 +10,17 @@ import { changesSelection, listNames, members, type Subjects } from './subjects.
 
 const listAliases = ({ vmid, name }: Guest): string[] => [`guest:${vmid}`, `guest:${name.toLowerCase()}`]
 
-/** The selections of guests that include this one. */
+/** Returns the subjects for the groups that the guest belongs to: its node, its tags and its pool. */
 function listSelections({ node, tags, pool }: Guest): string[] {
   const selections = [`guests-on:${node}`, ...tags.map((tag) => `tag:${tag}`)]
   if (pool !== undefined) selections.push(`pool:${pool}`)
   return selections.map((selection) => selection.toLowerCase())
 }
 
+/**
+ * Returns the subjects with every affected guest added under both its VMID and its name. Changing a guest also uses its
+ * node, tags and pool, and `ha` if HA manages it. Using a guest also uses its node.
+ */
 export function resolveSubjects(subjects: Subjects, resources: Resources): Subjects {
   const changes = [...subjects.changes]
   const uses = [...subjects.uses]
@@ -35,14 +40,16 @@ export function resolveSubjects(subjects: Subjects, resources: Resources): Subje
     }
   }
 
-  // A host that joins by its address has no name until then.
+  // An unknown node may be a host that is joining by its address and has no name yet, so depend on the membership.
   if (listUnknownNodes(subjects, resources).length > 0) uses.push(members)
   return { changes, uses: [...new Set(uses)] }
 }
 
+/** Returns the names of the nodes that the subjects use but that aren't in the cluster. */
 export const listUnknownNodes = ({ uses }: Subjects, { nodes }: Resources): string[] =>
   listNames(uses, 'guests-on', 'member').filter((given) => !nodes.some(({ name }) => name.toLowerCase() === given))
 
+/** Returns the subjects for all guests and storages that currently exist. */
 export const listExistingSubjects = ({ guests, storages }: Resources): string[] => [
   ...guests.flatMap(listAliases),
   ...storages.map(({ storage }) => `storage:${storage.toLowerCase()}`),

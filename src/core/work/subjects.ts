@@ -1,12 +1,13 @@
 /**
- * Says what a command is about, so that Quorum can tell which commands depend on each other.
+ * Describes what each command affects, so that Quorum can work out which commands depend on each other.
  *
- * A subject is a name such as `guest:web1`, `guest:100`, `address:10.0.0.5`, `group:web`, `storage:nas` or `node:pve1`.
- * `guests-on:pve1` stands for whatever runs on that node. A command changes some subjects and only uses others:
- * `vm clone web1 web2` uses `guest:web1` and changes `guest:web2`. As with a read-write lock, two commands conflict if
- * one changes what the other changes or uses.
+ * A subject is a string such as `guest:web1`, `guest:100`, `address:10.0.0.5`, `group:web`, `storage:nas` or
+ * `node:pve1`. `guests-on:pve1` means everything that runs on that node. A command changes some subjects and only uses
+ * others. For example, `vm clone web1 web2` uses `guest:web1` and changes `guest:web2`. As with a read-write lock, two
+ * commands conflict if one changes something that the other changes or uses.
  *
- * Most subjects follow from the kinds of the arguments. A command declares the rest, and a job adds what its plan has found.
+ * Most subjects are derived from the kinds of a command's arguments. The command declares the rest, and a job adds what
+ * its plan has determined.
  */
 import { z } from 'zod'
 import type { Command } from '../command.ts'
@@ -18,96 +19,107 @@ export interface Subjects {
   uses: readonly string[]
 }
 
-/** Whatever any job changes. */
+/** A wildcard for anything that any job changes. */
 export const everything = '*'
-/** Which nodes the cluster has. */
+/** The subject for the cluster's membership, that is, which nodes it has. */
 export const members = 'members'
-/** A command that creates a guest uses this, so that a line with a VMID that does not exist yet can wait for it. */
+/** Used by commands that create a guest, so that a command with a VMID that doesn't exist yet can wait for them. */
 export const nextVmid = 'next-vmid'
-/** A command uses this if its guests may end up on a node that its line does not name. */
+/** Used by commands whose guests may end up on a node that the user didn't specify. */
 export const anyNode = 'guests-on:*'
-/** The job of a drill changes this. */
+/** The subject that marks a drill's job. It appears in the job's `changes`. */
 const drill = 'drill'
 
-/** For a command that takes a node out of service or returns it. Whether it may do so depends on the other nodes and on HA. */
+/**
+ * The subjects of a command that takes a node out of service or brings it back. Whether that is allowed depends on the
+ * other nodes and on HA.
+ */
 export const wholeNode: Subjects = {
   changes: ['node:{node}', 'guests-on:{node}'],
   uses: ['node:*', 'member:*', 'ha', anyNode],
 }
+/** The subjects of a command that creates a guest. */
 export const newGuest: Subjects = { changes: [], uses: [nextVmid, 'guests-on:{node}', 'storage:{storage}'] }
 
 type Values = Readonly<Record<string, string>>
 
 /**
- * The subjects of a line. In a declared one, `{node}` is each value of that argument. If the line leaves it out, `{node}`
- * is the wildcard `*`, and `{node?}` is nothing. A command that only reads, or needs no cluster, has no subjects.
+ * Returns the subjects of a command line, given the command and its argument values. A command has none if it is
+ * read-only, needs no cluster or never waits for other commands.
+ *
+ * In a declared subject, a placeholder such as `{node}` expands to each value of that argument. If the argument is
+ * omitted, `{node}` becomes the wildcard `*`, while a subject with `{node?}` is dropped.
  */
 export function listLineSubjects(command: Command, values: Values): Subjects {
   const isRead = command.risk === 'reads' || (command.readsWithout !== undefined && !(command.readsWithout in values))
-  const isApart = isRead || command.cluster === false || command.waitsOnlyFor?.length === 0
-  if (isApart) return { changes: [], uses: [] }
+  const hasNoSubjects = isRead || command.cluster === false || command.waitsOnlyFor?.length === 0
+  if (hasNoSubjects) return { changes: [], uses: [] }
 
-  const given = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))
-  const declarations = [command.subjects ?? {}, ...given.map((name) => declareArgument(name, command, values))]
+  const givenNames = Object.keys(values).filter((name) => Object.hasOwn(command.args.shape, name))
+  const declarations = [command.subjects ?? {}, ...givenNames.map((name) => getArgumentPatterns(name, command, values))]
 
-  const fill = (patterns: readonly string[] = []): string[] => patterns.flatMap((one) => fillPattern(one, values))
+  const fill = (patterns: readonly string[] = []): string[] =>
+    patterns.flatMap((pattern) => fillPattern(pattern, values))
   return {
     changes: declarations.flatMap(({ changes }) => fill(changes)),
     uses: declarations.flatMap(({ uses }) => fill(uses)),
   }
 }
 
-const guestLists = ['guests', 'vmids']
-const copiedGuests = ['source', 'template']
+/** The names of arguments that hold a list of guests. */
+const guestListArguments = ['guests', 'vmids']
+/** The names of arguments whose guest is only copied, not changed. */
+const copySourceArguments = ['source', 'template']
 
-/** The names and VMIDs by which a line refers to guests that must exist. */
+/** Returns the names and VMIDs that a command line uses to refer to guests that must already exist. */
 export function listGuestReferences({ args }: Command, values: Values): string[] {
   const isReference = (name: string): boolean =>
-    guestLists.includes(name) || describeArg(args.shape[name] as z.ZodType).kind === 'guest'
-  const given = Object.keys(values).filter((name) => Object.hasOwn(args.shape, name) && isReference(name))
+    guestListArguments.includes(name) || describeArg(args.shape[name] as z.ZodType).kind === 'guest'
+  const givenNames = Object.keys(values).filter((name) => Object.hasOwn(args.shape, name) && isReference(name))
   return listNames(
-    given.flatMap((name) => fillPattern(`guest:{${name}}`, values)),
+    givenNames.flatMap((name) => fillPattern(`guest:{${name}}`, values)),
     'guest',
   )
 }
 
-/** The names in the subjects of some kinds: `web1` for `guest:web1`. */
+/** Returns the names in the subjects of the given kinds, such as `web1` for `guest:web1`. Skips wildcards. */
 export const listNames = (subjects: readonly string[], ...kinds: string[]): string[] =>
   subjects
     .filter((subject) => kinds.some((kind) => subject.startsWith(`${kind}:`)) && !subject.endsWith('*'))
     .map((subject) => subject.slice(subject.indexOf(':') + 1))
 
-/** Whether it changes guests that it does not name. */
+/** Returns whether the subjects change guests that are selected by node, tag or pool rather than by name. */
 export const changesSelection = ({ changes }: Subjects): boolean =>
   listNames(changes, 'guests-on', 'tag', 'pool').length > 0
 
-function declareArgument(name: string, { args }: Command, values: Values): Partial<Subjects> {
+/** Returns the subject patterns that an argument implies, such as `storage:{storage}`. */
+function getArgumentPatterns(name: string, { args }: Command, values: Values): Partial<Subjects> {
   const { kind, names, lists } = describeArg(args.shape[name] as z.ZodType)
   const changes = (prefix: string): Partial<Subjects> => ({ changes: [`${prefix}:{${name}}`] })
   const uses = (prefix: string): Partial<Subjects> => ({ uses: [`${prefix}:{${name}}`] })
 
-  if (guestLists.includes(name)) return changes('guest')
+  if (guestListArguments.includes(name)) return changes('guest')
   if (name === 'bridge') return uses('bridge')
   if (names === 'group') return uses('group')
   if (names === 'image') return uses('file')
   if (lists === 'rankedNodes') return uses('member')
 
-  // In `vm stop pool:lab` the pool selects the guests, and in `vm create pool:lab` it only receives one.
+  // In `vm stop pool:lab` the pool selects the guests to change, but in `vm create pool:lab` it only receives a guest.
   const isSelection = 'vmids' in args.shape && values.guest === undefined
-  const selects = isSelection ? changes : uses
+  const changesOrUses = isSelection ? changes : uses
   switch (kind) {
     case 'guest':
-      return copiedGuests.includes(name) ? uses('guest') : changes('guest')
+      return copySourceArguments.includes(name) ? uses('guest') : changes('guest')
     case 'name':
     case 'vmid':
       return changes('guest')
     case 'node':
-      return selects('guests-on')
+      return changesOrUses('guests-on')
     case 'pool':
-      return selects('pool')
+      return changesOrUses('pool')
     case 'tag':
     case 'tags':
-      return selects('tag')
+      return changesOrUses('tag')
     case 'address':
       return /\d/.test(values[name]!) ? changes('address') : {}
     case 'storage':
@@ -122,6 +134,7 @@ function declareArgument(name: string, { args }: Command, values: Values): Parti
   }
 }
 
+/** Expands a pattern such as `tag:{tags}` to one subject per item in the argument's value. */
 function fillPattern(pattern: string, values: Values): string[] {
   const [, kind, argument, optionalMark] = /^(.+):\{(\w+)(\??)\}$/.exec(pattern) ?? []
   if (kind === undefined || argument === undefined) return [pattern]
@@ -130,14 +143,20 @@ function fillPattern(pattern: string, values: Values): string[] {
   return items.filter(Boolean).map((item) => `${kind}:${toName(kind, item)}`)
 }
 
-/** Gives `100` for `vm:100`, `a.iso` for `nas:iso/a.iso`, `10.0.0.5` for `10.0.0.5/24`, and `pve1` for `pve1:2`. */
+/**
+ * Reduces an argument value to the name used in its subject: `vm:100` becomes `100`, `nas:iso/a.iso` becomes `a.iso`,
+ * `10.0.0.5/24` becomes `10.0.0.5`, and `pve1:2` becomes `pve1`.
+ */
 function toName(kind: string, item: string): string {
   if (kind === 'guest') return item.replace(/^(?:vm|ct):/, '')
   if (kind === 'file') return item.replace(/\?.*/, '').split('/').at(-1)!
   return item.split(kind === 'address' ? '/' : ':')[0]!
 }
 
-/** Returns what would spoil a drill. Its guests are listed by VMID, because HA moves them away from its node. */
+/**
+ * Returns the subjects that other commands must leave alone during a drill. The guests are listed by VMID, because HA
+ * moves them off the drill's node.
+ */
 export function listDrillSubjects({ nodes, vmids }: DrillTargets): Subjects {
   const nodeSubjects = nodes.flatMap((node) => [`node:${node.toLowerCase()}`, `guests-on:${node.toLowerCase()}`])
   return {
@@ -150,64 +169,74 @@ export const isDrill = ({ changes }: Subjects): boolean => changes.includes(dril
 
 const Placement = z.object({ vmid: z.number(), node: z.string(), target: z.string(), storage: z.string() }).partial()
 
-/** The subjects of a job: those of its line, with what its plan has chosen in place of a `*` or a selection of guests. */
+/**
+ * Returns the subjects of a job. These are the subjects of its command line, with wildcards and guest selections
+ * replaced by what the plan actually chose.
+ */
 export function listJobSubjects(job: OrderedJob, command: Command | undefined, locks: readonly string[]): Subjects {
   if (job.drilled) return listDrillSubjects(job.drilled)
 
   const line = command ? listLineSubjects(command, job.values) : { changes: [], uses: [] }
   const isSelection = command !== undefined && 'vmids' in command.args.shape
 
+  // Drop `guest:*` and selections such as `tag:lab`. The job's locks list the guests that were actually selected.
   const changes = line.changes.filter((subject) =>
     subject.startsWith('guest:') ? subject !== 'guest:*' : !isSelection,
   )
   changes.push(...locks.filter((lock) => lock.startsWith('guest:')))
   changes.push(...listNames(locks, 'file').map((volume) => `file:${toName('file', volume.toLowerCase())}`))
 
+  // Replace the node and storage wildcards with the destination from the job's payload.
   const { vmid, node = job.node, target = '*', storage = '*' } = Placement.safeParse(job.payload).data ?? {}
   const destination = line.uses.includes(nextVmid) ? node : target
   const chosen: Record<string, string> = { [anyNode]: `guests-on:${destination}`, 'storage:*': `storage:${storage}` }
   const uses = line.uses.map((subject) => chosen[subject]?.toLowerCase() ?? subject)
-  // A change of HA locks no guest, and another line may know that guest only by its VMID.
-  uses.push(...(job.seen?.vmids ?? []).map((seen) => `guest:${seen}`))
+  // An HA change doesn't lock its guest, and another command may refer to that guest only by VMID.
+  uses.push(...(job.seen?.vmids ?? []).map((seenVmid) => `guest:${seenVmid}`))
   if (job.usesHa) uses.push('ha')
   if (vmid !== undefined) uses.push(`guests-on:${node.toLowerCase()}`)
   return { changes, uses: uses.filter((subject) => subject !== everything) }
 }
 
 /**
- * A wildcard counts only among one person's own lines: `vm create web1` waits for their `storage add`, since they may
- * mean that storage, but not for a colleague's.
+ * Removes wildcard subjects, except for `everything` in `uses`.
+ *
+ * Wildcards only apply between commands from the same user. `vm create web1` waits for that user's `storage add`, since
+ * they may want to use the new storage, but it doesn't wait for a colleague's.
  */
 export const withoutWildcards = ({ changes, uses }: Subjects): Subjects => ({
   changes: changes.filter((subject) => !subject.endsWith('*')),
   uses: uses.filter((subject) => !subject.endsWith(':*')),
 })
 
-/** Returns a test for whether a subject is one of these. A wildcard on either side counts. */
+/** Returns a predicate that checks whether a subject matches any of `subjects`. Wildcards work on both sides. */
 export function matchAny(subjects: readonly string[]): (subject: string) => boolean {
   const exact = new Set(subjects)
   const prefixes = subjects.filter((subject) => subject.endsWith('*')).map((wildcard) => wildcard.slice(0, -1))
+  // Also add the wildcards that cover these subjects, in case the subject being tested is a wildcard.
   for (const subject of subjects) exact.add(everything).add(subject.replace(/:.*/, ':*'))
 
   return (subject) => exact.has(subject) || prefixes.some((prefix) => subject.startsWith(prefix))
 }
 
 /**
- * Returns a test for whether the later command could end differently once an earlier one has ended. It is made once,
- * since a line is compared with every unfinished job.
+ * Returns a predicate that checks whether an earlier command could affect the outcome of the `later` one. The matchers
+ * are built once, because each command is compared with every unfinished job.
  */
 export function matchDependencies(later: Subjects): (earlier: Subjects) => boolean {
   if (later.uses.includes(everything)) return () => true
 
   const isNeeded = matchAny([...later.changes, ...later.uses])
   const isChanged = matchAny(later.changes)
-  // `storage remove` waits for any guest that may be leaving the storage, but holds back only those that name it.
-  const isDisturbed = (subject: string): boolean => subject !== 'guest:*' && isChanged(subject)
+  // Ignore an earlier command's use of `guest:*`. `storage remove` waits for any guest that may be moving off the
+  // storage, but should only delay the commands that mention that storage.
+  const conflictsWithEarlierUse = (subject: string): boolean => subject !== 'guest:*' && isChanged(subject)
 
-  // A plan that chooses a node avoids the node of a drill, so it need not wait for the drill. HA avoids no node.
-  const usesBesideDrill = later.uses.includes('ha') ? later.uses : later.uses.filter((subject) => subject !== anyNode)
-  const isNeededFromDrill = matchAny([...later.changes, ...usesBesideDrill])
+  // A plan that chooses a node avoids the one being drilled, so it needn't wait for the drill. HA doesn't avoid that
+  // node, so this only applies if the command doesn't use HA.
+  const usesDuringDrill = later.uses.includes('ha') ? later.uses : later.uses.filter((subject) => subject !== anyNode)
+  const isNeededFromDrill = matchAny([...later.changes, ...usesDuringDrill])
 
   return (earlier) =>
-    earlier.changes.some(isDrill(earlier) ? isNeededFromDrill : isNeeded) || earlier.uses.some(isDisturbed)
+    earlier.changes.some(isDrill(earlier) ? isNeededFromDrill : isNeeded) || earlier.uses.some(conflictsWithEarlierUse)
 }
