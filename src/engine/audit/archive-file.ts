@@ -1,8 +1,9 @@
 /**
- * The file format of the audit archive: gzipped text, with one line `ID PREV MAC JSON` for each entry.
+ * Reads and writes the files of the audit archive: gzipped text with one `ID PREV MAC JSON` line per entry.
  *
- * MAC is the entry's signature, and PREV that of the entry before it. Entries are handled as bytes and never parsed
- * here, so one that somebody has modified is archived as it is and can be reported later.
+ * `MAC` is the entry's signature and `PREV` is the signature of the previous entry. Entries are treated as bytes and
+ * their JSON is never parsed here, so an entry that has been tampered with is archived as it is and can be reported
+ * later.
  */
 import { createWriteStream } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
@@ -11,7 +12,7 @@ import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import type { StoredEntry } from './chain.ts'
 
-/** An entry with its id in Redis, `MILLISECONDS-NUMBER` by the clock of Redis. */
+/** An audit entry with its Redis stream ID, which has the form `MILLISECONDS-SEQUENCE` and uses Redis's clock. */
 export interface TrailEntry extends StoredEntry {
   id: string
 }
@@ -21,35 +22,40 @@ const space = 0x20
 const lineBreak = 0x0a
 
 /**
- * Writes a new compressed file with a line for each entry: id, previous MAC, MAC and the entry as JSON. Resolves when it
- * is on the disk.
+ * Writes the entries to a new archive file, and resolves once it has been flushed to disk. Fails if the file already
+ * exists.
  */
 export async function writeEntries(path: string, entries: AsyncIterable<TrailEntry>): Promise<void> {
   const file = createWriteStream(path, { flags: 'wx', mode: 0o600, flush: true })
   await pipeline(toChunks(entries), createGzip(), file)
 }
 
-/** Reads such a file and closes it. If it is damaged, `onDamage` is called after the last entry that can be read. */
+/**
+ * Yields the entries of an archive file, then closes it. If the file is damaged, yields the entries that can be read
+ * and then calls `onDamage` instead of throwing.
+ */
 export async function* readEntries(file: FileHandle, onDamage: () => void): AsyncGenerator<TrailEntry> {
   const unzipped = createGunzip({ chunkSize: chunkBytes })
+  // The callback can ignore errors, because they are also thrown by the loop below.
   connect(file.createReadStream({ highWaterMark: chunkBytes }), unzipped, () => {})
 
   let partialLine: Uint8Array = Buffer.alloc(0)
   try {
     for await (const chunk of unzipped as AsyncIterable<Buffer>) {
       const bytes = Buffer.concat([partialLine, chunk])
-      let from = 0
-      for (let to = bytes.indexOf(lineBreak); to >= 0; to = bytes.indexOf(lineBreak, from)) {
-        yield fromLine(bytes.subarray(from, to))
-        from = to + 1
+      let lineStart = 0
+      for (let lineEnd = bytes.indexOf(lineBreak); lineEnd >= 0; lineEnd = bytes.indexOf(lineBreak, lineStart)) {
+        yield fromLine(bytes.subarray(lineStart, lineEnd))
+        lineStart = lineEnd + 1
       }
-      partialLine = bytes.subarray(from)
+      partialLine = bytes.subarray(lineStart)
     }
   } catch {
     onDamage()
   }
 }
 
+/** Serializes the entries and batches the lines into buffers of about `chunkBytes`. */
 async function* toChunks(entries: AsyncIterable<TrailEntry>): AsyncGenerator<Buffer> {
   let lines: Buffer[] = []
   let size = 0
@@ -67,8 +73,8 @@ async function* toChunks(entries: AsyncIterable<TrailEntry>): AsyncGenerator<Buf
 }
 
 /**
- * Only an entry that somebody has modified can have a line break, or a space in a MAC. They are replaced, as they would
- * divide the line.
+ * Serializes an entry as one line. Replaces line breaks in the JSON and whitespace in the signatures, because they are
+ * our separators. They can only occur in an entry that has been tampered with.
  */
 function toLine({ id, prev, mac, entry }: TrailEntry): Buffer {
   const formatMac = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1').replace(/\s/g, '_')

@@ -1,12 +1,14 @@
 /**
- * Keeps the audit trail in files on this host, one for each month (UTC), so that Redis can delete old entries.
+ * Stores the audit trail in files on this host, one per month (UTC), so that old entries can be deleted from Redis.
  *
- * Each host has its own copy, to which `update` adds the entries that are in Redis at that moment. When months are
- * deleted for their age, the signed file `floor` names the last deleted entry. That tells an expiry from tampering.
+ * Each host has its own copy, and `update` adds the entries that are currently in Redis to it. When old months expire,
+ * we record the last deleted entry in a signed file called `floor`, so that verification can distinguish expiry from
+ * tampering.
  *
- * Several processes share the folder without a lock, and any of them can be killed. So a file is never changed:
- * `2026-09.4.gz` is written as a draft with all entries of `2026-09.3.gz` and newer ones, and gets its name by a hard
- * link. The link fails if another process was first, and the slower one then starts again from that version 4.
+ * Several processes share the folder without a lock, and any of them can be killed, so a month's file is never modified
+ * in place. To update `2026-09.3.gz`, we write its entries and the new ones to a draft, then hard-link the draft as
+ * `2026-09.4.gz`. The link fails if another process got there first, in which case we start again from that process's
+ * version 4.
  */
 import { randomUUID } from 'node:crypto'
 import { type FileHandle, link, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -16,15 +18,16 @@ import { bestEffort } from '../../core/observed.ts'
 import { readEntries, type TrailEntry, writeEntries } from './archive-file.ts'
 import { type Chain, headOf } from './chain.ts'
 
-/** The entries in Redis, oldest first. The bounds are those of XRANGE. */
+/** Reads the entries that are in Redis, oldest first. `from` and `until` are bounds in the syntax of `XRANGE`. */
 interface RecentEntries {
   recent(from?: string, until?: string): AsyncIterable<TrailEntry>
 }
 
-/** It is a conflict if another process has written the same version of a month first. */
+/** `conflict` means that another process updated the month's file first, so the update must be retried. */
 type UpdateOutcome = 'up-to-date' | 'conflict'
 
 const floorFile = 'floor'
+/** A draft file older than this is assumed to be abandoned and is deleted. */
 const maxDraftAgeMs = 3600_000
 const maxOpenAttempts = 5
 
@@ -39,20 +42,24 @@ export class Archive {
     this.#chain = chain
   }
 
-  /** The months that have a file, oldest first. */
+  /**
+   * Returns the archived months, such as `2026-09`, oldest first. Skips expired months even if their files still exist.
+   */
   async months(): Promise<string[]> {
     const oldest = (await this.#readFloor())?.month ?? ''
     const months = (await this.#listFiles()).map(({ month }) => month)
     return [...new Set(months)].filter((month) => month >= oldest).sort()
   }
 
-  /** The entries of a month, oldest first. `onDamage` gets the name of a file that cannot be read to its end. */
+  /**
+   * Yields a month's entries, oldest first. Calls `onDamage` with the file's name if the file can't be read to the end.
+   */
   async *month(month: string, onDamage: (file: string) => void = () => {}): AsyncGenerator<TrailEntry> {
     const { name, file } = await this.#open(month)
     if (file) yield* readEntries(file, () => onDamage(join(this.name, name)))
   }
 
-  /** The entries of all months, or those since a time (ms). */
+  /** Yields the archived entries, oldest first. If `since` is given (in epoch milliseconds), skips older entries. */
   async *entries({ since = 0, onDamage }: { since?: number; onDamage?: (file: string) => void }) {
     for (const month of await this.months()) {
       if (getMonthEndMs(month) <= since) continue
@@ -60,16 +67,20 @@ export class Archive {
     }
   }
 
-  /** The newest entry that was deleted because of its age, if there is one. */
+  /** Returns the head (number and signature) of the newest entry that was deleted because of its age, if any. */
   async floor(): Promise<Head | undefined> {
     return (await this.#readFloor())?.head
   }
 
-  /** Adds the entries that are in Redis and not in the files. When it resolves, they are on the disk. */
+  /**
+   * Copies the entries that aren't archived yet from Redis to the files, one month at a time. Resolves once they have
+   * been flushed to disk.
+   */
   async update(log: RecentEntries): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     await this.#deleteOldDrafts()
 
+    // In `XRANGE`, `-` means the start of the stream.
     let from = '-'
     for (;;) {
       const next = await first(log.recent(from))
@@ -86,7 +97,10 @@ export class Archive {
     }
   }
 
-  /** Deletes the months that ended before `time` (ms), and returns how many entries they had. */
+  /**
+   * Deletes the months that ended before `time` (in epoch milliseconds), and returns how many entries they contained.
+   * Deletes nothing if no month would remain.
+   */
   async deleteBefore(time: number): Promise<number> {
     const months = await this.months()
     const firstKeptMonth = months.find((month) => getMonthEndMs(month) > time)
@@ -103,6 +117,7 @@ export class Archive {
     return next.seq - oldest.seq
   }
 
+  /** Merges the entries from Redis into a new version of the month's file, and publishes it if anything changed. */
   async #updateMonth(month: string, recent: AsyncIterable<TrailEntry>): Promise<UpdateOutcome> {
     const { version, name, file } = await this.#open(month)
 
@@ -121,17 +136,21 @@ export class Archive {
       await writeEntries(draft, this.#merge(archived, recent, onChange))
       if (!isChanged) return 'up-to-date'
 
-      // A damaged version is kept under another name, because somebody may want to repair it by hand.
+      // Keep a damaged file under another name, because an admin may want to repair it by hand.
       if (isDamaged) await link(join(this.#folder, name), join(this.#folder, `${name}.damaged`)).catch(() => {})
       return await this.#publish(draft, month, version + 1)
     } finally {
-      // `readEntries` closes the file, but never starts if Redis fails first.
+      // `readEntries` normally closes the file, but it never starts if reading from Redis fails first.
       await file?.close()
       await rm(draft, { force: true })
     }
   }
 
-  /** Merges both sequences by id. If the two copies of an entry differ, the one whose signature is right counts. */
+  /**
+   * Merges the archived entries and those from Redis in ID order, calling `onChange` for each entry that is added or
+   * replaced. If both have an entry with the same ID, keeps the archived copy unless only the one in Redis has a valid
+   * signature.
+   */
   async *#merge(archived: AsyncIterable<TrailEntry>, recent: AsyncIterable<TrailEntry>, onChange: () => void) {
     const recentEntries = recent[Symbol.asyncIterator]()
     let next = await recentEntries.next()
@@ -164,6 +183,7 @@ export class Archive {
     return !this.#chain.open(archived) && Boolean(this.#chain.open(recent))
   }
 
+  /** Makes the draft the given version of the month's file, and deletes the older versions. */
   async #publish(draft: string, month: string, version: number): Promise<UpdateOutcome> {
     try {
       await link(draft, join(this.#folder, `${month}.${version}.gz`))
@@ -174,14 +194,15 @@ export class Archive {
     await this.#syncFolder()
 
     const files = (await this.#listFiles()).filter((file) => file.month === month)
-    // If this process was frozen, others may have replaced and deleted this version before it was written here.
+    // The link also succeeds if this process was paused for so long that others have created, replaced and deleted this
+    // version in the meantime. A newer version exists in that case.
     if (files.some((file) => file.version > version)) return 'conflict'
 
     for (const old of files) if (old.version < version) await rm(join(this.#folder, old.name), { force: true })
     return 'up-to-date'
   }
 
-  /** Opens the newest version of a month. A month that has no file yet has version 0. */
+  /** Opens the newest version of a month's file. Returns version 0 and no `file` if the month doesn't have one yet. */
   async #open(month: string): Promise<{ version: number; name: string; file?: FileHandle }> {
     for (let attempt = 1; ; attempt++) {
       const files = (await this.#listFiles()).filter((file) => file.month === month)
@@ -191,12 +212,14 @@ export class Archive {
       try {
         return { ...newest, file: await open(join(this.#folder, newest.name)) }
       } catch (error) {
-        // The file may have been replaced since it was listed. A broken link fails the same way, hence the limit.
+        // Retry if the file was replaced after we listed it. A broken link causes the same error, so limit the
+        // attempts.
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || attempt === maxOpenAttempts) throw error
       }
     }
   }
 
+  /** Lists the archive files. For example, `2026-09.4.gz` is version 4 of the month `2026-09`. */
   async #listFiles(): Promise<{ month: string; version: number; name: string }[]> {
     return (await this.#listNames()).flatMap((name) => {
       const [, month, version] = /^(\d{4}-\d\d)\.(\d{1,9})\.gz$/.exec(name) ?? []
@@ -211,7 +234,7 @@ export class Archive {
     })
   }
 
-  /** Deletes files that were being written when a process was killed. */
+  /** Deletes the drafts left behind by processes that were killed while writing them. */
   async #deleteOldDrafts(): Promise<void> {
     for (const name of await this.#listNames()) {
       const path = join(this.#folder, name)
@@ -228,6 +251,10 @@ export class Archive {
     }
   }
 
+  /**
+   * Returns the oldest month that hasn't expired and the head of the last deleted entry. Returns `undefined` if the
+   * `floor` file can't be read or its signature is invalid.
+   */
   async #readFloor(): Promise<{ month: string; head: Head } | undefined> {
     const text = await bestEffort(
       readFile(join(this.#folder, floorFile), 'utf8'),
@@ -239,7 +266,10 @@ export class Archive {
     return head === undefined ? undefined : { month, head }
   }
 
-  /** Older months do not count from this moment on, also if the process is killed before it has deleted them. */
+  /**
+   * Atomically replaces the `floor` file. From then on, months before `month` are ignored, even if the process is
+   * killed before it deletes their files.
+   */
   async #writeFloor(month: string, head: Head): Promise<void> {
     const draft = join(this.#folder, `${randomUUID()}.draft`)
     await writeFile(draft, `${month} ${this.#chain.sealFloor(head)}\n`, { mode: 0o600, flush: true })
@@ -247,26 +277,28 @@ export class Archive {
     await this.#syncFolder()
   }
 
-  /** Makes new names in the folder survive a power failure. */
+  /** Flushes the folder to disk, so that newly linked or renamed files survive a power failure. */
   async #syncFolder(): Promise<void> {
     const folder = await open(this.#folder)
     await folder.sync().finally(() => folder.close())
   }
 }
 
-/** When the entry with this id was stored, in milliseconds. */
+/** Returns when the entry with this Redis stream ID was stored, in epoch milliseconds. */
 export const timeOf = (id: string): number => Number(id.split('-')[0])
 
+/** Returns whether the Redis stream ID `id` sorts before `other`. */
 export function isBefore(id: string, other: string): boolean {
-  const [ms = 0, number = 0] = id.split('-').map(Number)
-  const [otherMs = 0, otherNumber = 0] = other.split('-').map(Number)
-  return ms < otherMs || (ms === otherMs && number < otherNumber)
+  const [ms = 0, sequence = 0] = id.split('-').map(Number)
+  const [otherMs = 0, otherSequence = 0] = other.split('-').map(Number)
+  return ms < otherMs || (ms === otherMs && sequence < otherSequence)
 }
 
-/** The first moment after a month, in milliseconds. */
+/** Returns the start of the month that follows `month` (such as `2026-09`), in epoch milliseconds. */
 function getMonthEndMs(month: string): number {
-  const [year, number] = month.split('-').map(Number)
-  return Date.UTC(year!, number!)
+  const [year, monthNumber] = month.split('-').map(Number)
+  // `Date.UTC` counts months from 0, so our 1-based number selects the following month.
+  return Date.UTC(year!, monthNumber!)
 }
 
 const isSameEntry = (a: TrailEntry, b: TrailEntry): boolean =>

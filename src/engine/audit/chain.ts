@@ -1,11 +1,12 @@
 /**
- * Signs and checks the entries of the audit trail, which records who asked for what and what was sent to Proxmox.
+ * Signs and verifies the entries of the audit trail, which records who requested what and what was sent to Proxmox.
  *
- * Entries form a chain: the MAC (signature) of each covers its text and the MAC of the entry before it. The key is not
- * in Redis, so somebody with write access to Redis can delete entries, but cannot change or insert one unnoticed.
+ * The entries form a chain: each entry's MAC (signature) covers its own text and the MAC of the previous entry. The key
+ * isn't stored in Redis, so an attacker who can write to Redis can delete entries, but can't modify or insert one
+ * without being detected.
  *
- * Because an entry cannot be edited later, what looks like a secret is removed from its typed line and its plan before
- * it is signed.
+ * An entry can't be edited once it is signed, so we first remove anything that looks like a secret from its command
+ * line and plan.
  */
 import { createHmac, hkdfSync } from 'node:crypto'
 import type { AuditEntry, AuditRecord, Head, Who } from '../../core/audit.ts'
@@ -14,20 +15,24 @@ import { redact, redactedPlaceholder } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import { timestampsAsText } from '../../core/time.ts'
 
-/** An entry as stored in Redis. Raw bytes, because decoding would hide some modifications. */
+/** An entry as it is stored in Redis. The fields are raw bytes, because decoding them would hide some modifications. */
 export interface StoredEntry {
   entry: Uint8Array
   prev: Uint8Array
   mac: Uint8Array
 }
 
+/** A newly signed entry: its JSON text, the MAC of the previous entry, and its own MAC. */
 export interface SignedEntry {
   entry: string
   prev: string
   mac: string
 }
 
-/** A head names the end of a chain, as `NUMBER.MAC` of its newest entry. This is the head of an empty one. */
+/**
+ * The head of an empty chain. A head identifies a chain's newest entry by its sequence number and signature, in the
+ * form `NUMBER.MAC`.
+ */
 export const emptyHead: Head = '0.start'
 
 const maxTextLength = 4000
@@ -36,8 +41,9 @@ export class Chain {
   readonly #key: Buffer
 
   /**
-   * @param key 32 bytes, `QUORUM_KEY`
-   * @param name which chain this is (the prefix in Redis): an entry of another chain fails the check
+   * @param key The 32-byte secret from `QUORUM_KEY`.
+   * @param name The chain's name (its Redis key prefix). Entries that were signed for a different name fail
+   *   verification.
    */
   constructor(key: Buffer, name: string) {
     if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
@@ -45,7 +51,7 @@ export class Chain {
   }
 
   #mac(purpose: string, prev: Uint8Array | string, entry: Uint8Array | string): string {
-    // The lengths come first, so that different pairs never give the same bytes.
+    // Include the lengths, so that two different pairs of `prev` and `entry` never concatenate to the same input.
     const lengths = `${Buffer.byteLength(prev)}:${Buffer.byteLength(entry)}:`
     return createHmac('sha256', this.#key)
       .update(`${purpose}:${lengths}`)
@@ -54,7 +60,10 @@ export class Chain {
       .digest('base64url')
   }
 
-  /** Creates the next entry after `head`. Secrets are removed from its texts. */
+  /**
+   * Builds and signs the entry that follows `head`, after removing secrets from its text.
+   * @param personOf Returns the name of the user that a chat identity belongs to, if known.
+   */
   link(entry: AuditEntry, at: string, head: Head, personOf: (identity: Identity) => string | undefined): SignedEntry {
     const { seq, mac: prev } = splitHead(head)
     const identify = (identity: Identity): Who => {
@@ -71,18 +80,22 @@ export class Chain {
     return { entry: text, prev, mac: this.#mac('entry', prev, text) }
   }
 
-  /** The record of a stored entry; undefined if it was modified. */
+  /** Verifies a stored entry and returns its parsed record, or `undefined` if the entry has been modified. */
   open({ entry, prev, mac }: StoredEntry): AuditRecord | undefined {
     const expectedMac = this.#mac('entry', prev, entry)
     if (!Buffer.from(expectedMac).equals(mac)) return undefined
     return JSON.parse(Buffer.from(entry).toString()) as AuditRecord
   }
 
-  /** Signs the newest deleted entry. The oldest remaining entry follows it. */
+  /**
+   * Signs a floor, which is the head of the newest entry that we have deleted. It proves that the trail is meant to
+   * start with the entry after it.
+   */
   sealFloor(head: Head): string {
     return `${head} ${this.#mac('floor', '', head)}`
   }
 
+  /** Returns the head from a floor that `sealFloor` signed, or `undefined` if the signature is invalid. */
   openFloor(sealed: string): Head | undefined {
     const [head = ''] = sealed.split(' ')
     return this.sealFloor(head) === sealed ? head : undefined
@@ -91,7 +104,10 @@ export class Chain {
 
 export const headOf = ({ seq, mac }: { seq: number; mac: string }): Head => `${seq}.${mac}`
 
-/** @throws RangeError for a text that is no head */
+/**
+ * Parses a head into its sequence number and MAC.
+ * @throws RangeError if the text isn't a valid head.
+ */
 export function splitHead(head: Head): { seq: number; mac: string } {
   const match = /^(\d{1,15})\.([\w-]{43}|start)$/.exec(head.trim())
   if (!match) throw new RangeError(`"${head.slice(0, 80)}" is no head of an audit trail`)
@@ -101,7 +117,10 @@ export function splitHead(head: Head): { seq: number; mac: string } {
 type Facts = Omit<AuditEntry, 'who' | 'approvals'>
 type Plan = NonNullable<AuditEntry['plan']>
 
-/** Shortens texts from people and Proxmox, and removes secrets. Ids, hashes and UPIDs are kept. */
+/**
+ * Removes secrets from the command line and plan, which contain text from users and Proxmox, and truncates long values.
+ * IDs, hashes and UPIDs are left as they are.
+ */
 function removeSecrets(facts: Facts): Facts {
   const { line, plan, ...others } = facts
 
@@ -111,7 +130,10 @@ function removeSecrets(facts: Facts): Facts {
   return cleaned
 }
 
-/** A line that is no command, nor like one, may be a password that the bot has asked for outside of the chat. */
+/**
+ * Returns whether the entry is for a refused message that doesn't even resemble a command. The message could be a
+ * password that the bot asked the user to enter outside the chat.
+ */
 function mayBePassword({ kind, path, action, result = '' }: Facts): boolean {
   const resemblesCommand = path !== undefined || action !== undefined || result.startsWith('unknown-command-')
   return kind === 'refused' && !resemblesCommand
@@ -126,7 +148,7 @@ function cleanPlan({ title, hash, fields }: Plan): Plan {
 }
 
 function cleanText(text: string): string {
-  // Twice the length is searched, so that a secret which the cut would split is still recognized.
+  // Redact twice as much text as we keep, so that we still recognize a secret that straddles the cut-off.
   const redacted = redact(timestampsAsText(text.slice(0, 2 * maxTextLength)))
   return redacted.length > maxTextLength ? `${redacted.slice(0, maxTextLength)}…` : redacted
 }

@@ -1,9 +1,9 @@
 /**
- * The two daily tasks of the audit trail: saving its head, and moving old entries from Redis to files.
+ * Runs the audit trail's two daily tasks: saving its head, and moving old entries from Redis to files.
  *
- * Each entry is signed together with the one before it, so a gap shows. But a trail whose newest entries were deleted
- * still looks intact. That is why the head (the number and signature of the newest entry) is saved on the host and
- * posted to the chat, where somebody with access to Redis cannot change it.
+ * Each entry's signature covers the previous entry's, so a gap in the trail can be detected. But a trail whose newest
+ * entries were deleted still looks intact. To detect that, we save the head (the number and signature of the newest
+ * entry) on the host and post it to the chat, where an attacker with access to Redis can't change it.
  */
 
 import type { Head, WriteAudit } from '../../core/audit.ts'
@@ -13,7 +13,10 @@ import type { Trail } from './trail.ts'
 
 const checkIntervalMs = 10 * 60_000
 const dayMs = 24 * 3600_000
-/** Redis keeps the entries of 30 days, but about 200,000 at most, which take 100 MB. */
+/**
+ * How long entries stay in Redis. They are moved out sooner if there are more than `maxRecentEntries`, which take up
+ * about 100 MB.
+ */
 const recentMs = 30 * dayMs
 const maxRecentEntries = 200_000
 
@@ -24,15 +27,16 @@ interface Timing {
 
 interface HeadPorts extends Timing {
   head(): Promise<Head>
-  /** Saves the head on this host, outside of Redis. */
+  /** Saves the head on this host, outside Redis. */
   save(at: string, head: Head): void
-  /** True for only one process per day. */
+  /** Returns `true` for only one process per day, which is then responsible for posting the head. */
   claim(day: string): Promise<boolean>
   post(day: string, head: Head): Promise<void>
 }
 
 /**
- * Saves the head of the audit trail now and then once a day. The first process of a day also posts it.
+ * Starts a loop that saves the head of the audit trail at startup and then once a day. The first process to get there
+ * on a given day also posts the head to the chat.
  */
 export function startSavingHeads(ports: HeadPorts): RunningLoop {
   let savedOn: string | undefined
@@ -41,12 +45,13 @@ export function startSavingHeads(ports: HeadPorts): RunningLoop {
     const day = at.slice(0, 10)
     if (savedOn === day) return
     const head = await ports.head()
+    // The trail is still empty.
     if (head.startsWith('0.')) return
     try {
       ports.save(at, head)
       savedOn = day
     } catch (error) {
-      // The disk may be full. The head is posted all the same, and the next check tries to save it again.
+      // The disk may be full. Report the error but still post the head. The next check will try to save it again.
       fail(error)
     }
     if (await ports.claim(day)) await ports.post(day, head)
@@ -56,17 +61,17 @@ export function startSavingHeads(ports: HeadPorts): RunningLoop {
 interface ArchivePorts extends Timing {
   trail: Trail
   archive: Archive
-  /** How many entries are in Redis. */
+  /** Returns the number of entries in Redis. */
   length(): Promise<number>
   save(at: string, head: Head): void
   append: WriteAudit
-  /** How long files are kept. */
+  /** How long archive files are kept. */
   keepMs: number
 }
 
 /**
- * Copies the audit trail to files and deletes old entries from Redis, now and then once a day, or sooner if Redis has too
- * many. Also deletes files after their retention time.
+ * Starts a loop that copies the audit trail to files, deletes old entries from Redis and deletes files that are past
+ * their retention time. It does so at startup and then once a day, or sooner if Redis has too many entries.
  */
 export function startArchiving({ trail, archive, append, ...ports }: ArchivePorts): RunningLoop {
   let archivedOn: string | undefined
@@ -76,7 +81,7 @@ export function startArchiving({ trail, archive, append, ...ports }: ArchivePort
     if (archivedOn === day && (await ports.length()) <= maxRecentEntries) return
     const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, limit: maxRecentEntries })
     archivedOn = day
-    // The saved head proves later that this host has had these entries.
+    // Save the head of the last deleted entry, as proof for later verification that this host had these entries.
     if (head !== undefined) ports.save(at, head)
     if (modified > 0) await append({ kind: 'forged', result: 'trail-broken' })
     const deleted = await archive.deleteBefore(ports.now() - ports.keepMs)

@@ -1,11 +1,14 @@
-/** Formats one entry of the audit trail, for a table or as JSON. */
+/** Formats a single audit trail entry, either for a table or as JSON. */
 import type { AuditRecord, ReadEntry } from '../../core/audit.ts'
 
 const maxDetailsLength = 120
 
-/** The details that identify an entry: its job, and the task, the call or the typed line. */
+/**
+ * Returns a short description of an entry: its job ID, followed by its Proxmox task IDs, the Proxmox call that it
+ * records or what the user requested.
+ */
 export function describeEntry({ job, upids = [], effect, line, path, plan, kind, card, result }: AuditRecord): string {
-  // The ids in these entries were chosen by a forger, so they are not shown.
+  // Show nothing for a forged job or event, because an attacker chose its IDs.
   if (result === 'forged-job' || result === 'forged-event') return ''
   const details = () => {
     if (kind === 'upid' || kind === 'ended') return upids
@@ -16,6 +19,9 @@ export function describeEntry({ job, upids = [], effect, line, path, plan, kind,
   return text.length > maxDetailsLength ? `${text.slice(0, maxDetailsLength - 1)}…` : text
 }
 
-/** One line of JSON, with the signature. */
+/**
+ * Formats an entry as one line of JSON, including its signature. A modified entry has `changed: true` in place of its
+ * content.
+ */
 export const toJson = ({ seq, record, prev, mac }: ReadEntry): string =>
   JSON.stringify({ ...(record ?? { seq, changed: true }), prev, mac })

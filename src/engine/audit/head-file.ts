@@ -1,8 +1,9 @@
 /**
- * Saves heads of the audit trail in a local file. A head is the number and signature of the trail's newest entry.
+ * Saves heads of the audit trail in a local file. A head is the number and signature of the entry that was the newest
+ * at the time.
  *
- * Each line is `TIME CHAIN HEAD`. Somebody who shortens or rewrites the trail in Redis would also have to change this
- * file, or the verification finds a head that the trail lacks.
+ * Each line has the form `TIME CHAIN HEAD`. An attacker who truncates or rewrites the trail in Redis would also have to
+ * change this file, or else verification finds a saved head that isn't in the trail.
  */
 import { appendFileSync, chmodSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -23,7 +24,7 @@ export class HeadFile {
     chmodSync(this.#path, 0o600)
   }
 
-  /** The heads of this chain; empty when there is no file. */
+  /** Returns the saved heads of this chain, or an empty list if the file doesn't exist. */
   heads(): Head[] {
     let text: string
     try {
@@ -32,7 +33,8 @@ export class HeadFile {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
       throw error
     }
-    // The last two words count: after a crash or on a full disk, the next line follows the rest of an incomplete one.
+    // Use the last two words of each line. A crash or a full disk can leave an incomplete line, and the next head is
+    // then appended to it.
     return text
       .split('\n')
       .map((line) => line.split(' ').slice(-2))

@@ -1,15 +1,14 @@
 /**
- * Reads the audit trail as one sequence, although recent entries are in a Redis stream and older ones in this host's
- * files.
+ * Reads the audit trail as a single sequence, although recent entries are in a Redis stream and older ones are in
+ * archive files on this host. The two parts overlap, because the files also contain copies of recent entries, so we
+ * join them by stream ID (which starts with a timestamp in milliseconds).
  *
- * The two parts overlap, because the files also have copies of recent entries. They are joined by the stream id, which
- * begins with the time in milliseconds. An entry whose signature (MAC) is wrong is returned without a `record`, never
- * left out.
+ * Each entry's signature (MAC) covers that of the previous entry, so removing or rewriting an entry breaks the chain.
+ * An entry with an invalid signature is returned without a `record` rather than skipped.
  *
- * Each entry's signature covers that of the entry before it, so a removed or rewritten entry breaks the chain. A head
- * names an entry by its number and signature: one that was saved elsewhere shows whether the end was cut off.
- * The floor is the signed head of the newest entry that was deleted from Redis. It shows that the entries before it
- * were removed by Quorum.
+ * A head identifies an entry by its number and signature. Heads saved outside Redis reveal whether the end of the trail
+ * was cut off. The floor is the signed head of the newest entry that was deleted from Redis, and proves that Quorum
+ * itself removed the entries up to that point.
  */
 import type {
   AuditFault,
@@ -27,41 +26,48 @@ import { type Chain, headOf, splitHead } from './chain.ts'
 import { verify } from './verify.ts'
 import { verifyArchive } from './verify-archive.ts'
 
-interface RecentPart {
-  /** Oldest first. The bounds are those of XRANGE. */
+/** The part of the trail that is in Redis. */
+interface RedisLog {
+  /** Yields the entries oldest first. `from` and `until` are bounds in the syntax of `XRANGE`. */
   recent(from?: string, until?: string): AsyncIterable<TrailEntry>
+  /** Yields the entries newest first. */
   newest(): AsyncIterable<TrailEntry>
   length(): Promise<number>
-  /** The signed head of the newest entry that was deleted from Redis. */
+  /** Returns the signed head of the newest entry that was deleted from Redis, if any. */
   floor(): Promise<string | undefined>
+  /** Deletes the entries up to and including `id`, and stores the new floor. */
   trim(id: string, floor: string): Promise<void>
 }
 
-/** An entry with its id in Redis. */
+/** A decoded entry with its Redis stream ID. */
 type LoggedEntry = ReadEntry & { id: string }
 
-/** If Redis has too many entries, a tenth is deleted, so that this is not necessary again at once. */
+/**
+ * When Redis has too many entries, we trim it to this fraction of the limit so that it doesn't need trimming again
+ * immediately.
+ */
 const shareKeptAfterTrim = 0.9
 
 export class Trail implements AuditTrail {
   readonly #chain: Chain
-  readonly #log: RecentPart
+  readonly #log: RedisLog
   readonly #savedHeads: () => readonly Head[]
   readonly #archive: Archive | undefined
 
   /**
-   * @param savedHeads heads that this host has saved outside of Redis
-   * @param archive without it, the whole trail is in Redis
+   * @param savedHeads Returns the heads that this host has saved outside Redis.
+   * @param archive This host's archive files. If omitted, the whole trail is in Redis.
    */
-  constructor(chain: Chain, log: RecentPart, savedHeads: () => readonly Head[], archive?: Archive) {
+  constructor(chain: Chain, log: RedisLog, savedHeads: () => readonly Head[], archive?: Archive) {
     this.#chain = chain
     this.#log = log
     this.#savedHeads = savedHeads
     this.#archive = archive
   }
 
+  /** Returns the newest `limit` entries that match `isWanted`, oldest first. */
   async list(isWanted: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]> {
-    // A modified entry matches every filter, so that nobody can hide it.
+    // A modified entry matches every filter, so that tampering with an entry can't hide it.
     const matches = ({ record }: ReadEntry) => !record || isWanted(record)
 
     let matching: ReadEntry[] = []
@@ -73,6 +79,7 @@ export class Trail implements AuditTrail {
       if (matching.length >= limit) return matching
     }
 
+    // Redis didn't have enough matches, so search the older entries in the archive, starting with the newest month.
     const archive = this.#archive
     if (!archive) return matching
 
@@ -92,6 +99,10 @@ export class Trail implements AuditTrail {
     return matching
   }
 
+  /**
+   * Returns the records stored since `sinceMs`, oldest first. Reads at most the newest `limit` entries and never reads
+   * the archive, so the result also says from what time on it is complete.
+   */
   async since(sinceMs: number, limit: number): Promise<RecentRecords> {
     const entries: LoggedEntry[] = []
     let hasOlderEntry = false
@@ -111,7 +122,7 @@ export class Trail implements AuditTrail {
     }
   }
 
-  /** Everything since a time (ms), oldest first. */
+  /** Yields all entries since the given time (in epoch milliseconds) from the archive and Redis, oldest first. */
   async *entries(since = 0): AsyncGenerator<LoggedEntry> {
     let lastId = String(since)
     const oldest = await first(this.#log.recent())
@@ -125,17 +136,22 @@ export class Trail implements AuditTrail {
     yield* this.entriesAfter(lastId)
   }
 
-  /** The entries in Redis after the one with this id, oldest first. */
+  /** Yields the entries in Redis that come after the given stream ID, oldest first. */
   async *entriesAfter(id: string): AsyncGenerator<LoggedEntry> {
     for await (const stored of this.#log.recent(`(${id}`)) yield this.#read(stored)
   }
 
+  /**
+   * Checks the trail in both the archive and Redis for tampering, and returns the combined result.
+   * @param heads Heads that the trail must contain, in addition to those saved on this host.
+   */
   async verify(heads: readonly Head[] = []): Promise<AuditVerdict> {
     for (const head of heads) requireHead(head)
     const savedHeads = this.#savedHeads()
     const allHeads = [...heads, ...savedHeads]
 
-    // The floor is read again after the files, so entries that are trimmed in the meantime are not reported as missing.
+    // Check the archive first and read the floor again afterwards, so that entries trimmed from Redis in the meantime
+    // aren't reported as missing.
     const archived =
       this.#archive &&
       (await verifyArchive(this.#chain, this.#archive, {
@@ -147,6 +163,7 @@ export class Trail implements AuditTrail {
     const recent = await verify(this.#chain, this.#log.recent(), { floor: await this.#floor(), heads: allHeads })
     if (!archived) return recent
 
+    // The archive and Redis overlap, so avoid reporting the same fault twice.
     const isAlsoRecent = (fault: AuditFault) =>
       recent.faults.some(({ code, from, to }) => code === fault.code && from === fault.from && to === fault.to)
     const archivedFaults = archived.faults.filter((fault) => !isAlsoRecent(fault))
@@ -161,9 +178,12 @@ export class Trail implements AuditTrail {
   }
 
   /**
-   * Copies everything to the files of this host. Then deletes from Redis what was stored before `before` (ms), and the
-   * oldest entries if there are more than `limit`. Returns the newest deleted entry, and how many of the deleted ones had a
-   * wrong signature. Only an intact entry can be the floor, so without one nothing is deleted.
+   * Copies all entries to this host's archive. Then deletes from Redis the entries stored before `before` (in epoch
+   * milliseconds), as well as the oldest entries if there are more than `limit`.
+   *
+   * Returns the head of the newest deleted entry, and how many of the deleted entries had an invalid signature.
+   * Deletion always ends at an intact entry, because that entry becomes the floor. If there is none, nothing is
+   * deleted.
    */
   async moveToFiles({ before, limit }: { before: number; limit: number }): Promise<{ head?: Head; modified: number }> {
     const newest = await first(this.#log.newest())
@@ -173,11 +193,12 @@ export class Trail implements AuditTrail {
     await this.#archive.update(this.#log)
 
     const surplus = length > limit ? length - limit * shareKeptAfterTrim : 0
-    let last: { id: string; head: Head; modified: number } | undefined
+    let newFloor: { id: string; head: Head; modified: number } | undefined
     let count = 0
     let modified = 0
     for await (const stored of this.#log.recent()) {
-      // Newer entries may not be in the files yet. This one stays too, so that Redis always has the end of the trail.
+      // Stop at the entry that was the newest before archiving, because later ones may not be in the files yet. Keep
+      // that entry too, so that Redis always has the end of the trail.
       if (!isBefore(stored.id, newest.id)) break
 
       const isExpired = timeOf(stored.id) < before
@@ -185,13 +206,13 @@ export class Trail implements AuditTrail {
 
       count += 1
       const record = this.#chain.open(stored)
-      if (record) last = { id: stored.id, head: headOf({ seq: record.seq, mac: text(stored.mac) }), modified }
+      if (record) newFloor = { id: stored.id, head: headOf({ seq: record.seq, mac: decodeText(stored.mac) }), modified }
       else modified += 1
     }
-    if (!last) return { modified: 0 }
+    if (!newFloor) return { modified: 0 }
 
-    await this.#log.trim(last.id, this.#chain.sealFloor(last.head))
-    return last
+    await this.#log.trim(newFloor.id, this.#chain.sealFloor(newFloor.head))
+    return newFloor
   }
 
   async #floor(): Promise<Head | undefined> {
@@ -203,18 +224,18 @@ export class Trail implements AuditTrail {
     const record = this.#chain.open(stored)
     const entry: LoggedEntry = {
       id: stored.id,
-      seq: record?.seq ?? readClaimedSeq(text(stored.entry)),
-      mac: text(stored.mac),
-      prev: text(stored.prev),
+      seq: record?.seq ?? readClaimedSeq(decodeText(stored.entry)),
+      mac: decodeText(stored.mac),
+      prev: decodeText(stored.prev),
     }
     if (record !== undefined) entry.record = record
     return entry
   }
 }
 
-const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
+const decodeText = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
-/** @throws UserError `bad-head` */
+/** Throws the user error `bad-head` if the text isn't a valid head. */
 function requireHead(head: string): void {
   try {
     splitHead(head)
@@ -223,7 +244,7 @@ function requireHead(head: string): void {
   }
 }
 
-/** The number that a modified entry claims to have. */
+/** Returns the sequence number that a modified entry claims to have, or 0 if it has none. */
 function readClaimedSeq(text: string): number {
   const seq = Number(/"seq":(\d{1,15})/.exec(text)?.[1])
   return Number.isFinite(seq) ? seq : 0

@@ -1,9 +1,10 @@
 /**
- * Verifies the part of the audit trail that is in this host's files.
+ * Verifies the part of the audit trail that is in this host's archive files.
  *
- * Entries form a signed chain, and a head names one by its number and signature. A gap in the files is not always
- * tampering: a host that was off for weeks never saw those entries. A gap counts as a fault only if a file is damaged,
- * or if this host has saved a head inside it, which proves that it was running then.
+ * The entries form a signed chain, and a head identifies one entry by its number and signature. A gap in the files
+ * doesn't always mean tampering, because a host that was off for weeks never saw those entries. We only report a gap as
+ * a fault if a file is damaged, or if this host saved a head within the gap, which proves that it was running at the
+ * time.
  */
 import type { AuditFault, AuditRange, AuditVerdict, Head } from '../../core/audit.ts'
 import { type Archive, isBefore } from './archive.ts'
@@ -11,21 +12,25 @@ import { type Chain, emptyHead, splitHead } from './chain.ts'
 import { verify } from './verify.ts'
 
 interface Options {
-  /** The newest entry that was deleted from Redis. The files must have it and every entry before it. */
+  /**
+   * The head of the newest entry that was deleted from Redis. The files should contain all entries up to and including
+   * it.
+   */
   floor?: Head | undefined
-  /** The id of the oldest entry in Redis. */
+  /** The stream ID of the oldest entry in Redis, or `undefined` if Redis has no entries. */
   oldestId?: string | undefined
-  /** Heads to compare with. */
+  /** Heads to check the files against. Only those older than `floor` are used. */
   heads: readonly Head[]
-  /** The heads that this host has saved, at each start and each day. */
+  /** The heads that this host has saved, at startup and once a day. */
   savedHeads: readonly Head[]
 }
 
 const isGap = ({ code }: AuditFault) => code === 'missing' || code === 'cut'
 
 /**
- * Checks the files of this host. `entries` are those that are no longer in Redis. Some may be `absent` without a fault: the
- * host was not running while they were in Redis, so it has saved no head of that time either.
+ * Checks this host's archive files for tampering. In the result, `entries` counts only the entries that are no longer
+ * in Redis. `absent` lists the gaps that aren't faults, because the host apparently wasn't running while those entries
+ * were in Redis.
  */
 export async function verifyArchive(
   chain: Chain,
@@ -48,7 +53,7 @@ export async function verifyArchive(
   const requiredHeads = lastDeletedSeq === 0 ? [] : [...olderHeads, floor]
   const verdict = await verify(chain, readAndCountEntries(), { floor: await archive.floor(), heads: requiredHeads })
 
-  // Missing entries that are newer are still in Redis, and will be copied again.
+  // Ignore missing entries that are newer than the floor. They are still in Redis and will be copied again.
   const gaps = verdict.faults
     .filter((fault) => isGap(fault) && fault.from <= lastDeletedSeq)
     .map(({ from, to }) => ({ from, to: Math.min(to, lastDeletedSeq) }))

@@ -1,9 +1,14 @@
 /**
- * Finds the work that an order must wait for, because its plan would otherwise see a cluster that is about to change.
+ * Finds the unfinished work that an order (a user's request) must wait for, so that it isn't planned against a cluster
+ * that is about to change. For example, `vm start web1` waits for `vm create web1`.
  *
- * That is anybody's unfinished job on the same subjects (core/work/subjects.ts), the requester's own waiting orders
- * that are ahead in the queue (core/work/queue-place.ts), and the lines before it in a pasted block. An order whose
- * question has been answered also waits for the waiting orders of colleagues, since one may be a precaution.
+ * Work is related to an order if their subjects conflict. Subjects are the things that a command changes or uses, such
+ * as `guest:100` or `storage:nas` (see core/work/subjects.ts). An order waits for:
+ * - related unfinished jobs, whoever started them
+ * - the requester's related orders that are ahead of it in the queue (see core/work/queue-place.ts)
+ * - the commands before it, if the user pasted several as a block
+ * - related waiting orders of other users, but only once its own form or confirmation has been answered, because they
+ *   may be precautions such as a snapshot
  */
 
 import type { Command } from '../../core/command.ts'
@@ -31,36 +36,53 @@ import { type OrderOutcome, readOutcomes } from './order-outcome.ts'
 
 type Resources = Awaited<ReturnType<typeof readResources>>
 
-/** A job, or an order that is not yet one. */
+/** An unfinished job, or a pending order that hasn't become a job yet. */
 export interface EarlierWork extends Pick<Order, 'card' | 'path' | 'requester'> {
   subjects: Subjects
-  /** `overtakable`: an order that is not ahead in the queue, such as one whose question is unanswered. */
+  /**
+   * Where the work is in the queue, relative to the order being checked:
+   * - `job`: it is already a job.
+   * - `ahead`: it is a pending order that goes first.
+   * - `overtakable`: it is a pending order that isn't ahead, for example because it still needs to be confirmed.
+   */
   stage: 'job' | 'ahead' | 'overtakable'
 }
 
+/** The current state of a job or order that another order has to wait for. */
 export interface Blocker extends OrderOutcome {
-  /** For a job on many guests: the subjects of those that the order waits for, such as `guest:100`. */
+  /** Set for a job that works through many guests: the guests that the order is waiting for, such as `guest:100`. */
   heldGuests?: string[]
 }
 
 export interface Dependencies {
-  /** What the order waits for, oldest first. A line of its block is also listed if it has not ended well. */
+  /**
+   * The work that the order waits for, oldest first. Also includes earlier commands of its pasted block that failed,
+   * were refused or were cancelled.
+   */
   blockers: Blocker[]
-  /** Related work that the order waits for only if it is refused without it. See needed-work.ts. */
+  /**
+   * Related orders that this order may run ahead of. It only waits for them if it would otherwise be refused (see
+   * needed-work.ts).
+   */
   overtaken: EarlierWork[]
-  /** All unfinished work, whether it is related or not. */
+  /** All unfinished work that was considered, whether or not it is related to the order. */
   earlier: EarlierWork[]
 }
 
-/** An order looks again when these have ended, so it needs only the newest. */
+/**
+ * The most jobs and orders that we track for one order. The newest are enough, because the order checks for
+ * dependencies again once they have finished.
+ */
 const maxDependencies = 10
 
+/** Returns the work that the order depends on. The order can be planned right away if `blockers` is empty. */
 export async function findDependencies(order: Order, services: DispatchServices): Promise<Dependencies> {
-  const inBlock = (await readOutcomes(order.follows ?? [], services)).filter(({ state }) => state !== 'done')
-  if (inBlock.some(({ state }) => state !== 'open')) return { blockers: inBlock, overtaken: [], earlier: [] }
+  // Earlier commands of the same pasted block come first. Until all of them have succeeded, they are the only blockers.
+  const predecessors = (await readOutcomes(order.follows ?? [], services)).filter(({ state }) => state !== 'done')
+  if (predecessors.some(({ state }) => state !== 'open')) return { blockers: predecessors, overtaken: [], earlier: [] }
 
   const earlier = await listEarlierWork(order, services)
-  if (inBlock.length > 0) return { blockers: inBlock, overtaken: [], earlier }
+  if (predecessors.length > 0) return { blockers: predecessors, overtaken: [], earlier }
 
   const related = await selectRelated(order, earlier, services)
   const overtaken = related.filter(({ stage }) => stage === 'overtakable')
@@ -69,36 +91,46 @@ export async function findDependencies(order: Order, services: DispatchServices)
   const open = outcomes.filter(({ state }) => state === 'open')
   const blockers = (await Promise.all(open.map((outcome) => narrowToHeldGuests(outcome, order, services)))).flat()
 
-  // A job that has ended since the cluster was read has outdated that reading.
+  // The related work has just finished, so discard the cached cluster state, which may be from before its changes.
   if (blockers.length === 0 && outcomes.length > 0) getPlanReader(services, order.cluster).memo?.forget()
   return { blockers, overtaken, earlier }
 }
 
-/** Leaves out a job on many guests if the order concerns only guests that the job does not hold at the moment. */
+/**
+ * Narrows a job that works through many guests down to the guests that it currently holds (keeps later work away from).
+ * Returns an empty list if the order doesn't conflict with what the job holds. Other work is returned unchanged.
+ */
 async function narrowToHeldGuests(outcome: OrderOutcome, order: Order, services: DispatchServices): Promise<Blocker[]> {
   const { job, pending } = outcome
   if (!job || pending || !coversManyGuests(job)) return [outcome]
 
   const held = listHeldSubjects(job, describeLaterWork(order, services.catalogue.get(order.path)!))
-  // Each guest is also compared by itself, to learn which of them the order waits for.
-  const whole: EarlierWork = { ...job, subjects: held, stage: 'job' }
-  const guests = held.changes.map((guest): EarlierWork => ({ ...whole, subjects: { changes: [guest], uses: [] } }))
-  const related = await selectRelated(order, [whole, ...guests], services)
-  if (!related.includes(whole)) return []
+  // Compare the order with the job as a whole, and also with each guest separately to find out which guests it waits
+  // for.
+  const wholeJob: EarlierWork = { ...job, subjects: held, stage: 'job' }
+  const perGuestWork = held.changes.map(
+    (guest): EarlierWork => ({ ...wholeJob, subjects: { changes: [guest], uses: [] } }),
+  )
+  const related = await selectRelated(order, [wholeJob, ...perGuestWork], services)
+  if (!related.includes(wholeJob)) return []
 
-  const heldGuests = related.filter((work) => work !== whole).flatMap(({ subjects }) => subjects.changes)
+  const heldGuests = related.filter((work) => work !== wholeJob).flatMap(({ subjects }) => subjects.changes)
   return [{ ...outcome, heldGuests }]
 }
 
 export const listOrderSubjects = ({ path, values }: Order, { catalogue }: DispatchServices): Subjects =>
   listLineSubjects(catalogue.commandAt(path), values)
 
-/** Whether the order can depend on other work at all. A read or an explanation cannot. */
+/** Returns whether the order can depend on other work at all. Read-only commands and `--explain` requests can't. */
 export function hasSubjects(order: Order, services: DispatchServices): boolean {
   const { changes, uses } = listOrderSubjects(order, services)
   return !order.explain && changes.length + uses.length > 0
 }
 
+/**
+ * Lists the unfinished jobs and then the pending orders that could hold this order back, each oldest first. It doesn't
+ * check yet whether they are related to the order.
+ */
 async function listEarlierWork(order: Order, services: DispatchServices): Promise<EarlierWork[]> {
   if (!hasSubjects(order, services)) return []
 
@@ -106,7 +138,8 @@ async function listEarlierWork(order: Order, services: DispatchServices): Promis
   const waiting = order.answeredAt === undefined ? [] : await pendingOrders.listWaiting()
   const requesters = new Set([order.requester, ...waiting.map((pending) => pending.order.requester)])
 
-  // An order is queued as a job before it stops being pending, so reading in this sequence misses none.
+  // Request the pending orders before the jobs. An order is queued as a job before it stops being pending, so this
+  // sequence can't miss one that moves in between.
   const [pendingLists, jobs] = await Promise.all([
     Promise.all([...requesters].map((requester) => pendingOrders.listOf(requester))),
     work.listOrders(order.cluster),
@@ -120,13 +153,16 @@ async function listEarlierWork(order: Order, services: DispatchServices): Promis
       return { ...pending.order, subjects: listPendingSubjects(pending, services), stage }
     })
 
-  const oldestFirst = jobs
+  const jobsOldestFirst = jobs
     .toReversed()
     .map(({ card, path, requester, subjects }): EarlierWork => ({ card, path, requester, subjects, stage: 'job' }))
-  return [...oldestFirst, ...orders].filter(({ card }) => card !== order.card)
+  return [...jobsOldestFirst, ...orders].filter(({ card }) => card !== order.card)
 }
 
-/** An empty field of a form would count as a wildcard, so a form is only about the names that it has so far. */
+/**
+ * Returns the subjects of a pending order. For an open form, returns only the named things that it would change so far,
+ * because its empty fields would otherwise act as wildcards.
+ */
 function listPendingSubjects({ kind, order }: PendingOrder, services: DispatchServices): Subjects {
   const subjects = listOrderSubjects(order, services)
   if (kind !== 'form') return subjects
@@ -135,58 +171,72 @@ function listPendingSubjects({ kind, order }: PendingOrder, services: DispatchSe
   return { changes: withoutWildcards(subjects).changes.filter(isNamed), uses: [] }
 }
 
+/** Returns whether the pending order `other` could make `order` wait, without comparing their subjects. */
 function mayHoldBack({ kind, order: other }: PendingOrder, order: Order, services: DispatchServices): boolean {
   const { catalogue, hash } = services
   if (other.cluster !== order.cluster || !catalogue.get(other.path)) return false
   if (other.explain || other.dueAtMs !== undefined) return false
 
-  // A drill waits for all work. If it also held lines back, it would chain unrelated ones together.
+  // Skip orders that wait for all other work, such as drills. If they also held later orders back, unrelated orders
+  // would end up waiting for each other.
   if (listOrderSubjects(other, services).uses.includes(everything)) return false
 
-  // Somebody who types the same line again wants to see its question again.
+  // A user who repeats a command wants to see its form or confirmation again, so don't wait for the earlier copy.
   const isRepeated = kind !== 'wait' && other.path === order.path && hash(other.values) === hash(order.values)
   const isEarlier = order.answeredAt !== undefined || other.askedAt < order.askedAt
   return isEarlier && !isRepeated
 }
 
-/** Only a job can be overruled, so a forced stop still waits for a shutdown that is itself waiting. */
+/**
+ * Returns whether the command's `waitsOnlyFor` and `overtakes` settings allow it to wait for this work. `overtakes`
+ * doesn't apply to an order that is ahead in the queue, so a forced stop overrules a shutdown job but still waits for a
+ * shutdown that is itself waiting.
+ */
 const mayWaitFor = ({ waitsOnlyFor, overtakes = [] }: Command, { path, stage }: EarlierWork): boolean =>
   waitsOnlyFor?.includes(path) ?? (stage === 'ahead' || !overtakes.includes(path))
 
-/** Selects the work that is about the same guests, nodes, storages or other subjects as the order. */
+/**
+ * Returns the items of `earlier` that conflict with the order over a guest, node, storage or other subject. Wildcard
+ * subjects such as `storage:*` only match the requester's own work.
+ */
 export async function selectRelated(
   order: Order,
   earlier: readonly EarlierWork[],
   services: DispatchServices,
 ): Promise<EarlierWork[]> {
   const command = services.catalogue.commandAt(order.path)
-  const isOwn = ({ requester }: EarlierWork): boolean => services.access.samePerson(requester, order.requester)
+  const isFromRequester = ({ requester }: EarlierWork): boolean =>
+    services.access.samePerson(requester, order.requester)
   const awaitable = earlier.filter((work) => mayWaitFor(command, work))
   if (awaitable.length === 0) return []
 
-  const typed = listOrderSubjects(order, services)
-  const namesGuests = listGuestReferences(command, order.values).length > 0 || changesSelection(typed)
-  const isJoining = awaitable.some(({ subjects }) => subjects.changes.includes(members))
-  const needsCluster = command.waitsOnlyFor === undefined && (namesGuests || isJoining || typed.changes.includes('ha'))
+  // Resolve the order's subjects against the cluster where needed, for example so that a guest's name matches its VMID.
+  const typedSubjects = listOrderSubjects(order, services)
+  const namesGuests = listGuestReferences(command, order.values).length > 0 || changesSelection(typedSubjects)
+  const isMembershipChanging = awaitable.some(({ subjects }) => subjects.changes.includes(members))
+  const needsCluster =
+    command.waitsOnlyFor === undefined && (namesGuests || isMembershipChanging || typedSubjects.changes.includes('ha'))
   const resources = needsCluster ? await readVisibleResources(order, services) : undefined
   const resolve = (subjects: Subjects): Subjects => (resources ? resolveSubjects(subjects, resources) : subjects)
 
-  const { changes, uses } = resolve(typed)
-  const comingGuests = resources ? await listComingGuests(order, awaitable, resources, services) : []
-  const subjects = { changes: comingGuests.length > 0 ? [...changes, nextVmid] : changes, uses }
-  const dependsOnOwn = matchDependencies(subjects)
-  const dependsOnOthers = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
+  const { changes, uses } = resolve(typedSubjects)
+  const upcomingVmids = resources ? await listComingGuests(order, awaitable, resources, services) : []
+  const subjects = { changes: upcomingVmids.length > 0 ? [...changes, nextVmid] : changes, uses }
+  const dependsOnRequesterWork = matchDependencies(subjects)
+  const dependsOnOtherUsersWork = matchDependencies(await limitToSharedSubjects(subjects, order, resources, services))
 
   return awaitable.filter((work) => {
-    // The subjects of a job are resolved already.
+    // A job's subjects have already been resolved.
     const workSubjects = work.stage === 'job' ? work.subjects : resolve(work.subjects)
-    return isOwn(work) ? dependsOnOwn(workSubjects) : dependsOnOthers(withoutWildcards(workSubjects))
+    return isFromRequester(work)
+      ? dependsOnRequesterWork(workSubjects)
+      : dependsOnOtherUsersWork(withoutWildcards(workSubjects))
   })
 }
 
 /**
- * The subjects on which other people's jobs count. The card names such a job, so it must be one that the requester may
- * see.
+ * Returns the subjects for which the order also waits for other users' work. The order's card shows what it is waiting
+ * for, so a requester who is limited to pools only waits on guests that they may see.
  */
 async function limitToSharedSubjects(
   subjects: Subjects,
@@ -194,7 +244,7 @@ async function limitToSharedSubjects(
   resources: Resources | undefined,
   services: DispatchServices,
 ): Promise<Subjects> {
-  // A scheduled order is planned again at its time.
+  // A scheduled order doesn't wait for other users, because it is planned again when it is due.
   if (order.dueAtMs !== undefined) return { changes: [], uses: [] }
   if ((await readPoolLimit(order, services)) === undefined) return withoutWildcards(subjects)
 
@@ -202,11 +252,12 @@ async function limitToSharedSubjects(
   return { changes: subjects.changes.filter((subject) => visible.includes(subject)), uses: [] }
 }
 
-/** The pools to which the requester's role is limited, if it is. */
+/** Returns the pools that the requester's role is limited to, or `undefined` if there is no such limit. */
 export async function readPoolLimit(order: Order, services: DispatchServices): Promise<readonly string[] | undefined> {
   return services.access.knowsPools ? (await requesterRights(order, services)).pools : undefined
 }
 
+/** Returns the cluster resources that the requester may see, or `undefined` if they couldn't be read. */
 export async function readVisibleResources(order: Order, services: DispatchServices): Promise<Resources | undefined> {
   const pools = await readPoolLimit(order, services)
   const proxmox = limitToPools(getPlanReader(services, order.cluster), pools)
@@ -214,7 +265,10 @@ export async function readVisibleResources(order: Order, services: DispatchServi
   return bestEffort(reading, 'the names are then compared as they were typed')
 }
 
-/** The VMIDs in the line that an unfinished job may be giving to a new guest. */
+/**
+ * Returns the VMIDs in the order that don't belong to a guest yet, but that earlier work may be about to assign. For
+ * example, if the next free VMID is 105 and two guests are being created, these could be 105 and 106.
+ */
 export async function listComingGuests(
   order: Order,
   earlier: readonly EarlierWork[],
@@ -222,17 +276,17 @@ export async function listComingGuests(
   services: DispatchServices,
 ): Promise<number[]> {
   const creationCount = earlier.filter(({ subjects }) => subjects.uses.includes(nextVmid)).length
-  // Proxmox lists a guest without its name until it is made.
-  const isMade = (vmid: number): boolean =>
-    guests.some((one) => one.vmid === vmid && !/^(?:VM |CT ?)\d+$/.test(one.name))
+  // While a guest is still being created, Proxmox lists it under a placeholder name such as `VM 105` or `CT105`.
+  const isCreated = (vmid: number): boolean =>
+    guests.some((guest) => guest.vmid === vmid && !/^(?:VM |CT ?)\d+$/.test(guest.name))
   const references = listGuestReferences(services.catalogue.commandAt(order.path), order.values)
-  const unknownVmids = references.map(Number).filter((vmid) => vmid > 0 && !isMade(vmid))
+  const unknownVmids = references.map(Number).filter((vmid) => vmid > 0 && !isCreated(vmid))
   if (creationCount === 0 || unknownVmids.length === 0) return []
 
   const next = await bestEffort(services.clusters.get(order.cluster).nextId(), 'the plan then reports the cause')
   if (!next) return []
 
   const countFreeBelow = (vmid: number): number =>
-    vmid - next.vmid - guests.filter((one) => one.vmid >= next.vmid && one.vmid < vmid).length
+    vmid - next.vmid - guests.filter((guest) => guest.vmid >= next.vmid && guest.vmid < vmid).length
   return unknownVmids.filter((vmid) => countFreeBelow(vmid) < creationCount)
 }

@@ -1,5 +1,6 @@
 /**
- * Ends a waiting order without running it, because the work that it needed has not ended well. wait.ts decides when.
+ * Drops a waiting order without running it, because the work that it needed didn't succeed or it has waited too long.
+ * `wait.ts` and `flow/execute.ts` decide when that happens.
  */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { presentRestOfBlock } from '../../core/cards/rest-of-block.ts'
@@ -34,28 +35,31 @@ const texts = defineTexts({
   },
 })
 
-/** Shows on the order's card which work has stopped it, and removes the order. */
+/**
+ * Records the order as refused, explains why on its card, and removes it from the pending orders.
+ * @param obstacle The earlier work that prevents the order from running.
+ */
 export async function dropLine(
   pending: PendingOrder,
   obstacle: OrderOutcome,
   services: DispatchServices,
 ): Promise<void> {
   const { order } = pending
-  const own = texts[order.language]
+  const localized = texts[order.language]
   const typedLine = shortTitle(describeRequest(order).line)
   const error = {
     code: 'line-dropped',
-    says: interpolate(own[obstacle.state], { line: obstacle.line }),
+    says: interpolate(localized[obstacle.state], { line: obstacle.line }),
     hint: typedLine,
   }
-  const message: Message = { title: interpolate(own.dropped, { line: typedLine }), state: 'refused', error }
+  const message: Message = { title: interpolate(localized.dropped, { line: typedLine }), state: 'refused', error }
 
-  // A line is stored with its button, so one with a secret gets none.
+  // Offer a "Run anyway" button, unless the command contains a secret, which would be stored with the button.
   const line = order.explain ? `${formatFormLine(order)} --explain` : formatFormLine(order)
-  if (redact(line) === line) message.actions = [commandButton(line, own.runAnyway)]
+  if (redact(line) === line) message.actions = [commandButton(line, localized.runAnyway)]
 
   await auditOrder('refused', order, services, { result: error.code })
-  const shown = await presentRestOfBlock(order, message, obstacle.card, services)
-  await showChange({ ...order, block: shown.block }, shown.message, CardStage.decided, services)
+  const presented = await presentRestOfBlock(order, message, obstacle.card, services)
+  await showChange({ ...order, block: presented.block }, presented.message, CardStage.decided, services)
   await services.pendingOrders.remove(pending, { by: order.requester, at: services.now(), isDropped: true })
 }

@@ -1,8 +1,9 @@
 /**
- * Tells a refusal that earlier work may cure from one that it cannot.
+ * Decides whether an order that would be refused now might succeed once earlier work has finished.
  *
- * `vm start a1` is refused while `vm create a1` awaits its confirmation, so it waits for that line. `vm start a2` has a
- * mistyped name, and is refused at once even if it would have to wait for other work.
+ * For example, `vm start a1` can't be planned while `vm create a1` is awaiting confirmation, so it waits for that
+ * command. If the user mistypes the name as `vm start a2`, waiting won't help, so the order is refused immediately even
+ * if it would otherwise have to wait for other work.
  */
 import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
@@ -22,96 +23,111 @@ import {
   readVisibleResources,
 } from './dependencies.ts'
 
-/** The name that a refusal is about, in lower case. */
+/** Returns the name that the error complains about, such as that of an unknown guest, in lower case. */
 const readRefusedName = ({ values }: UserError): string =>
   String(values.given ?? values.group ?? values.rule).toLowerCase()
 
-/** Lists the requester's overtaken work that may cure the refusal. The refusal is final if there is none. */
+/**
+ * Returns the requester's pending orders that this order would have run ahead of, and that may fix the cause of
+ * `refusal`. An empty list means that the refusal is final.
+ */
 export async function findNeededWork(
   order: Order,
   refusal: UserError,
   { overtaken, earlier }: Dependencies,
   services: DispatchServices,
 ): Promise<EarlierWork[]> {
-  // A user who has just sent a form or pressed a button expects the refusal at once.
+  // Don't wait if permission was denied, or if the user has just submitted a form or clicked a button and so expects to
+  // see the error immediately.
   if (order.answeredAt !== undefined || refusal.code === 'not-allowed') return []
 
-  const ownWork = overtaken.filter(({ requester }) => services.access.samePerson(requester, order.requester))
-  if (ownWork.length === 0) return []
+  const requesterWork = overtaken.filter(({ requester }) => services.access.samePerson(requester, order.requester))
+  if (requesterWork.length === 0) return []
 
   const name = readRefusedName(refusal)
-  if ((await listDoubtfulNames(order, earlier, services)).includes(name)) return []
+  if ((await listSuspiciousNames(order, earlier, services)).includes(name)) return []
 
   const { catalogue } = services
   const guardsAgainstLoss =
-    isPrecaution(catalogue.get(order.path)) && ownWork.some(({ path }) => mayDestroyData(catalogue.get(path)))
-  if (!guardsAgainstLoss) return ownWork
+    isPrecaution(catalogue.get(order.path)) && requesterWork.some(({ path }) => mayDestroyData(catalogue.get(path)))
+  if (!guardsAgainstLoss) return requesterWork
 
-  // A precaution must not end up behind the loss that it guards against, so it only waits for what it names to be made.
+  // A precaution such as a snapshot must not run after the destructive command that it is meant to guard against. So it
+  // only waits for work that may create the missing guest, storage or node.
   const isMissing = /^unknown-(?:guest|storage|node)/.test(refusal.code)
-  return isMissing ? ownWork.filter((work) => mayCreate(work, name)) : []
+  return isMissing ? requesterWork.filter((work) => mayCreate(work, name)) : []
 }
 
+/** Returns whether the work may create a guest, storage or node with this name or VMID. */
 function mayCreate({ subjects }: EarlierWork, name: string): boolean {
   const mayGetThisVmid = /^\d+$/.test(name) && subjects.uses.includes(nextVmid)
   return mayGetThisVmid || ['guest', 'storage', 'member'].some((kind) => matchAny(subjects.changes)(`${kind}:${name}`))
 }
 
 /**
- * Refuses an order that would wait although it names something that neither exists nor is about to. Only the command
- * knows what its names may stand for, so a doubtful one is refused only if a trial plan objects to it.
+ * Throws if an order that is about to wait mentions a name that doesn't exist and that no earlier work will create.
+ * Only the command knows what its arguments can refer to, so we plan the order as a trial and throw only if the plan
+ * rejects one of the suspicious names.
  */
 export async function refuseMistypedName(
   order: Order,
   earlier: readonly EarlierWork[],
   services: DispatchServices,
 ): Promise<void> {
-  const doubtful = earlier.length > 0 ? await listDoubtfulNames(order, earlier, services) : []
-  if (doubtful.length === 0) return
+  const suspiciousNames = earlier.length > 0 ? await listSuspiciousNames(order, earlier, services) : []
+  if (suspiciousNames.length === 0) return
 
   try {
     await planOrder(await locateOrder(order, services), services)
   } catch (error) {
-    // Any other objection may be gone when the earlier work has ended.
-    if (error instanceof UserError && doubtful.includes(readRefusedName(error))) throw error
+    // Ignore any other error, because it may go away once the earlier work has finished.
+    if (error instanceof UserError && suspiciousNames.includes(readRefusedName(error))) throw error
   }
 }
 
 /**
- * Lists the names in the order that the cluster does not have, and that no earlier work will add.
- * @throws UserError if the argument `node` is such a name
+ * Lists the names in the order that don't exist in the cluster and that no earlier work will create. Returns an empty
+ * list if we can't tell.
+ * @throws UserError if the `node` argument is such a name.
  */
-async function listDoubtfulNames(
+async function listSuspiciousNames(
   order: Order,
   earlier: readonly EarlierWork[],
   services: DispatchServices,
 ): Promise<string[]> {
   const command = services.catalogue.commandAt(order.path)
   const subjects = listOrderSubjects(order, services)
-  const coming = earlier.flatMap((work) => work.subjects.changes)
-  const isDecidable = !coming.includes(everything) && command.waitsOnlyFor === undefined
+  const upcomingChanges = earlier.flatMap((work) => work.subjects.changes)
+  const isDecidable = !upcomingChanges.includes(everything) && command.waitsOnlyFor === undefined
   const resources = isDecidable ? await readVisibleResources(order, services) : undefined
   if (!resources) return []
 
-  const [unknownNode] = coming.includes(members) ? [] : listUnknownNodes(subjects, resources)
+  const [unknownNode] = upcomingChanges.includes(members) ? [] : listUnknownNodes(subjects, resources)
   if (unknownNode !== undefined && unknownNode === order.values.node?.toLowerCase()) {
+    // Called only for the `unknown-node` error that it throws.
     findAnyNode(resources.nodes, order.values.node!, order.cluster)
   }
 
-  const comingVmids = await listComingGuests(order, earlier, resources, services)
-  const known = new Set([...listExistingSubjects(resources), ...coming, ...comingVmids.map((vmid) => `guest:${vmid}`)])
+  const upcomingVmids = await listComingGuests(order, earlier, resources, services)
+  const known = new Set([
+    ...listExistingSubjects(resources),
+    ...upcomingChanges,
+    ...upcomingVmids.map((vmid) => `guest:${vmid}`),
+  ])
   const needed = [...listGuestReferences(command, order.values).map((name) => `guest:${name}`), ...subjects.uses]
   const unknown = needed.filter((subject) => !known.has(subject))
 
-  const doubtful = listNames(unknown, 'guest', 'group')
-  // `ceph setup` without `name:` adds a storage whose name only its plan knows.
-  if (!coming.includes('storage:*')) doubtful.push(...listNames(unknown, 'storage'))
-  if (unknownNode !== undefined) doubtful.push(unknownNode)
-  return doubtful
+  const suspiciousNames = listNames(unknown, 'guest', 'group')
+  // Skip storages if earlier work may add one with any name. For example, `ceph setup` without `name:` only chooses the
+  // storage's name when it is planned.
+  if (!upcomingChanges.includes('storage:*')) suspiciousNames.push(...listNames(unknown, 'storage'))
+  if (unknownNode !== undefined) suspiciousNames.push(unknownNode)
+  return suspiciousNames
 }
 
 /**
- * Names the unfinished job that creates what a refusal calls unknown, for a line that does not wait, such as `vm show`.
+ * Returns the title of an unfinished job that is creating the guest, storage or node that the error reports as unknown,
+ * if there is one. This gives a better error message for commands that never wait, such as `vm show`.
  */
 export async function findCreatingJob(
   order: Order,

@@ -1,7 +1,9 @@
 /**
- * Tells how far an order has come, for the orders that wait for it. It sends nothing to Proxmox.
+ * Works out whether an order is still in progress or how it finished, for the sake of other orders that wait for it.
+ * This only uses Quorum's stored state and sends no requests to Proxmox.
  *
- * An order is known by its card, because it may pass through several questions and jobs, or end without any.
+ * Orders are identified by the key of their chat card, because one order may go through several confirmations and jobs,
+ * or finish without any.
  */
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import type { CardLink } from '../../core/message.ts'
@@ -15,22 +17,26 @@ import { tryReadLine } from '../read-order.ts'
 
 export interface OrderOutcome {
   card: string
-  /** A `refused` order has not begun. One that was dropped, rejected or left to expire counts as `cancelled`. */
+  /**
+   * `open` means not finished yet, and `refused` means that the order never started. An order that was dropped,
+   * rejected or left to expire is reported as `cancelled`.
+   */
   state: 'open' | 'done' | 'refused' | 'failed' | 'cancelled'
-  /** Its line, or else the title of its card. */
+  /** The order's command line, shortened for display. Falls back to the title of its card. */
   line: string
-  /** Its command, if that is known. */
+  /** The order's command, such as `vm stop`, if known. */
   path: string | undefined
+  /** The stored order, if it is still waiting for a user or for other work. */
   pending: PendingOrder | undefined
-  /** Its newest job. */
+  /** The order's most recent job, if it has one. */
   job: OwnJob | undefined
-  /** Where its card is shown, once it has one. */
+  /** A link to the order's card, or `undefined` if there is no card yet. */
   link: CardLink | undefined
-  /** Whether that card is in its requester's direct messages. */
+  /** Whether the card is in the requester's direct messages. */
   isDirect: boolean
-  /** It waits for people. */
+  /** Whether the order is waiting for a user to fill in a form, confirm or approve. */
   isQuestion: boolean
-  /** A cancel would stop its job, and nobody has asked for one yet. */
+  /** False if the order's job is running and can't be stopped, or if a user has already asked to cancel it. */
   isCancellable: boolean
 }
 
@@ -39,34 +45,37 @@ export const hasEndedBadly = ({ state }: OrderOutcome): boolean => state !== 'op
 export const readOutcomes = (cards: readonly string[], services: DispatchServices): Promise<OrderOutcome[]> =>
   Promise.all(cards.map((card) => readOutcome(card, services)))
 
+/** Returns the current state of the order that belongs to this card. */
 export async function readOutcome(card: string, services: DispatchServices): Promise<OrderOutcome> {
-  const outcome = await readOnce(card, services)
-  // A job whose plan has changed ends as cancelled, right after it has stored the question or job that replaces it.
-  return outcome.state === 'cancelled' ? readOnce(card, services) : outcome
+  const outcome = await readOutcomeOnce(card, services)
+  // Read a cancelled order again, in case we just missed its replacement. When a job's plan has changed, the job stores
+  // a new confirmation or job and then finishes as cancelled.
+  return outcome.state === 'cancelled' ? readOutcomeOnce(card, services) : outcome
 }
 
-async function readOnce(card: string, services: DispatchServices): Promise<OrderOutcome> {
+async function readOutcomeOnce(card: string, services: DispatchServices): Promise<OrderOutcome> {
   const { pendingOrders, jobs, work, outbox, catalogue, now } = services
   const pending = await pendingOrders.find(card)
-  const [decision, job, shown] = await Promise.all([
+  const [decision, job, storedCard] = await Promise.all([
     pendingOrders.decisionOf(card),
     jobs.ofCard(card),
     outbox.find(card),
   ])
-  const message = shown?.message
-  const ownJob = job && (await work.find(job.id))
-  const isCancelRequested = ownJob?.cancelledBy !== undefined
+  const message = storedCard?.message
+  const jobDetails = job && (await work.find(job.id))
+  const isCancelRequested = jobDetails?.cancelledBy !== undefined
 
-  function judge(): OrderOutcome['state'] {
+  function determineState(): OrderOutcome['state'] {
     if (pending) return pending.expiresAt < now() ? 'cancelled' : 'open'
     if (decision?.isDropped) return 'cancelled'
-    // A job that has reached its result despite a cancel ends as a warning. Nobody wants what was to follow it.
+    // A job that completed despite a cancel request finishes with a warning. Treat it as cancelled, because the user no
+    // longer wants the commands that were to follow it.
     if (job?.state === 'warning' && isCancelRequested) return 'cancelled'
-    // The question that has replaced a job may have ended without another one.
+    // The job was replaced by a new confirmation, which then succeeded without needing another job.
     if (job?.state === 'cancelled' && message?.state === 'ok' && message.job === undefined) return 'done'
-    if (job) return judgeJob(job)
+    if (job) return toOrderState(job)
 
-    // Its line is still being read.
+    // With no job and no result on the card, the command is still being processed.
     if (!message || message.state === 'running' || message.state === 'queued') return 'open'
     const isRefusal = message.state === 'refused' || (message.error !== undefined && message.job === undefined)
     return isRefusal ? 'refused' : 'done'
@@ -77,20 +86,25 @@ async function readOnce(card: string, services: DispatchServices): Promise<Order
   const requester = pending?.order.requester ?? job?.requester ?? ''
   return {
     card,
-    state: judge(),
+    state: determineState(),
     line,
-    path: pending?.order.path ?? ownJob?.path ?? tryReadLine(line, catalogue)?.entry.path,
+    path: pending?.order.path ?? jobDetails?.path ?? tryReadLine(line, catalogue)?.entry.path,
     pending,
-    job: ownJob,
-    link: shown && { card, target: shown.target, thread: shown.thread },
-    isDirect: shown !== undefined && isDirectMessage({ identity: requester, target: shown.target }),
+    job: jobDetails,
+    link: storedCard && { card, target: storedCard.target, thread: storedCard.thread },
+    isDirect: storedCard !== undefined && isDirectMessage({ identity: requester, target: storedCard.target }),
     isQuestion: pending !== undefined && awaitsAnswer(pending),
     isCancellable: isStoppable && !isCancelRequested,
   }
 }
 
-/** A job stores its state before it shows its result, so the line that answers that card never waits for it. */
-function judgeJob({ state, isScheduled }: JobView): OrderOutcome['state'] {
+/**
+ * Converts a job's state to an order state. A scheduled job is treated as done.
+ *
+ * A job stores its state before it shows its result, so a command that the user types after seeing that result never
+ * waits for the job.
+ */
+function toOrderState({ state, isScheduled }: JobView): OrderOutcome['state'] {
   if (state === 'failed' || state === 'cancelled') return state
   return state === 'ok' || state === 'warning' || isScheduled ? 'done' : 'open'
 }

@@ -1,6 +1,7 @@
 /**
- * Finds the reasons to ask people before a change runs, although its plan gives none: it has waited for a long time, or
- * work that was started before it has failed. That work may have been a precaution, such as a snapshot.
+ * Finds reasons for a user to reconsider a delayed change before it runs, which the plan itself doesn't show. Either
+ * the change has waited for a long time, or earlier work didn't succeed. That work may have been a precaution, such as
+ * a snapshot that the user is relying on.
  */
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
@@ -33,14 +34,19 @@ const texts = defineTexts({
   },
 })
 
-/** What a question says about why it is asked. Both parts are absent if there is nothing to say. */
+/**
+ * Extra content for the confirmation card. `question` is set if the order has waited too long, and `remark` lists
+ * earlier work that didn't succeed. Both are omitted if there is nothing to report.
+ */
 export type SecondThoughts = Pick<ConfirmOptions, 'remark' | 'question'>
 
-const maxNamedLines = 3
+/** The most commands that the remark lists. */
+const maxListedCommands = 3
 
 /**
- * Describes what has happened while an order waited for other work or for people.
- * @param overtaken for an answered question: the related orders that it would run before
+ * Returns warnings about what happened while the order was waiting for other work or for a user's answer.
+ * @param overtaken The related orders that this one would run ahead of. Only passed when a user has just confirmed or
+ *   approved it.
  */
 export async function findSecondThoughts(
   pending: PendingOrder,
@@ -48,26 +54,31 @@ export async function findSecondThoughts(
   overtaken: readonly EarlierWork[] = [],
 ): Promise<SecondThoughts> {
   const { order, waitsFor = [] } = pending
-  const own = texts[order.language]
+  const localized = texts[order.language]
   const thoughts: SecondThoughts = {}
 
   const hasWaited = waitsFor.length > 0 && order.dueAtMs === undefined
   if (hasWaited && services.now() - getQueueTime(order) > maxLateMinutes * 60_000) {
-    thoughts.question = describeLateQuestion(interpolate(own.late, { minutes: maxLateMinutes }), order, services)
+    thoughts.question = describeLateQuestion(interpolate(localized.late, { minutes: maxLateMinutes }), order, services)
   }
 
   const cards = new Set([...waitsFor, ...(await listJobsSinceQuestion(pending, services))])
   const outcomes = await readOutcomes([...cards], services)
-  const ownOutcomes = await Promise.all(outcomes.map((one) => judgeForOwnGuests(one, order, services)))
-  const setbacks = ownOutcomes.filter((one) => isSetback(one, order, services))
+  const adjustedOutcomes = await Promise.all(outcomes.map((outcome) => adjustForOrderGuests(outcome, order, services)))
+  const setbacks = adjustedOutcomes.filter((outcome) => isSetback(outcome, order, services))
   const missed = [...setbacks, ...(await listOpenPrecautions(pending, overtaken, services))]
-  const sentences = missed.flatMap(({ state, line }) => (state === 'done' ? [] : interpolate(own[state], { line })))
-  if (sentences.length > 0) thoughts.remark = [...sentences.slice(-maxNamedLines), own.decide].join(' ')
+  const sentences = missed.flatMap(({ state, line }) =>
+    state === 'done' ? [] : interpolate(localized[state], { line }),
+  )
+  if (sentences.length > 0) thoughts.remark = [...sentences.slice(-maxListedCommands), localized.decide].join(' ')
   return thoughts
 }
 
-/** Counts a job on many guests as failed if it has failed for a guest of the order, however the others have ended. */
-async function judgeForOwnGuests(
+/**
+ * Returns the outcome as it affects this order. A job that finished on many guests is treated as failed if it failed
+ * for one of the order's guests, even if it succeeded for the others.
+ */
+async function adjustForOrderGuests(
   outcome: OrderOutcome,
   order: Order,
   services: DispatchServices,
@@ -80,7 +91,11 @@ async function judgeForOwnGuests(
   return related.length > 0 ? { ...outcome, state: 'failed' } : outcome
 }
 
-/** A cancel is deliberate, so only that of a precaution counts. A stop offers that cancel itself, and then goes on. */
+/**
+ * Returns whether the user should be warned about how this earlier work finished. We warn about every failure, but
+ * about a refusal or cancellation only if the work was a precaution, since cancelling is deliberate. A stop command
+ * ignores cancellations, because its own card offers to cancel the earlier work and continue.
+ */
 function isSetback({ state, path }: OrderOutcome, order: Order, services: DispatchServices): boolean {
   if (state === 'failed') return true
 
@@ -89,7 +104,10 @@ function isSetback({ state, path }: OrderOutcome, order: Order, services: Dispat
   return state === 'refused' && wasPrecaution
 }
 
-/** Lists the cards of the related jobs that were started since the question was asked, and have not succeeded. */
+/**
+ * Returns the cards of related jobs that were created after the order asked for confirmation and that finished with any
+ * state other than `ok`.
+ */
 async function listJobsSinceQuestion(
   { order, questionAt }: PendingOrder,
   services: DispatchServices,
@@ -103,7 +121,10 @@ async function listJobsSinceQuestion(
   return (await selectRelated(order, unsuccessful, services)).map(({ card }) => card)
 }
 
-/** Lists the precautions that were typed since the question was asked, and are held by a question of their own. */
+/**
+ * Returns the precautions (such as snapshots) that were requested after the order asked for confirmation and that
+ * haven't run yet because they need an answer themselves. Skips those that are waiting for this order.
+ */
 async function listOpenPrecautions(
   { order, questionAt = 0 }: PendingOrder,
   overtaken: readonly EarlierWork[],

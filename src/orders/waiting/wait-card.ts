@@ -1,6 +1,6 @@
 /**
- * Writes the card of an order that waits for other work, and lists such orders on the card of the question that holds
- * them.
+ * Builds the chat card of an order that is waiting for other work. If that work is an unanswered question (a form,
+ * confirmation or approval), this file also lists the waiting orders on the question's card.
  */
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import type { UserError } from '../../core/errors.ts'
@@ -49,16 +49,21 @@ const texts = defineTexts({
   },
 })
 
-const maxNamedDependencies = 3
+/** The most dependencies that a waiting order's card lists. */
+const maxListedDependencies = 3
+/** The most waiting commands that a question's card lists. */
 const maxHeldLines = 10
 
-/** The button that lets an order go on without the question that holds it. */
+/** Action ID of the "Run now" button, which lets an order continue without waiting for a question to be answered. */
 export const runNowAction = 'run.wait.now'
 
-/** Whether the command stops a guest, a node or the cluster, which people do in an emergency. */
+/** Returns whether the command stops a guest, a node or the cluster. Users may need these commands in an emergency. */
 export const isStopCommand = (path: string): boolean => / (?:stop|shutdown)$/.test(path)
 
-/** Programs follow and cancel a change by the id of its job, which is known before it is planned. */
+/**
+ * Returns the ID that the order's job will have, or `undefined` if the order doesn't change a cluster. The ID is known
+ * before planning, so scripts can use it to track or cancel a change that is still waiting.
+ */
 export function findComingJobId(order: Order, { catalogue }: DispatchServices): string | undefined {
   const command = catalogue.get(order.path)?.command
   const isChange = command !== undefined && command.risk !== 'reads' && command.cluster !== false && !order.explain
@@ -66,8 +71,9 @@ export function findComingJobId(order: Order, { catalogue }: DispatchServices): 
 }
 
 /**
- * @param awaited what the order waits for, with the questions that hold it last
- * @param refusal what the order would get without the awaited work
+ * Builds the card that shows what an order is waiting for, with buttons to cancel it or let it continue.
+ * @param awaited The work that the order waits for. Unanswered questions come last.
+ * @param refusal The error that the order would get if it ran without that work.
  */
 export function buildWaitingCard(
   { order, heldBy = [], answer }: PendingOrder,
@@ -75,37 +81,38 @@ export function buildWaitingCard(
   refusal: UserError | undefined,
   services: DispatchServices,
 ): Message {
-  const own = texts[order.language]
+  const localized = texts[order.language]
   const strings = services.strings[order.language]
-  const named = awaited.slice(-maxNamedDependencies)
+  const listed = awaited.slice(-maxListedDependencies)
 
   const remarks: string[] = []
   if (refusal) {
     const { errors } = services.catalogue.commandAt(order.path).text[order.language]
     const { says } = toMessageError(strings, errors, refusal, { command: order.path })
-    remarks.push(interpolate(own.refusedNow, { says }))
+    remarks.push(interpolate(localized.refusedNow, { says }))
   }
 
-  const fields = named.map((outcome) => linkField(outcome, order))
+  const fields = listed.map((outcome) => linkField(outcome, order))
   if (answer) {
     const approvedBy = answer.action === 'approve' ? [answer.identity] : []
     fields.push(agreementField({ approvedBy }, order, services))
   }
 
   const cancel: Action = { id: 'cancel', label: strings.actions.cancel }
-  const waysForward = listCancelJobButtons(order, awaited, services).slice(0, maxNamedDependencies)
-  if (heldBy.length > 0) waysForward.push({ id: runNowAction, label: own.runNow })
+  const unblockButtons = listCancelJobButtons(order, awaited, services).slice(0, maxListedDependencies)
+  if (heldBy.length > 0) unblockButtons.push({ id: runNowAction, label: localized.runNow })
 
-  // Programs read the text, and find Cancel first. People see the links instead, which name the same lines.
-  const abridged: Abridged = { fields, actions: [...waysForward, cancel] }
+  // Scripts get the full message: they parse its text and expect Cancel to be the first action. Users see the abridged
+  // version, which has links to the same commands instead of that text.
+  const abridged: Abridged = { fields, actions: [...unblockButtons, cancel] }
   if (remarks.length > 0) abridged.text = remarks.join('\n')
 
   const message: Message = {
-    title: interpolate(own.title, { line: shortTitle(describeRequest(order).line) }),
+    title: interpolate(localized.title, { line: shortTitle(describeRequest(order).line) }),
     state: 'queued',
-    text: [...named.map((outcome) => describeDependency(outcome, order)), ...remarks].join('\n'),
+    text: [...listed.map((outcome) => describeDependency(outcome, order)), ...remarks].join('\n'),
     fields,
-    actions: [cancel, ...waysForward],
+    actions: [cancel, ...unblockButtons],
     abridged,
   }
   const job = findComingJobId(order, services)
@@ -122,21 +129,23 @@ function describeDependency({ line, job, isQuestion }: OrderOutcome, { language 
 function linkField({ line, link, isDirect, isQuestion }: OrderOutcome, { language, target }: Order): Field {
   const { waitsFor, waitsForAnswer } = texts[language]
   const field: Field = { name: isQuestion ? waitsForAnswer : waitsFor, value: line }
-  // Readers in another place could not open a link into somebody's direct messages.
+  // Only link to a direct message from within the same conversation, because readers elsewhere couldn't open it.
   if (link && (!isDirect || link.target === target)) field.link = link
   return field
 }
 
 /**
- * The buttons run `job cancel`, so they need the usual rights. Cancelling a line of its own block would drop the order.
+ * Returns buttons that cancel the work that a stop command is waiting for. Other commands get none. The buttons run
+ * `job cancel`, so the usual permissions apply.
  */
 function listCancelJobButtons(order: Order, awaited: readonly OrderOutcome[], services: DispatchServices): Action[] {
   if (!isStopCommand(order.path)) return []
 
   return awaited.flatMap(({ card, path, job, pending, isQuestion, isCancellable }) => {
-    // A line that is itself waiting can be cancelled by the id that its job will have.
+    // A command that is itself waiting has no job yet, but can be cancelled by the ID that its job will have.
     const id = pending ? findComingJobId(pending.order, services) : job?.id
     if (id === undefined || path === undefined || isQuestion || !isCancellable) return []
+    // Skip earlier commands of the order's own pasted block, because cancelling one would drop the order too.
     if (order.follows?.includes(card)) return []
 
     const command = spellLine(path, order.language, services.catalogue)
@@ -144,7 +153,10 @@ function listCancelJobButtons(order: Order, awaited: readonly OrderOutcome[], se
   })
 }
 
-/** Makes the card of an open question list exactly these orders, which wait for its answer. */
+/**
+ * Updates the card of an unanswered question to list the orders that are waiting for the answer. Removes the list if
+ * `held` is empty.
+ */
 export async function showHeldLines(
   question: PendingOrder,
   held: readonly PendingOrder[],
@@ -163,6 +175,6 @@ export async function showHeldLines(
     const others = fields.filter((field) => field.name !== name)
     return held.length > 0 ? [...others, { name, value }] : others
   })
-  // A click may have replaced the question since it was read.
+  // Only write if the card is unchanged, because a click may have replaced the question since we read it.
   await outbox.put({ ...card, message }, { ifVersion: card.version })
 }

@@ -1,4 +1,7 @@
-/** Handles the clicks that begin or end a wait: an answer that must wait for other work, and "Run now". */
+/**
+ * Handles the button clicks that start or end an order's wait for other work: a Confirm or Approve that can't take
+ * effect yet, and "Run now".
+ */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -15,38 +18,41 @@ import type { Blocker } from './dependencies.ts'
 import { deferOrder } from './wait.ts'
 
 /**
- * Stores a click on Confirm or Approve with its order, which then waits for other work. `resumeAnswered` in
- * decisions.ts handles the click again afterwards.
+ * Stores a click on Confirm or Approve with its order, and makes the order wait for `blockers`. When the wait is over,
+ * `resumeAnswered` in decisions.ts processes the click again.
  */
 export async function deferAnswer(
   { event, identity, target, action, values }: Click,
-  asked: PendingOrder,
+  question: PendingOrder,
   blockers: readonly Blocker[],
   services: DispatchServices,
 ): Promise<void> {
-  const to = asked.kind === 'approve' ? 'approve' : 'confirm'
+  const to = question.kind === 'approve' ? 'approve' : 'confirm'
   const answer: DeferredAnswer = { to, event, identity, target, action }
   if (values) answer.values = values
-  await deferOrder(blockers, asked.order, services, { before: asked, answer })
+  await deferOrder(blockers, question.order, services, { before: question, answer })
 
-  // In the other channels, the request for approval loses its buttons. It may be asked there again.
-  const title = shortTitle(describeRequest(asked.order).line)
+  // Remove the buttons from the copies of the approval request in other channels. `CardStage.waiting` allows us to ask
+  // there again later.
+  const title = shortTitle(describeRequest(question.order).line)
   const who = services.access.nameOf(identity)
   const describeAnswer = ({ common }: Strings): Message => ({
     title,
     state: 'info',
     text: interpolate(common.approvedBy, { who }),
   })
-  await closeCopies(asked, services, describeAnswer, CardStage.waiting)
+  await closeCopies(question, services, describeAnswer, CardStage.waiting)
 }
 
 /**
- * Takes a waiting order out of its block and from behind any question. The loop in wait.ts then lets it go on.
- * @throws UserError if the order would still be refused. It then waits as before.
+ * Handles "Run now". Detaches a waiting order from its pasted block and clears its dependencies, so that the loop in
+ * wait.ts resumes it without waiting for an unanswered question.
+ * @throws UserError if the order would still be refused, in which case it keeps waiting, or if it is no longer waiting.
  */
 export async function runWithoutQuestion(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { follows: _follows, ...rest } = pending.order
   const order = { ...rest, answeredAt: services.now() }
+  // The order was refused without the work it needs, so plan it as a trial. This throws if it would still be refused.
   if (pending.needs?.length) await planOrder(await locateOrder(order, services), services)
 
   const released = { ...pending, order, waitsFor: [], needs: [], heldBy: [], version: pending.version + 1 }

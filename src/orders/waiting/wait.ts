@@ -1,10 +1,10 @@
 /**
- * Lets an order wait for the work that it depends on, as `vm start a1` does for `vm create a1`.
+ * Makes an order (a user's request) wait for the work that it depends on, as `vm start a1` does for `vm create a1`.
  *
- * It waits as a pending order of the kind `wait`, so it is stored and cancelled like one that waits for a confirmation.
- * A loop finds those whose wait is over, and puts an event for each into the inbox. The order then looks for earlier
- * work again, and is planned with the rights that its requester has by then. The inbox stores such an event once,
- * however many bots send it, and delivers it again after a crash.
+ * A waiting order is a pending order of kind `wait`, so it is stored and cancelled just like one that awaits
+ * confirmation. A polling loop finds the orders whose wait is over and puts an event for each into the inbox. Handling
+ * that event checks for earlier work again, then plans the order with the requester's current permissions. The inbox
+ * stores the event only once even if several bots send it, and redelivers it after a crash.
  */
 import type { UserError } from '../../core/errors.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
@@ -25,33 +25,42 @@ import { dropLine } from './drop-line.ts'
 import { hasEndedBadly, type OrderOutcome, readOutcomes } from './order-outcome.ts'
 import { buildWaitingCard, isStopCommand, showHeldLines } from './wait-card.ts'
 
-/** As long as a job may wait in the queue, because a backup or a migration can take hours. */
+/**
+ * How long an order may wait. This is as long as a job may wait in the queue, because backups and migrations can take
+ * hours.
+ */
 const maxWaitMs = 24 * 3600_000
 export const waitLoop = { name: 'waiting-lines', intervalMs: 200 } as const
 
 interface DeferOptions {
-  /** The form, question or wait that this wait replaces. */
+  /** The pending form, confirmation, approval or earlier wait that this wait replaces. */
   before?: PendingOrder | undefined
-  /** What the order would get without the awaited work. It then waits even for an unanswered question. */
+  /**
+   * The error that the order would get without the awaited work. If set, the order waits even for work that has an
+   * unanswered question.
+   */
   refusal?: UserError
-  /** The click that has answered `before`. It is handled again when the wait is over. */
+  /** The click that answered `before`. It is processed again when the wait is over. */
   answer?: PendingOrder['answer']
 }
 
-/** Stores the order as waiting and says so on its card. A line whose block has stopped is dropped instead. */
+/**
+ * Stores the order as waiting for `dependencies` and shows this on its card. Drops the order instead if work that it
+ * can't run without has already been unsuccessful (see `findObstacle`).
+ */
 export async function deferOrder(
   dependencies: readonly Blocker[],
-  typed: Order,
+  originalOrder: Order,
   services: DispatchServices,
   { before, refusal, answer }: DeferOptions = {},
 ): Promise<void> {
-  const order = { ...typed, requesterName: services.access.nameOf(typed.requester) }
+  const order = { ...originalOrder, requesterName: services.access.nameOf(originalOrder.requester) }
   const cards = dependencies.map(({ card }) => card)
-  // The order must still know of work that failed during an earlier part of its wait.
+  // Carry over the unsuccessful work from the previous wait, so that the order still takes it into account later.
   const setbacks = (await readOutcomes(before?.waitsFor ?? [], services)).filter(hasEndedBadly)
   const fresh = createPendingOrder('wait', order, services, before)
   const pending: PendingOrder = {
-    // An answered question keeps its plan and its approvals.
+    // An order that was already confirmed or approved keeps its plan and approvals.
     ...(answer && before ? { ...before, kind: 'wait', order, answer, version: fresh.version } : fresh),
     waitsFor: [...new Set([...setbacks.map(({ card }) => card), ...cards])],
     needs: refusal ? cards : [],
@@ -65,9 +74,11 @@ export async function deferOrder(
     return
   }
 
+  // Find the unanswered questions that the order is waiting for, directly or indirectly, so that its card can show
+  // them.
   const mayBeHeld = refusal !== undefined || order.follows !== undefined
-  const ownOrders = mayBeHeld ? await services.pendingOrders.listOf(order.requester) : []
-  pending.heldBy = listHoldingQuestions(pending, indexByCard(ownOrders))
+  const requesterOrders = mayBeHeld ? await services.pendingOrders.listOf(order.requester) : []
+  pending.heldBy = listHoldingQuestions(pending, indexByCard(requesterOrders))
 
   const questions = await readOutcomes(pending.heldBy, services)
   const others = dependencies.filter(({ card }) => !pending.heldBy?.includes(card))
@@ -75,8 +86,9 @@ export async function deferOrder(
 }
 
 /**
- * Finds ended work without which the order must not run: an earlier line of its block, or the creation of its guest,
- * which may have left that guest half made. After any other failure, the order's own plan decides (execute.ts).
+ * Returns unsuccessful work that prevents the order from running, if there is any. That is either an earlier command of
+ * its pasted block, or the creation of a guest that it refers to, which may have left the guest incomplete. After any
+ * other failure, the order is planned as usual and the plan decides (see execute.ts).
  */
 function findObstacle(
   { order }: PendingOrder,
@@ -91,58 +103,69 @@ function findObstacle(
     const created = uses.includes(nextVmid) ? listNames(changes, 'guest') : []
     return listGuestReferences(command, order.values).some((name) => created.includes(name))
   }
-  return outcomes.filter(hasEndedBadly).find((one) => order.follows?.includes(one.card) || createsNamedGuest(one))
+  return outcomes
+    .filter(hasEndedBadly)
+    .find((outcome) => order.follows?.includes(outcome.card) || createsNamedGuest(outcome))
 }
 
-/** Whether the order should look for earlier work again. That may end its wait, or only change its card. */
+/**
+ * Returns whether enough has changed for the order to check its dependencies again. That check may end the wait, or may
+ * just update the order's card.
+ */
 function isWaitOver(
   pending: PendingOrder,
   awaited: readonly OrderOutcome[],
-  all: PendingByCard,
+  pendingByCard: PendingByCard,
   services: DispatchServices,
 ): boolean {
   const { order, waitsFor = [], needs = [], heldBy = [], heldGuests = {}, expiresAt } = pending
   const ended = awaited.filter(({ state }) => state !== 'open')
   if (ended.length === new Set(waitsFor).size || expiresAt < services.now()) return true
   if (findObstacle(pending, ended, services)) return true
-  // One of several needed lines may be enough.
+  // Don't wait for all the commands that the order needs, because one of them may be enough.
   if (ended.some(({ card }) => needs.includes(card))) return true
-  // The card of a stop should offer to cancel only what still holds it.
+  // Refresh a stop command's card, so that it only offers to cancel work that is still blocking it.
   if (isStopCommand(order.path) && ended.some(({ state }) => state === 'done')) return true
-  if (listHoldingQuestions(pending, all).join() !== heldBy.join()) return true
+  // Refresh the card if the order is now waiting for a different set of unanswered questions.
+  if (listHoldingQuestions(pending, pendingByCard).join() !== heldBy.join()) return true
 
+  // Check whether a job that works through many guests has released the ones that this order is waiting for.
   const entry = services.catalogue.get(order.path)
-  const hasMovedOn = ({ card, job }: OrderOutcome): boolean =>
+  const hasReleasedAwaitedGuests = ({ card, job }: OrderOutcome): boolean =>
     job !== undefined &&
     entry !== undefined &&
     hasReleasedGuests(job, heldGuests[card] ?? [], describeLaterWork(order, entry))
-  if (awaited.some(hasMovedOn)) return true
+  if (awaited.some(hasReleasedAwaitedGuests)) return true
 
-  // A line that was ahead may have come to ask a question, and so has lost its place.
+  // An order that was ahead in the queue loses its place if it has since asked for confirmation or other input.
   return waitsFor
     .filter((card) => !needs.includes(card) && !order.follows?.includes(card))
-    .some((card) => all.has(card) && !isAhead(all.get(card)!, order, all))
+    .some((card) => pendingByCard.has(card) && !isAhead(pendingByCard.get(card)!, order, pendingByCard))
 }
 
 /**
- * Only its plan may show that a line concerns the next: after `ha together a b`, `ha migrate a` moves b too. So the
- * lines of one person that have waited for the same work are planned one after the other.
+ * Returns whether the first order has to be planned before `later`. One user's orders that waited for the same work are
+ * planned one at a time, because only the plan may reveal that one affects the next. For example, after
+ * `ha together a b`, `ha migrate a` moves `b` too.
  */
 const isPlannedFirst = ({ order, waitsFor = [] }: PendingOrder, later: PendingOrder): boolean =>
   order.requester === later.order.requester && waitsFor.some((card) => later.waitsFor?.includes(card))
 
 /**
- * Returns the function for one round of the loop. It sends the events, and updates the lists on the questions' cards.
+ * Returns the function that runs one iteration of the polling loop. Each iteration calls `send` with an event for the
+ * orders whose wait is over, and updates the lists of waiting orders on the cards of unanswered questions.
  */
 export function watchWaitingOrders(
   services: DispatchServices,
   send: (end: Click) => Promise<void>,
 ): () => Promise<void> {
-  // A question whose last waiting line has gone is read once more, to clear its list.
+  // The questions that had waiting orders in the previous iteration. We read them once more so that we can clear a
+  // question's list after its last waiting order is gone.
   let listedQuestions: string[] = []
 
   return async () => {
     const waiting = await services.pendingOrders.listWaiting()
+    // Read the state of everything that is being waited for, except for the waiting orders that we already have.
     const holdingQuestions = waiting.flatMap(({ heldBy = [] }) => heldBy)
     const awaitedCards = waiting.flatMap(({ waitsFor = [] }) => waitsFor)
     const cards = new Set([...awaitedCards, ...holdingQuestions, ...listedQuestions])
@@ -150,16 +173,16 @@ export function watchWaitingOrders(
 
     const outcomes = await readOutcomes([...cards], services)
     const otherOrders = outcomes.flatMap(({ state, pending }) => (state === 'open' && pending ? [pending] : []))
-    const all = indexByCard([...waiting, ...otherOrders])
+    const pendingByCard = indexByCard([...waiting, ...otherOrders])
 
     const released: PendingOrder[] = []
     for (const pending of waiting) {
       const awaited = outcomes.filter(({ card }) => pending.waitsFor?.includes(card))
-      if (!isWaitOver(pending, awaited, all, services)) continue
+      if (!isWaitOver(pending, awaited, pendingByCard, services)) continue
       if (released.some((earlier) => isPlannedFirst(earlier, pending))) continue
 
       released.push(pending)
-      if (!pending.hasBegun) await send(toWaitEnd(pending))
+      if (!pending.hasBegun) await send(buildWaitEndEvent(pending))
     }
 
     for (const question of otherOrders.filter(awaitsAnswer)) {
@@ -170,14 +193,19 @@ export function watchWaitingOrders(
   }
 }
 
-function toWaitEnd({ order, version }: PendingOrder): Click {
+/** Builds the inbox event that resumes a waiting order. Every bot derives the same event ID for it. */
+function buildWaitEndEvent({ order, version }: PendingOrder): Click {
   const { card, requester: identity, target, language } = order
-  // A bot of an earlier release takes this event for a click, so its action must decide nothing.
+  // A bot running an earlier release treats this event as an ordinary click, so use an action that doesn't affect the
+  // order.
   const action = 'log'
   return { event: `wait:${card}:${version}`, identity, target, card, action, locales: [language], endsWait: true }
 }
 
-/** Drops an order that has waited for too long, or that needed work which has not ended well. */
+/**
+ * Drops the order if it has waited too long or if work that it can't run without was unsuccessful. Otherwise returns
+ * `goes-on`, and the caller should resume the order.
+ */
 export async function judgeWaitEnd(pending: PendingOrder, services: DispatchServices): Promise<'dropped' | 'goes-on'> {
   const outcomes = await readOutcomes(pending.waitsFor ?? [], services)
   const overdue = pending.expiresAt < services.now() ? outcomes.at(-1) : undefined
