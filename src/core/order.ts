@@ -1,11 +1,11 @@
 /**
- * The data that a command becomes on its way from the chat to a worker.
+ * Types for the stages that a command goes through on its way from the chat to a worker.
  *
- * A typed line is read into an `Order`. While it waits for other work, a form, a confirmation or an approval, it is
- * part of a `PendingOrder`. Once agreed, it is queued as an `OrderedJob`, which adds what the command's plan has
- * decided.
+ * A command line is parsed into an `Order` (the user's request). While the order waits for a form, a confirmation, an
+ * approval or other work, it is wrapped in a `PendingOrder`. Once it may run, it is queued as an `OrderedJob`, which
+ * adds what the command's plan has decided.
  *
- * Pending orders and jobs are stored in Redis, so renaming a key needs a migration.
+ * Pending orders and jobs are stored in Redis, so renaming a property requires a migration.
  */
 
 import type { Language } from './language.ts'
@@ -13,65 +13,76 @@ import type { ActionId, Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'
 
 /**
- * What a person asked for: one line of text once its command is found, unchanged from the parser to the worker. Plain JSON,
- * so that it can be stored while it waits. It holds no rights: those are looked up each time they are needed.
- * `docs/develop/architecture.md` shows its way.
+ * A user's request to run one command, as it is passed from the parser to the worker.
+ *
+ * An order is plain JSON, so that it can be stored while it waits. It contains no permissions, because we look those up
+ * each time they are needed. See `docs/develop/architecture.md` for the full flow.
  */
 export interface Order {
-  /** The key of the card that answers it, made from the chat's event id: a line delivered twice is one order. */
+  /**
+   * The key of the order's chat card. It is derived from the chat's event ID, so a redelivered message is the same
+   * order.
+   */
   card: string
-  /** The command: `vm stop`. */
+  /** The name of the command, such as `vm stop`. */
   path: string
-  /** The arguments as text, by name. */
+  /** The command's arguments as text, keyed by argument name. */
   values: Record<string, string>
-  /** How many jobs it has had before: a retry is a job of its own, and so is a plan that was confirmed again. */
+  /** The number of earlier jobs for this order. A retry is a new job, and so is a plan that was confirmed again. */
   run?: number
 
-  /** The whole line as it was typed. */
+  /** The whole command line as the user typed it. */
   line: string
-  /** The line with the values of its form, once that was sent. */
+  /** The command line including the values from the order's form. Set once the form has been submitted. */
   formLine?: string
-  /** The cards of the lines before it in a pasted block. */
+  /** If the user pasted a block of several commands, the card keys of the commands before this one. */
   follows?: readonly string[]
   /**
-   * The lines after it in its pasted block, without secrets. Every line of a block has this; for the last it is empty.
+   * If the user pasted a block of several commands, the command lines after this one, with secrets redacted. Empty for
+   * the last command of a block, and undefined outside a block.
    */
   laterLines?: readonly string[]
-  /** The person wants to see the plan only. */
+  /** Whether the user only wants to see the plan, without running it. */
   explain?: boolean
-  /** Quorum has chosen its values, so the person confirms it whatever its risk. */
+  /** Set if Quorum chose the argument values. The user must then confirm the order even if it isn't risky. */
   isProposed?: true
-  /** The button that gave this order. Its card stops offering it once the change is accepted. */
+  /** The button that created this order. It is hidden on its card once the change has been accepted. */
   pressed?: PressedButton
 
-  /** It is empty for commands that concern no cluster. */
+  /** The name of the cluster to act on, or an empty string if the command doesn't need a cluster. */
   cluster: string
-  /** It is about the whole installation; see `Command`. */
+  /** Set if the command affects the whole installation. See `Command.everything`. */
   everything?: true
-  /** The guests and pools that it acts on; known only where somebody's role is limited to pools. */
+  /** The guests and pools that the order acts on. Only looked up if some user's role is limited to pools. */
   within?: PoolScope
-  /** The guests that it means, from the moment that it waits for people or for a worker. */
+  /** The guests that the order refers to. Set once the order starts waiting for a user or a worker. */
   seen?: SeenGuests
-  /** Where its latest plan puts a guest, from the same moment. */
+  /** Where the latest plan places a guest. Like `seen`, this is set once the order starts waiting. */
   placement?: GuestPlacement | undefined
 
   requester: Identity
-  /** For cards. It travels with the order, because only the bot knows the names that a chat platform shows. */
+  /** The requester's display name for cards. Stored here because only the bot knows the chat platform's names. */
   requesterName?: string
   /**
-   * When the message arrived, in milliseconds. What a job has caused since then may be its own, also if the message is handled,
-   * and confirmed, again because Redis has lost what came after it. A job with a time counts as asked for at that time.
+   * When the message arrived, in milliseconds since the epoch. For a scheduled job, this is the scheduled time instead.
+   *
+   * Cluster changes after this time may have been made by this order's job. That holds even if Redis lost the later
+   * data, so that the message is handled and confirmed a second time.
    */
   askedAt: number
-  /** When somebody answered its form or question, in milliseconds. It takes its place among waiting orders then. */
+  /**
+   * When a user submitted the order's form or answered its question, in milliseconds since the epoch. The order takes
+   * its place among the waiting orders at that time.
+   */
   answeredAt?: number
-  /** The time that `at:` names, in milliseconds. Without one, its job is queued at once. */
+  /** The time given with `at:`, in milliseconds since the epoch. If omitted, the job is queued immediately. */
   dueAtMs?: number
 
-  /** The channel, and the card in whose thread the line was typed. */
+  /** The channel in which the command was typed. */
   target: Target
+  /** The key of the card in whose thread the command was typed, if any. */
   thread?: string
-  /** The language and the time zone in which the card is written. */
+  /** The language and time zone to use for the order's card. */
   language: Language
   tz: string
 }
@@ -82,98 +93,121 @@ export interface PressedButton {
   action: ActionId
 }
 
-/** Where a plan puts a new or migrated guest. Other plans count it while Proxmox does not show it. */
+/** Where a plan places a new or migrated guest. Other plans account for it until Proxmox lists the guest there. */
 export interface GuestPlacement {
   name: string
   memoryBytes: number
-  /** The chosen node, followed by those that the next plan may choose instead. */
+  /** The chosen node, followed by the alternatives that may be chosen when the order is planned again. */
   nodes: string[]
-  /** `usual`: the first node, unless other guests are about to fill it. `emptiest`: the one with the most free memory. */
+  /**
+   * How to choose among `nodes`:
+   *
+   * - `usual`: the first node, unless other guests are about to fill it.
+   * - `emptiest`: the node with the most free memory.
+   */
   prefers: 'usual' | 'emptiest'
-  /** The storages that get its new disks: `nas`, or `pve1/local-lvm` for one that is not shared. */
+  /** The storages for the guest's new disks, such as `nas`, or `pve1/local-lvm` for one that isn't shared. */
   storages?: string[]
 }
 
-/** The node stays once people have been asked about it, or the job has begun. */
+/**
+ * Removes the alternative nodes from a placement. The chosen node must not change once users have been asked about it
+ * or the job has started.
+ */
 export const settlePlacement = (placement: GuestPlacement | undefined): GuestPlacement | undefined =>
   placement && { ...placement, nodes: placement.nodes.slice(0, 1) }
 
-/** Who approved an order. The requester's own confirmation is no approval. */
+/** The approvals of an order. The requester's own confirmation doesn't count as an approval. */
 export interface Approved {
   approvedBy: Identity[]
-  /** The channel in which each of them clicked: their role there is checked again before the job runs. */
+  /** The channel in which each approver clicked. Their role in that channel is checked again before the job runs. */
   approvedIn?: Record<Identity, Target>
 }
 
-/** An order that waits for a click on its card or, with the kind `wait`, for other work. */
+/** An order that is waiting for a response on its card or, if `kind` is `wait`, for other orders to finish. */
 export interface PendingOrder extends Approved {
   kind: 'form' | 'confirm' | 'approve' | 'wait'
   order: Order
 
-  /** The cards of the orders that it waits for. */
+  /** The card keys of the orders that this order is waiting for. */
   waitsFor?: readonly string[]
-  /** Those of them without which it would be refused. It waits for these even while they ask a question. */
+  /**
+   * The entries of `waitsFor` without which this order would be rejected. It keeps waiting for these even while they
+   * are waiting for a user's answer.
+   */
   needs?: readonly string[]
-  /** The guests that it waits for in jobs on many guests, as subjects and by the card of each job. */
+  /**
+   * The guests that this order is waiting for within jobs that act on many guests. Maps each job's card key to entries
+   * such as `guest:100`.
+   */
   heldGuests?: Record<string, readonly string[]>
-  /** The cards of the unanswered questions that it waits for, directly or through other orders. */
+  /** The card keys of the unanswered questions that block this order, directly or through other orders. */
   heldBy?: readonly string[]
-  /** The click that has answered its question. It is handled again when the order's wait is over. */
+  /** The click that answered this order's question. It is handled again when the wait is over. */
   answer?: DeferredAnswer | undefined
-  /** When it asked for its confirmation, in milliseconds. Work that is started later may be a precaution against it. */
+  /**
+   * When we asked for confirmation, in milliseconds since the epoch. Work that was started after this time, such as a
+   * snapshot, may be a precaution for this order.
+   */
   questionAt?: number
-  /** Its plan is being carried out, so only its job can still be cancelled. */
+  /** Set once the plan is being executed. From then on, users can cancel the job but no longer the order. */
   hasBegun?: true
 
-  /** Hash of the plan that people see on the card; a form has none. */
+  /** The hash of the plan that is shown on the card. Undefined for a form. */
   plan?: string
   /**
-   * The requester has confirmed and nobody else could approve: they may confirm a second time from `from` on (milliseconds
-   * since the epoch). `event` is the first click, which does not count twice.
+   * Set if the requester has confirmed and there is nobody else who could approve. The requester may then confirm a
+   * second time, starting at `from` (in milliseconds since the epoch). `event` identifies the first click, so that it
+   * can't also count as the second.
    */
   solo?: { from: number; event: string }
-  /** Nobody else could approve, so the requester confirms by typing this name of the target. */
+  /** The name of the target, which the requester must type to confirm if nobody else could approve. */
   nameToType?: string
-  /** Milliseconds since the epoch. */
+  /** When the pending order expires, in milliseconds since the epoch. */
   expiresAt: number
-  /** Counts the changes, from 1: of two clicks at once only one is stored. */
+  /** The version number for optimistic locking, from 1. Of two simultaneous clicks, only one is stored. */
   version: number
 }
 
-/** A click on Confirm or Approve that had to wait for other work, with the kind of question that it answers. */
+/** A click on Confirm or Approve that has to wait for other work before it takes effect. */
 export interface DeferredAnswer {
+  /** The kind of question that the click answers. */
   to: 'confirm' | 'approve'
   event: string
   identity: Identity
   target: Target
   action: ActionId
-  /** The name of the target, where the requester has typed it to confirm. */
+  /** The name of the target, if the requester typed it to confirm. */
   values?: Record<string, string>
 }
 
-/** The click that ended the waiting. */
+/** Records the click that resolved a pending order. */
 export interface Decision {
   by: Identity
-  /** Milliseconds since the epoch. */
+  /** The time of the click, in milliseconds since the epoch. */
   at: number
-  /** The order has ended without being carried out. */
+  /** Set if the order was dropped without being executed. */
   isDropped?: true
 }
 
-/** Stores the orders that wait, by card, across restarts. Entries are signed: a forged or altered one is not found. */
+/** Persistent storage for pending orders by card key. Entries are signed, and forged or altered ones are ignored. */
 export interface PendingOrders {
   find(card: string): Promise<PendingOrder | undefined>
-  /** The orders of one account that wait for a form, a decision or other work. */
+  /** Returns one account's orders that are waiting for a form, a decision or other work. */
   listOf(requester: Identity): Promise<PendingOrder[]>
-  /** Everybody's orders that wait for other work, oldest first. */
+  /** Returns all users' orders that are waiting for other work, oldest first. */
   listWaiting(): Promise<PendingOrder[]>
-  /** Stores a version if the one before it is still the newest (none, for version 1). Returns whether it was stored. */
+  /**
+   * Stores the order if the stored entry has the previous version (or, for version 1, if there is no entry yet).
+   * Returns whether it was stored.
+   */
   save(pending: PendingOrder): Promise<boolean>
   /**
-   * Ends the waiting if this version is still the newest. Of several callers, exactly one gets true.
-   * @param decision whose click it was, for people who click later
+   * Removes the order if this version is still the latest. If several callers race, exactly one gets `true`.
+   * @param decision who resolved the order, which we show to users who click later
    */
   remove(pending: PendingOrder, decision?: Decision): Promise<boolean>
+  /** Returns the decision that was recorded when this card's order was removed, if any. */
   decisionOf(card: string): Promise<Decision | undefined>
 }
 
@@ -183,53 +217,62 @@ export interface DrillTargets {
   vmids: readonly number[]
 }
 
-/** An order that has become a job: what the worker gets. */
+/** An order that has been turned into a job. This is what the worker process receives. */
 export interface OrderedJob extends Order, Approved {
   id: string
   worker: string
   payload: unknown
 
-  /** The hash of the plan that it was ordered with, if a command has planned it. */
+  /** The hash of the plan that the job was ordered with. Undefined if the job wasn't planned by a command. */
   plan?: string
-  /** For a job with a time: the hashes of its plan's `essentials`, if it has any. Format 3 stored one for them all. */
+  /**
+   * For a scheduled job, the hashes of its plan's `essentials`, if the plan has any. Records in version 3 of the
+   * storage format have a single hash for all of them.
+   */
   essentials?: Record<string, string> | string | undefined
-  /** Somebody had to confirm it. */
+  /** Whether a user had to confirm the job. */
   isConfirmed?: boolean
-  /** These two are copied from its `RunPlan`. */
+  /** Copied from `RunPlan.isCumulative`. */
   isCumulative?: boolean | undefined
+  /** Copied from `RunPlan.usesHa`. */
   usesHa?: boolean | undefined
-  /** Copied from the `RunPlan` of a drill. */
+  /** Copied from `RunPlan.drilled`. Only set for a drill. */
   drilled?: DrillTargets | undefined
-  /** The latest time at which it may begin, in milliseconds. Without one, it must begin within a day. */
+  /** The job's start deadline, in milliseconds since the epoch. If omitted, it must start within a day. */
   startBy?: number
-  /** The role that the plan asks of the requester, where that is more than the command's. */
+  /** The role that the plan requires of the requester, if it is higher than the command's role. */
   role?: Role
 
-  /** Title and fields of the card. */
+  /** The title of the job's card. */
   title: string
+  /** The fields of the job's card. */
   shows: Field[]
-  /** For a job that logs in as root: what its plan does in a shell, in case that login is impossible. */
+  /** For a job that logs in as root, the equivalent shell commands to show if the login isn't possible. */
   shellLines?: string[] | undefined
-  /** The node that runs it, and that node's clock when it was ordered, in seconds. */
+  /** The node that runs the job. */
   node: string
+  /** When the job was ordered (or is due, if scheduled), in seconds on the clock of `node`. */
   since: number
 }
 
-/** The `node` of a job that begins while its cluster may be off. No node is asked for the time: the job is dated by Quorum's clock. */
+/**
+ * The value of `node` for a job that starts while its cluster may be powered off. Such a job is timestamped with
+ * Quorum's clock instead of a node's.
+ */
 export const noNode = ''
 
-/** The id of the job that an order becomes. Its retries have ids of their own: `j-1`, `j-1-r1`, `j-1-r2`. */
+/** Returns the ID of an order's job, such as `j-1`. Retries get their own IDs: `j-1-r1`, `j-1-r2`. */
 export const jobIdOf = ({ card, run = 0 }: Pick<Order, 'card' | 'run'>): string =>
   `j-${card.replace(/^[a-z]-/, '')}${run === 0 ? '' : `-r${run}`}`
 
-/** Queues a job. The same id twice is one job. */
+/** Adds a job to the queue. Adding the same job ID twice creates only one job. */
 export type Enqueue = (job: OrderedJob) => Promise<{ added: boolean; position: number }>
 
-/** The guests that had these VMIDs at one moment. They stay the same when they are renamed, migrated or restored. */
+/** The guests that had these VMIDs at a given time. Renaming, migrating or restoring a guest keeps its identity. */
 export interface SeenGuests {
   vmids: number[]
-  /** On the cluster's clock. */
+  /** When the guests were seen, in seconds on the cluster's clock. */
   atSeconds: number
-  /** The name of a snapshot of theirs that is meant too. */
+  /** The name of the guests' snapshot, if the order also refers to one. */
   snapshot?: string | undefined
 }

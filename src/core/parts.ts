@@ -1,15 +1,15 @@
 /**
- * Collects what the parts (child jobs) of a failed or cancelled job have left on the cluster.
+ * Collects the leftovers of a failed or cancelled job that consists of parts (child jobs).
  *
- * The steps of part 2 are stored under names such as `2/create`. Each part's worker is asked with its own results,
- * without that prefix, as if it had run alone.
+ * The steps of each part are stored with a prefix, such as `2/create` for part 2. We pass each part's worker its own
+ * results without that prefix, as if the part had run as a separate job.
  */
 import { createTranslate } from './language.ts'
 import { type JobRequest, partJobId, type Worker } from './worker.ts'
 
 type LeftoversContext = Parameters<NonNullable<Worker['leftovers']>>[0]
 
-/** Parts that have stored no step are not asked. */
+/** Combines the results of each part's `leftovers` hook. Skips parts that haven't stored any step. */
 export async function listLeftoversOfParts(
   parts: readonly JobRequest[],
   { job, results, ...rest }: Omit<LeftoversContext, 'payload'>,
@@ -21,6 +21,7 @@ export async function listLeftoversOfParts(
     const id = partJobId(job.id, i + 1)
     const leftovers =
       (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, translate, results: partResults })) ?? []
+    // Put the part's prefix back on the names of undone steps, so that they match the parent job's step names.
     return leftovers.map((entry) =>
       typeof entry === 'string' ? entry : { ...entry, undone: `${i + 1}/${entry.undone}` },
     )

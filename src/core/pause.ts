@@ -1,4 +1,4 @@
-/** Resolves after `ms`, or at once, without an error, when the signal aborts. */
+/** Waits for `ms` milliseconds. If the signal aborts, the promise resolves immediately instead of rejecting. */
 export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {

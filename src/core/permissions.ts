@@ -1,40 +1,49 @@
 /**
- * How commands and workers declare the Proxmox privileges that they need.
+ * Types and helpers that commands and workers use to declare the Proxmox privileges they need.
  *
- * Proxmox grants privileges, such as `VM.Audit`, on paths, such as `/vms/100`. Some calls are refused to every API
- * token and need root@pam. `quorum doctor` checks the declarations against the real tokens, and they decide whether a
- * job gets root's connection.
+ * Proxmox grants privileges, such as `VM.Audit`, on paths, such as `/vms/100`. Some API calls can't be made with any
+ * token and require root@pam. `quorum doctor` checks these declarations against the real tokens. They also determine
+ * whether a job gets a connection as root.
  */
 import type { JobRequest, Worker } from './worker.ts'
 
 /**
- * What Proxmox requires for a call: all of the privileges on a path of its access control (`/vms/{vmid}`), or root@pam with
- * its password, for calls that it refuses to every token.
+ * What Proxmox requires for an API call. This is either a set of privileges on an access control path, such as
+ * `/vms/{vmid}`, or a password login as root@pam (`rootOnly`) for a call that no token may make.
  */
 export type Permission =
   | {
       readonly path: string
       readonly privileges: readonly string[]
-      /** The major version that brought them; older ones refuse a role that names them. */
+      /**
+       * The major version of Proxmox VE that introduced these privileges. Older versions reject a role that includes
+       * them.
+       */
       readonly since?: number
-      /** Asked of the token for managing access, not of the acting one. */
+      /** Set if the access management token needs these privileges, rather than the token for ordinary changes. */
       readonly token?: 'access'
     }
   | { readonly rootOnly: `${'GET' | 'POST' | 'PUT' | 'DELETE'} /${string}` }
 
-/** What plans read, by what they look at. `GET /cluster/resources` leaves out silently what the token may not see. */
+/**
+ * The permissions that plans need to read each kind of resource. Without them, `GET /cluster/resources` silently omits
+ * those resources.
+ */
 export const readPermissions = {
   guests: { path: '/vms/{vmid}', privileges: ['VM.Audit'] },
   nodes: { path: '/nodes/{node}', privileges: ['Sys.Audit'] },
   storages: { path: '/storage/{storage}', privileges: ['Datastore.Audit'] },
-  /** Quorum, votes, HA. */
+  /** Covers the quorum, vote and HA status. */
   cluster: { path: '/', privileges: ['Sys.Audit'] },
 } as const satisfies Record<string, Permission>
 
-/** Every job reads the node's clock before a change, and the result after it. */
+/** Every job needs these, because it reads the node's clock before a change and the result afterwards. */
 export const baseJobPermissions: readonly Permission[] = [readPermissions.guests, readPermissions.nodes]
 
-/** Whether a job, or one of its parts, makes a call that only root@pam can make: it needs a worker with root's password. */
+/**
+ * Returns whether a job or one of its child jobs makes a call that requires root@pam. Such a job must run in a worker
+ * process that has root's password.
+ */
 export function isForRoot({ worker, payload }: JobRequest): boolean {
   if (worker.parts) return worker.parts(payload).some(isForRoot)
   return worker.needsRoot?.(payload) ?? hasRootOnlyCall(worker)
@@ -43,7 +52,7 @@ export function isForRoot({ worker, payload }: JobRequest): boolean {
 export const hasRootOnlyCall = ({ permissions = [] }: Pick<Worker, 'permissions'>): boolean =>
   permissions.some((permission) => 'rootOnly' in permission)
 
-/** Whether a worker's jobs change access rights, for which there is a separate token. */
+/** Returns whether a worker's jobs change access rights, which requires the separate access management token. */
 export const isForAccess = ({ permissions }: Pick<Worker, 'permissions'>): boolean =>
   permissions?.some(needsAccessToken) ?? false
 
@@ -54,7 +63,10 @@ interface NarrowedWorker extends Pick<Worker, 'permissions'> {
   narrows: Pick<Worker, 'permissions'>
 }
 
-/** An entry for a command's `workers`: its jobs use only a part of what the worker can do, and need only this. */
+/**
+ * Creates an entry for a command's `workers` list with only the given permissions. Use it when the command's jobs use
+ * only some of the worker's features, and so don't need all of the worker's permissions.
+ */
 export const narrowWorker = (
   worker: Pick<Worker, 'permissions'>,
   permissions: readonly Permission[],
@@ -63,7 +75,10 @@ export const narrowWorker = (
   permissions,
 })
 
-/** Each path once, with all the privileges that Proxmox VE `major` asks for on it; both sorted. */
+/**
+ * Groups privileges by path, and sorts both. Skips root-only calls, and privileges that don't exist yet in version
+ * `major` of Proxmox VE.
+ */
 export function privilegesByPath(
   permissions: readonly Permission[],
   major: number,
@@ -71,9 +86,9 @@ export function privilegesByPath(
   const paths = new Map<string, Set<string>>()
   for (const permission of permissions) {
     if ('rootOnly' in permission || (permission.since ?? 0) > major) continue
-    const wanted = paths.get(permission.path) ?? new Set()
-    for (const privilege of permission.privileges) wanted.add(privilege)
-    paths.set(permission.path, wanted)
+    const pathPrivileges = paths.get(permission.path) ?? new Set()
+    for (const privilege of permission.privileges) pathPrivileges.add(privilege)
+    paths.set(permission.path, pathPrivileges)
   }
   return [...paths]
     .map(([path, privileges]) => ({ path, privileges: [...privileges].sort() }))

@@ -1,35 +1,46 @@
 /**
- * Types that read the placeholders of a text, so that `tsc` finds a missing value or a wrong translation.
+ * Utility types that extract the placeholders from a text template, so that `tsc` reports a missing value or a
+ * mismatched translation.
  *
- * A text is a template such as `'Start {guest} on {node}'`. Only the compiler runs this file: it parses the template's literal
- * type, here to `'guest' | 'node'`. That needs the literal, so a table of texts is declared `as const` or with `defineTexts`.
+ * For example, the template `'Start {guest} on {node}'` has the placeholders `'guest' | 'node'`. This only works on
+ * literal types, so a table of texts must be declared `as const` or with `defineTexts`. The file has no runtime code.
  */
 
-/** Never exists at run time. */
+/** The key of the brand on `Template`. It only exists at compile time. */
 declare const placeholders: unique symbol
 
-/** A text in any language that has the placeholders `Name`. The property is optional, so this is still a plain string. */
+/**
+ * A text in any language, branded with the names of its placeholders. The brand is optional, so a plain string is
+ * assignable to this type.
+ */
 export type Template<Name extends string> = string & { readonly [placeholders]?: Name }
 
-/** The names in braces. For a union of texts it gives those of all, because the values must fit whichever is chosen. */
+/**
+ * The names of the placeholders in `Text`. For a union of texts this includes the names from every member, because the
+ * values must work for whichever text is chosen.
+ */
 export type Placeholders<Text> = Text extends string
   ? typeof placeholders extends keyof Text
     ? Extract<Text[typeof placeholders], string>
     : ParsePlaceholders<Text>
   : never
 
+/** Scans a string literal type from left to right, collecting each `{name}` in `Found`. */
 type ParsePlaceholders<Text, Found = never> = Text extends `${string}{${infer Inside}}${infer Rest}`
-  ? ParsePlaceholders<Rest, Found | AsName<Inside>>
+  ? ParsePlaceholders<Rest, Found | PlaceholderName<Inside>>
   : Extract<Found, string>
 
-/** Braces around anything but a word, as in a line of JSON or of a shell, are no placeholder. */
-type AsName<Inside> = Inside extends `${string}{${infer Innermost}`
-  ? AsName<Innermost>
+/**
+ * The placeholder name for the text inside a pair of braces, or `never` if that text isn't a single word. This ignores
+ * the braces in JSON and shell commands.
+ */
+type PlaceholderName<Inside> = Inside extends `${string}{${infer Innermost}`
+  ? PlaceholderName<Innermost>
   : Inside extends '' | `${string}${' ' | '"' | ',' | '.' | ':' | '-' | '|' | '$' | '…'}${string}`
     ? never
     : Inside
 
-/** Gives the members of a union of texts that are only known to be strings. Their placeholders cannot be checked. */
+/** The members of a union of texts that are typed as plain `string`, so that their placeholders can't be checked. */
 export type Unchecked<Text> = Text extends string
   ? typeof placeholders extends keyof Text
     ? never
@@ -38,20 +49,29 @@ export type Unchecked<Text> = Text extends string
       : never
   : never
 
-/** Values whose names are not checked. A placeholder whose value is undefined stays visible. */
+/** Placeholder values whose names aren't type-checked. A placeholder whose value is `undefined` is left in the text. */
 export type Values = Readonly<Record<string, string | number | undefined>>
 
-/** A value for each name. Others are allowed, so that one object can serve several texts. */
+/**
+ * Placeholder values that include every name in `Name`. Extra values are allowed, so that one object can be used for
+ * several texts.
+ */
 export type ValuesOf<Name extends string> = { readonly [Key in Name]: string | number } & Values
 
-/** The arguments that follow a text: its values, which may be left out if it has no placeholder. */
+/**
+ * The rest parameters for a function that fills in `Text`. The `values` argument is optional if the text has no
+ * placeholders. If the text isn't a literal type, the call fails to compile with the message below.
+ */
 export type ValueArguments<Text> = [Unchecked<Text>] extends [never]
   ? [Placeholders<Text>] extends [never]
     ? [values?: Values]
     : [values: ValuesOf<Placeholders<Text>>]
   : [values: { error: 'The text has no literal type: declare its table with defineTexts, or as const' }]
 
-/** A table of texts in any language: it has the keys of the English table `En`, and each text has the same placeholders. */
+/**
+ * A table of texts in any language. It has the same keys as the English table `En`, and each text has the same
+ * placeholders as its English version.
+ */
 export type Translation<En> = En extends string
   ? [Unchecked<En>] extends [never]
     ? Template<Placeholders<En>>
@@ -62,7 +82,10 @@ export type Translation<En> = En extends string
       ? En
       : { readonly [Key in keyof En]: Translation<En[Key]> }
 
-/** What the Spanish table `Es` must be assignable to. A text with other placeholders meets a type that names the right ones. */
+/**
+ * The type that the Spanish table `Es` must be assignable to in order to match the English table `En`. A text with
+ * different placeholders causes a compile error that lists the expected ones.
+ */
 export type Matching<En, Es> = [En] extends [string]
   ? HasSamePlaceholders<En, Es> extends true
     ? string

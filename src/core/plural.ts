@@ -1,9 +1,11 @@
 /**
- * Texts are written for many things: `{count} steps are not possible`. When the number is 1, the words after it are put
- * into the singular, so that no text needs a second form. A new counted noun is one more entry here.
+ * Converts a text template to the singular when a count is 1, so that each text only needs a plural form.
+ *
+ * For example, `{count} steps are not possible` becomes `{count} step is not possible`. This works from lists of
+ * English and Spanish words, so add an entry here when a text counts a new noun.
  */
 
-/** Their singular lacks the last `s`. */
+/** Words whose singular is formed by dropping the final `s`. */
 const regularPlurals = `
   backups characters checks chunks clusters commands containers cores days digits disks drills errors files findings groups
   guests hours images incidents jobs lessons lines minutes monitors nodes OSDs places points problems rules seconds snapshots
@@ -50,17 +52,23 @@ const singularByPlural = new Map<string, string>([
   }),
 ])
 
-/** They may stand between a number and the words that agree with it: `1 more HA group`. */
+/** Words that may come between a number and its noun without changing, as in `1 more HA group`. */
 const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'ISO', 'Ceph', 'VM', 'OSD', 'no', 'se'])
 
-/** The template with the singular after each place whose value is 1. Values themselves are never changed. */
+/**
+ * Returns the template with the words after each placeholder in the singular if that placeholder's value is 1. The
+ * placeholders themselves are left as they are.
+ */
 export function agreeWithCounts(template: string, values: Readonly<Record<string, unknown>>): string {
   return template.replace(/\{(\w+)\}((?: \p{L}+)+)/gu, (match, key: string, following: string) =>
     values[key] === 1 ? `{${key}} ${toSingular(following.trimStart())}` : match,
   )
 }
 
-/** Stops at the first word that does not depend on the number. */
+/**
+ * Converts the leading words of a phrase to the singular. Stops at the first word that is neither a known plural nor in
+ * `invariableWords`.
+ */
 function toSingular(phrase: string): string {
   const words = phrase.split(' ')
   for (const [index, word] of words.entries()) {

@@ -1,19 +1,19 @@
 /**
- * The ports that core is generic over. Each adapter adds its own here by module augmentation
- * (`declare module '../core/ports.ts'`), so that core names no platform and imports no adapter.
+ * The ports (interfaces to the outside world) that `src/core` uses. Each adapter registers its types here through
+ * module augmentation (`declare module '../core/ports.ts'`), so that core doesn't depend on any platform or adapter.
  */
 // biome-ignore lint/suspicious/noEmptyInterface: filled by the adapters
 export interface Ports {}
 
 type Port<K extends string> = Ports extends Record<K, infer P> ? P : never
 
-/** Reading a cluster; what a command's plan gets. */
+/** Read access to a cluster. Passed to a command's `plan`. */
 export type ProxmoxPort = Port<'proxmox'>
-/** Acting on a cluster; what a worker's run gets. */
+/** Write access to a cluster. Passed to a worker's `run`. */
 export type ProxmoxWriterPort = Port<'proxmoxWriter'>
-/** root@pam on hosts and clusters; what a worker of root-only jobs gets. */
+/** Access to hosts and clusters as root@pam. Passed to workers whose jobs require root. */
 export type ProxmoxRootPort = Port<'proxmoxRoot'>
-/** The tokens for managing access; what a worker that changes rights gets. */
+/** Access through the access management tokens. Passed to workers that change access rights. */
 export type ProxmoxAccessPort = Port<'proxmoxAccess'>
-/** The words shared by all commands, one set a language. */
+/** The user-facing texts that all commands share, in one language. */
 export type Strings = Port<'strings'>

@@ -1,101 +1,116 @@
 /**
- * Who may do what: the three roles, the grants that give them, and `Access`, which answers all questions about them.
+ * Role-based access control: the three roles, the grants that assign them, and the `Access` class that evaluates them.
  *
- * A grant gives a role to accounts, groups or named people, and may be limited to clusters, channels or resource pools
- * (Proxmox's groups of guests). For example, ana may be an admin everywhere, and a Slack group may be operator for the
- * pool `lab` only. The highest matching role counts. Grants come from quorum.yaml and from `team add` in the chat.
+ * A grant assigns a role to accounts, groups or named people, and can be limited to clusters, channels or resource
+ * pools. For example, ana may be an admin everywhere, while a Slack group is operator only for the pool `lab`. The
+ * highest matching role applies. Grants come from quorum.yaml and from the `team add` chat command.
  *
- * One person can have an account on each chat platform. That matters for approvals, which need a second human.
+ * One person can have an account on each chat platform. This matters for approvals, which must come from a second
+ * person.
  */
 import { isDirectMessage } from './direct-messages.ts'
 import type { Target } from './message.ts'
 
+/** All roles, from the least to the most privileged. */
 export const roles = ['viewer', 'operator', 'admin'] as const
 export type Role = (typeof roles)[number]
-/** What a command asks for: a role, or nothing (`help`, `whoami`: also people without any role must find their way). */
+/** The role that a command requires. `anyone` is for `help` and `whoami`, which users without a role need too. */
 export type RequiredRole = Role | 'anyone'
 
-/** `slack:U1`, `discord:42`, `web:ana`: who spoke, as the platform knows them; never a display name. */
+/** A user's account on a chat platform, such as `slack:U1`, `discord:42` or `web:ana`. Never a display name. */
 export type Identity = string
 
 /**
- * The requester of the jobs that the UPS rule of quorum.yaml orders. No chat has such an account, and it holds no role:
- * `Access.letsUpsRuleOrder` says what it may do.
+ * The pseudo-user that requests the jobs triggered by the UPS (uninterruptible power supply) rule in quorum.yaml. It
+ * isn't a chat account and has no role. `Access.letsUpsRuleOrder` decides what it may do.
  */
 export const upsRule = { identity: 'quorum:ups', name: 'UPS' } as const
 
 const upsRuleWorkers = ['cluster-shutdown', 'cluster-start']
 
-/** Whether a holder of `held` may do what `needed` asks for; without a role, only what asks for none. */
+/** Returns whether the role `held` satisfies `needed`. A user without a role only satisfies `anyone`. */
 export const isRoleAtLeast = (held: Role | undefined, needed: RequiredRole): boolean =>
   needed === 'anyone' || (held !== undefined && roles.indexOf(held) >= roles.indexOf(needed))
 
-/** The lowest role that may request a command. That of its approvers can be lower. */
+/** Returns the lowest role that may request a command. The role needed to approve the command can be lower. */
 export const roleToRequest = (command: { role: RequiredRole; requesterRole?: Role }): RequiredRole =>
   command.requesterRole ?? command.role
 
-/** Where something is asked: roles are given per cluster, channel and pool. */
+/** The context in which a role is checked, since grants can be limited to clusters, channels and pools. */
 export interface RoleScope {
   cluster?: string | undefined
   channel: Target
-  /** Who is there. On Discord only this tells a direct message from a channel. */
+  /** The user who is making the request. On Discord, we need this to distinguish a direct message from a channel. */
   caller?: Identity | undefined
-  /** The pools of what is acted on; a grant that is limited to pools must have them all. */
+  /** The pools of the resources being acted on. A grant that is limited to pools must include all of them. */
   pools?: readonly (string | undefined)[] | undefined
-  /** It is about the whole installation: only a grant without any limit covers it. */
+  /** Whether the request affects the whole installation, in which case only a grant without any limits applies. */
   everything?: boolean | undefined
 }
 
-/** One line of the configuration: these people have this role in these places (absent = everywhere). */
+/**
+ * Assigns a role to a list of users. `clusters`, `channels` and `pools` limit where the role applies, and omitting one
+ * means no limit.
+ */
 export interface Grant {
   role: Role
-  /** Identities, group identities (`slack:group:S1`, `discord:role:9`), `web:*`, or names of `people`. */
+  /**
+   * Who gets the role: identities, group identities (`slack:group:S1`, `discord:role:9`), wildcards such as `web:*`, or
+   * names from `people`.
+   */
   who: readonly string[]
   clusters?: readonly string[] | undefined
   channels?: readonly string[] | undefined
   pools?: readonly string[] | undefined
-  /** Who gave it in the chat. Absent: it is in quorum.yaml. */
+  /** The user who added the grant in the chat. Undefined if the grant comes from quorum.yaml. */
   setBy?: Identity | undefined
 }
 
 export const isUnlimited = ({ clusters, channels, pools }: Grant): boolean => !clusters && !channels && !pools
 
+/** A named person and their accounts on the chat platforms. */
 export interface Person {
   name: string
   ids: readonly Identity[]
   language?: 'en' | 'es' | undefined
   tz?: string | undefined
-  /** One admin alone gave this name in the chat, so it does not prove that this is another human. */
+  /** Set if one admin added this name in the chat without approval, so it doesn't prove who the person is. */
   isUnverified?: boolean | undefined
 }
 
-/** What admins have added to the configuration with `team add`. */
+/** The people and grants that admins have added with `team add`, on top of the configuration. */
 export interface ChatTeam {
-  /** Those of the configuration too. */
+  /** All known people, including those from the configuration. */
   readonly people: readonly Person[]
   readonly grants: readonly Grant[]
-  /** Reads what other processes have changed. */
+  /** Reloads the team to pick up changes made by other processes. */
   refresh(): Promise<void>
 }
 
-/** Which groups an identity is in right now, as group identities; asked of the platform and cached by the adapter. */
+/** Looks up a user's current groups on their chat platform. The platform's adapter caches the results. */
 export interface Membership {
-  /** `slack:group:S1`, `discord:role:9`, and `slack:*`, `discord:*`, `web:*` for full members. */
+  /**
+   * Returns group identities such as `slack:group:S1` or `discord:role:9`. Full members of a platform also get its
+   * wildcard: `slack:*`, `discord:*` or `web:*`.
+   */
   groupsOf(identity: Identity): Promise<readonly string[]>
-  /** The name that the platform shows for an account, if this process has seen it. Its owner chooses it, so it grants nothing. */
+  /** Returns the account's display name, if this process has seen it. Users choose it, so it grants no access. */
   nameOf?(identity: Identity): string | undefined
 }
 
 interface AccessOptions {
   team?: ChatTeam
-  /** The channels for messages about a cluster; without a cluster, those of all. */
+  /** Returns the channels that receive messages about a cluster, or about any cluster if `cluster` is undefined. */
   channelsOf?(cluster: string | undefined): readonly Target[]
-  /** The configuration lists the channels that take commands, so a role for everybody means everybody in those. */
+  /**
+   * Whether the configuration lists the channels that accept commands. If so, a wildcard grant is meant for the members
+   * of those channels.
+   */
   hasListedChannels?: boolean
   clustersWithUpsRule?: readonly string[]
 }
 
-/** Who may do what. Deny by default: without a matching grant there is no role. */
+/** Decides who may do what. Access is denied by default: a user without a matching grant has no role. */
 export class Access {
   readonly #grants: readonly Grant[]
   readonly #people: readonly Person[]
@@ -120,7 +135,7 @@ export class Access {
     this.#clustersWithUpsRule = options.clustersWithUpsRule ?? []
   }
 
-  /** As of the last question about a role: each of those reads the team again. */
+  /** All grants, including those from the chat as of the last role lookup (each lookup refreshes the team). */
   get grants(): readonly Grant[] {
     return [...this.#grants, ...(this.#team?.grants ?? [])]
   }
@@ -129,24 +144,27 @@ export class Access {
     return this.#team?.people ?? this.#people
   }
 
-  /** The human behind an identity, if the configuration knows one. */
+  /** Returns the person who owns this account, if known. */
   person(identity: Identity): Person | undefined {
     return this.people.find(({ ids }) => ids.includes(identity))
   }
 
-  /** The name for cards: from the team, else from the platform, else the account itself. */
+  /** Returns the name for cards: the name in the team, else the platform's display name, else the account ID. */
   nameOf(identity: Identity): string {
     if (identity === upsRule.identity) return upsRule.name
     return this.person(identity)?.name ?? this.#membership.nameOf?.(identity) ?? identity.replace(/^web:(?=\w)/, '')
   }
 
-  /** The accounts and groups that an entry of `whoMay` stands for. */
+  /**
+   * Resolves an entry returned by `whoMay` to all accounts of that person. Any other entry, such as a group, is
+   * returned unchanged.
+   */
   accountsOf(who: string): readonly Identity[] {
     const person = this.people.find(({ name }) => name === who) ?? this.person(who)
     return person?.ids ?? [who]
   }
 
-  /** The same human, or the same identity. Two accounts of one person are one person. */
+  /** Returns whether two identities are equal or are known to belong to the same person. */
   samePerson(a: Identity, b: Identity): boolean {
     if (a === b) return true
     const person = this.person(a)
@@ -154,21 +172,25 @@ export class Access {
   }
 
   /**
-   * Whether two accounts certainly belong to two people. Accounts of different platforms do only if the configuration names
-   * the person of each: otherwise somebody could approve their own order from another chat.
+   * Returns whether two accounts definitely belong to different people. Accounts on different platforms only qualify if
+   * both owners are verified. Otherwise, a user could approve their own order from another chat platform.
    */
   areTwoPeople(a: Identity, b: Identity): boolean {
     if (this.samePerson(a, b)) return false
-    const isOnePlatform = a.split(':')[0] === b.split(':')[0]
-    return isOnePlatform || (this.isVerified(a) && this.isVerified(b))
+    const isSamePlatform = a.split(':')[0] === b.split(':')[0]
+    return isSamePlatform || (this.isVerified(a) && this.isVerified(b))
   }
 
-  /** Whether the configuration, or an approved `team add`, says whose account this is. */
+  /** Returns whether the account's owner is known from the configuration or from an approved `team add`. */
   isVerified(identity: Identity): boolean {
     const person = this.person(identity)
     return person !== undefined && !person.isUnverified
   }
 
+  /**
+   * Refreshes the team and returns every name by which a grant can refer to this user: the identity, its groups and the
+   * person's name.
+   */
   async #readNames(identity: Identity): Promise<ReadonlySet<string>> {
     await this.#team?.refresh()
     const names = new Set<string>([identity, ...(await this.#membership.groupsOf(identity))])
@@ -177,34 +199,36 @@ export class Access {
   }
 
   /**
-   * The grants as they hold at a place. In a direct message, those for the cluster's channels hold too. A grant to everybody in a
-   * channel relies on who can enter that channel, so outside of it only people who are known by name keep it.
+   * Returns the grants to evaluate in a scope, adjusted for direct messages.
+   *
+   * In a direct message, grants for the cluster's channels apply too. But a wildcard grant such as `slack:*` may rely
+   * on who can enter a channel, so in a direct message such a grant only applies to verified users.
    */
   #grantsAt({ cluster, channel, caller }: RoleScope): readonly Grant[] {
     const identity = this.person(channel) ? channel : (caller ?? '')
     if (!isDirectMessage({ identity, target: channel })) return this.grants
 
     const clusterChannels = this.#channelsOf?.(cluster) ?? []
-    const isKnown = this.isVerified(identity)
-    const byName = (grant: Grant): Grant => ({
+    const isVerifiedUser = this.isVerified(identity)
+    const restrictWildcards = (grant: Grant): Grant => ({
       ...grant,
-      who: grant.who.filter((who) => isKnown || !who.endsWith(':*')),
+      who: grant.who.filter((who) => isVerifiedUser || !who.endsWith(':*')),
     })
 
-    const extended = this.grants
+    const channelGrants = this.grants
       .filter(({ channels }) => channels?.some((granted) => clusterChannels.includes(granted)))
-      .map((grant) => ({ ...byName(grant), channels: [channel] }))
-    const general = this.#hasListedChannels ? this.grants.map(byName) : this.grants
-    return [...general, ...extended]
+      .map((grant) => ({ ...restrictWildcards(grant), channels: [channel] }))
+    const baseGrants = this.#hasListedChannels ? this.grants.map(restrictWildcards) : this.grants
+    return [...baseGrants, ...channelGrants]
   }
 
-  /** Every grant that reaches `identity`, wherever it holds. */
+  /** Returns every grant that includes this user, regardless of where it applies. */
   async grantsOf(identity: Identity): Promise<Grant[]> {
     const names = await this.#readNames(identity)
     return this.grants.filter((grant) => grant.who.some((who) => names.has(who)))
   }
 
-  /** The highest role that `identity` holds in `scope`. */
+  /** Returns the user's highest role in `scope`, or `undefined` if they have none. */
   async roleOf(identity: Identity, scope: RoleScope): Promise<Role | undefined> {
     const names = await this.#readNames(identity)
     const heldRoles = this.#grantsAt({ ...scope, caller: identity })
@@ -213,28 +237,37 @@ export class Access {
     return roles.findLast((role) => heldRoles.includes(role))
   }
 
-  /** The rule may shut its cluster down and start it, and only while quorum.yaml has it. */
+  /**
+   * Returns whether the UPS rule may order this job. It may only shut down or start a cluster, and only while
+   * quorum.yaml has a UPS rule for that cluster.
+   */
   letsUpsRuleOrder({ worker, cluster }: { worker: string; cluster: string }): boolean {
     return upsRuleWorkers.includes(worker) && this.#clustersWithUpsRule.includes(cluster)
   }
 
-  /** Whether anybody's role is limited to pools: only then it matters where a guest lies. */
+  /** Whether any configured grant is limited to pools. If not, we don't need to look up guests' pools. */
   get knowsPools(): boolean {
     return this.#grants.some(({ pools }) => pools !== undefined)
   }
 
-  /** The pools in which `identity` holds at least `role` in `scope` by grants that are limited to them. */
+  /**
+   * Returns the pools in which the user has at least `role` in `scope`. Only considers grants that are limited to
+   * pools.
+   */
   async poolsOf(identity: Identity, scope: RoleScope, role: RequiredRole): Promise<string[]> {
     if (!this.knowsPools) return []
     const names = await this.#readNames(identity)
     const pools = this.#grantsAt({ ...scope, caller: identity }).flatMap((grant) => {
-      const reaches = isRoleAtLeast(grant.role, role) && covers({ ...grant, pools: undefined }, scope)
-      return reaches && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
+      const isSufficient = isRoleAtLeast(grant.role, role) && covers({ ...grant, pools: undefined }, scope)
+      return isSufficient && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
     })
     return [...new Set(pools)]
   }
 
-  /** Who holds at least `role` in `scope`, as the configuration names them; all of them, or all but one human. */
+  /**
+   * Returns who has at least `role` in `scope`, as listed in the grants (names, accounts or groups).
+   * @param except a user to leave out, together with their name and their other accounts
+   */
   whoMay(role: RequiredRole, scope: RoleScope, except?: Identity): string[] {
     const names = this.#grantsAt(scope)
       .filter((grant) => isRoleAtLeast(grant.role, role) && covers(grant, scope))
@@ -246,10 +279,11 @@ export class Access {
   }
 }
 
+/** Returns whether a grant's cluster, channel and pool limits allow it to apply in `scope`. */
 function covers(grant: Grant, scope: RoleScope): boolean {
   if (scope.everything) return isUnlimited(grant)
 
-  // A grant that is limited to clusters still lets its holder ask what concerns no cluster, such as `help`.
+  // A grant that is limited to clusters still applies to commands that need no cluster, such as `help`.
   const coversCluster = scope.cluster === undefined || isWithinLimit(scope.cluster, grant.clusters)
   const coversChannel = isWithinLimit(scope.channel, grant.channels)
   const coversPools = grant.pools === undefined || includesAllPools(grant.pools, scope.pools)
@@ -259,6 +293,7 @@ function covers(grant: Grant, scope: RoleScope): boolean {
 const isWithinLimit = (value: string, limit: readonly string[] | undefined): boolean =>
   limit === undefined || limit.includes(value)
 
+/** Returns whether all of `pools` are granted. An empty list, or a resource without a pool, gives `false`. */
 const includesAllPools = (granted: readonly string[], pools: RoleScope['pools']): boolean =>
   pools !== undefined && pools.length > 0 && pools.every((pool) => pool !== undefined && granted.includes(pool))
 
@@ -267,11 +302,13 @@ export interface PooledGuest {
   pool?: string
 }
 
-/** The guests that an order acts on, with the pools that they were in at that time, and the pools that it names. */
+/** The guests that an order acts on, with their pools at the time, and the pools that it specifies directly. */
 export interface PoolScope {
   guests: readonly PooledGuest[]
   pools: readonly string[]
 }
 
-/** The form in which names are compared. Phones type a curly apostrophe where a keyboard types a straight one. */
+/**
+ * Normalizes a name for comparison. This includes replacing the curly apostrophe that phones type with a straight one.
+ */
 export const foldName = (name: string): string => name.normalize('NFC').toLowerCase().replaceAll('’', "'")

@@ -1,11 +1,16 @@
 /**
- * A text that cannot be printed by accident: in a log line, an error, JSON or `util.inspect` it reads `[secret]`.
- * Only `reveal()` gives it away: call it where the bytes leave for the service they are meant for.
+ * Wraps a secret string so that it can't be printed by accident. It appears as `[secret]` in logs, errors, JSON and
+ * `util.inspect`.
+ *
+ * Only `reveal()` returns the real value. Call it at the point where the secret is sent to the service that needs it.
  */
 export class Secret {
   readonly #text: string
 
-  /** Throws `TypeError` for an empty text and for line breaks, which no header can carry. */
+  /**
+   * @throws TypeError if the text is empty or contains control characters, such as line breaks, which aren't valid in
+   *   an HTTP header
+   */
   constructor(text: string) {
     if (text === '') throw new TypeError('a secret must not be empty')
     if (/\p{Cc}/u.test(text)) throw new TypeError('a secret must not hold control characters')

@@ -1,17 +1,29 @@
 /**
- * The Spanish words for argument keys and values. The first of each list is written, and all are read, with or without accents.
- * Commands and groups declare theirs as `aliases` in their own files.
+ * Spanish translations of the argument keys and values in chat commands.
+ *
+ * Each English word maps to a list of Spanish words. Quorum uses the first one in its output and accepts all of them as
+ * input, with or without accents. Commands and command groups declare their Spanish names as `aliases` in their own
+ * files.
  */
 type SpanishWords = ReadonlyMap<string, readonly string[]>
 
-const wordsOf = (lists: Record<string, string>): SpanishWords =>
+/** Builds a lookup table from an object whose values are space-separated lists of Spanish words. */
+const parseWordLists = (lists: Record<string, string>): SpanishWords =>
   new Map(Object.entries(lists).map(([english, spanish]) => [english, spanish.split(' ')]))
 
-/** The folders between a group and a command: `ha grupo crear`. */
-export const spanishMiddleWords = wordsOf({ device: 'dispositivo', disk: 'disco', group: 'grupo', test: 'prueba' })
+/** The words that come between a command group and a command, such as `grupo` in `ha grupo crear`. */
+export const spanishMiddleWords = parseWordLists({
+  device: 'dispositivo',
+  disk: 'disco',
+  group: 'grupo',
+  test: 'prueba',
+})
 
-/** A key has one meaning in all commands. Terms that Spanish speakers use in English, such as `pool`, have no entry. */
-export const spanishKeys = wordsOf({
+/**
+ * Argument keys. Each key has the same meaning in all commands. Terms that Spanish speakers use in English, such as
+ * `pool`, have no entry.
+ */
+export const spanishKeys = parseWordLists({
   about: 'sobre',
   accept: 'aceptar',
   action: 'acción',
@@ -192,8 +204,8 @@ export const spanishKeys = wordsOf({
   wipe: 'borrar',
 })
 
-/** The options of choices, and the words of `keywords`. */
-export const spanishValues = wordsOf({
+/** Argument values: the options of multiple-choice arguments, and the words in `keywords`. */
+export const spanishValues = parseWordLists({
   admin: 'administrador administradora',
   all: 'todos todo todas',
   audit: 'auditar',
@@ -297,8 +309,11 @@ export const spanishValues = wordsOf({
   year: 'año',
 })
 
-/** Words with a fixed meaning in arguments that also take names, by the argument's key: `vm cdrom web1 eject`. */
-export const keywords = wordsOf({
+/**
+ * The reserved English words of arguments that otherwise accept free-form values, by argument key. An example is
+ * `eject` in `vm cdrom web1 eject`.
+ */
+export const keywords = parseWordLists({
   at: 'off',
   balloon: 'off',
   content: 'backup images import none',

@@ -1,6 +1,8 @@
 /**
- * Keeps a cell of a CSV file from becoming a formula. Even between quotes a spreadsheet reads `=1+1` as one; an apostrophe
- * prevents that. Where the semicolon is the separator, as in Spanish, a cell can also begin after one.
+ * Prevents a spreadsheet from evaluating a CSV cell as a formula, by turning `=1+1` into `'=1+1`. Quoting the cell
+ * isn't enough.
+ *
+ * Text after a semicolon is escaped too, because some locales, such as Spanish, use the semicolon as the separator.
  */
 export const escapeFormulas = (text: string): string => text.replace(/(^|;)(?=[\s"]*[=+@-])/g, "$1'")
 

@@ -1,29 +1,37 @@
 /**
- * Reads what the steps of a job have stored, outside the code that ran them.
+ * Typed access to the stored results of a job's steps, for code other than the code that ran them.
  *
- * A job stores each step's result under an id: `noout` for the first iteration, `noout#3` for the third, and `2/noout` in its
- * second child job. Cleanups and the card of a failed job read these results later, perhaps in another process. A step that is
- * read that way is declared once, so that the writer and the reader cannot disagree about its type.
+ * A job stores each step's result under an ID: `noout` for the first iteration of the step `noout`, `noout#3` for the
+ * third, and `2/noout` inside the second child job. Cleanup code and the card of a failed job read these results later,
+ * possibly in another process. Declare such a step once with `defineStep`, so that the writer and the reader agree on
+ * its type.
  *
  * @example
- * const rememberNode = defineStep('noout', 3).returning<string>()
- * await runStep(rememberNode, async () => 'pve2')
- * results.get(rememberNode) // 'pve2', or undefined if the step has not finished
+ *     const rememberNode = defineStep('noout', 3).returning<string>()
+ *     await runStep(rememberNode, async () => 'pve2')
+ *     results.get(rememberNode) // 'pve2', or undefined if the step has not finished
  */
 
-/** Never exists at run time. */
+/** The key of the property that carries a step's result type. It only exists at compile time. */
 declare const resultType: unique symbol
 
-/** One iteration of a step. Running jobs have stored its name and number, so changing either needs a migration. */
+/**
+ * Identifies one iteration of a step. Running jobs have stored the name and the iteration, so changing either requires
+ * a migration.
+ */
 export interface Step<Name extends string, Result> {
   readonly name: Name
   readonly iteration: number
-  /** The same step in another iteration of a loop. */
+  /** Returns the same step for another iteration of a loop. */
   forIteration(iteration: number): Step<Name, Result>
-  /** A function, so that neither a wider nor a narrower type of result passes for this one. */
+  /** Makes `Result` invariant, so that a step with a wider or narrower result type isn't assignable to this one. */
   readonly [resultType]?: (result: Result) => Result
 }
 
+/**
+ * Declares a step. The result type is given in a second call, `.returning<Result>()`, so that `Name` can still be
+ * inferred.
+ */
 export function defineStep<Name extends string>(
   name: Name,
   iteration = 1,
@@ -32,20 +40,23 @@ export function defineStep<Name extends string>(
     returning: <Result>() => ({
       name,
       iteration,
-      forIteration: (other) => defineStep(name, other).returning<Result>(),
+      forIteration: (otherIteration) => defineStep(name, otherIteration).returning<Result>(),
     }),
   }
 }
 
 export const toStepId = (name: string, iteration = 1): string => (iteration === 1 ? name : `${name}#${iteration}`)
 
-/** A step's result is wrapped, so that a step which returned `undefined` still counts as finished. */
+/** Step results by step ID. Each is wrapped, so that a step that returned `undefined` still counts as finished. */
 export type StoredResults = Readonly<Record<string, { result?: unknown } | undefined>>
 
-/** The finished steps of one job, or of one of its child jobs. `Name` is the names of its worker's steps. */
+/**
+ * A read-only view of the finished steps of a job or of one of its child jobs. `Name` is the union of the worker's step
+ * names.
+ */
 export class StoredSteps<Name extends string = string> {
   readonly #byId: StoredResults
-  /** What the ids of these steps begin with: `2/` in the second child job, and nothing in the job itself. */
+  /** The prefix of these steps' IDs, such as `2/` for the second child job. Empty for the top-level job. */
   readonly prefix: string
 
   constructor(byId: StoredResults, prefix = '') {
@@ -65,7 +76,7 @@ export class StoredSteps<Name extends string = string> {
     return this.#byId[this.prefix + toStepId(name, iteration)]?.result as Result | undefined
   }
 
-  /** The finished iterations of a step, lowest first. */
+  /** Returns the numbers of a step's finished iterations in ascending order. */
   listIterations(name: Name): number[] {
     const iterations = this.#listIds().flatMap((id) => {
       const [storedName, iteration = 1] = id.split('#')
@@ -74,22 +85,23 @@ export class StoredSteps<Name extends string = string> {
     return iterations.sort((a, b) => a - b)
   }
 
-  /** @param n counts from 1 */
+  /** Returns the steps of child job number `n`, counting from 1. */
   child(n: number): StoredSteps {
     return new StoredSteps(this.#byId, `${this.prefix}${n}/`)
   }
 
-  /** The same steps without their prefix, as if a child job had run alone. */
+  /** Returns the same steps with the prefix removed from their IDs, as if this child job had run as a separate job. */
   asOwnJob(): StoredSteps {
     return new StoredSteps(Object.fromEntries(this.#listIds().map((id) => [id, this.#byId[this.prefix + id]])))
   }
 
-  /** This job, and each child job below it that has stored a step. */
+  /** Returns the steps of this job, followed by those of each child job, at any depth, that has stored a step. */
   listJobs(): StoredSteps[] {
     const childNumbers = new Set(this.#listIds().flatMap((id) => /^(\d+)\//.exec(id)?.[1] ?? []))
     return [this, ...[...childNumbers].flatMap((n) => this.child(Number(n)).listJobs())]
   }
 
+  /** Returns the IDs of the steps of this job and its child jobs, without `prefix`. */
   #listIds(): string[] {
     const ids = Object.keys(this.#byId).filter((id) => id.startsWith(this.prefix))
     return ids.map((id) => id.slice(this.prefix.length))

@@ -1,3 +1,9 @@
+/**
+ * Builds the tables in chat messages, and arranges them for display.
+ *
+ * A table stores plain text in a fixed column order for scripts that parse the output. The column order for users and
+ * the cells' marks (display hints, such as a colored dot or a usage bar) are stored separately.
+ */
 import type { Mark, Table } from './message.ts'
 
 export interface Cell extends Mark {
@@ -5,8 +11,9 @@ export interface Cell extends Mark {
 }
 
 /**
- * A table whose cells may have marks. Programs rely on the order of `columns`, so the order for people is given apart.
- * @param leading the headings of the columns that people see first
+ * Builds a table from rows of plain strings or cells with marks. Scripts rely on the order of `columns`, so use
+ * `leading` to change the order in which users see them.
+ * @param leading the headings of the columns to show first
  */
 export function tableOf(columns: string[], rows: (string | Cell)[][], leading: string[] = []): Table {
   const cells = rows.map((row) => row.map((cell) => (typeof cell === 'string' ? { text: cell } : cell)))
@@ -21,7 +28,7 @@ export function tableOf(columns: string[], rows: (string | Cell)[][], leading: s
   return table
 }
 
-/** A table as people see it: the leading columns first, and each cell with its mark. */
+/** Returns a table as users see it, with the leading columns first and each cell combined with its mark. */
 export function arrangeTable(table: Table): { columns: string[]; rows: Cell[][] } {
   const { columns, rows, leadingColumns = [], marks = [] } = table
   const otherColumns = [...columns.keys()].filter((index) => !leadingColumns.includes(index))

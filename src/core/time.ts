@@ -1,25 +1,34 @@
 /**
- * Clocks, and the formatting of times and durations.
+ * Clock utilities, and formatting of times and durations.
  *
- * The readers of one channel can be in different time zones, and each chat has its own markup for a local time. So a
- * time in a message is written as a neutral mark (`timestampMarkup`) that holds the Unix time and a fixed text. The
- * chat's renderer finds the marks with `splitTimestamps`, and uses the fixed text where it cannot do better.
+ * Users in one channel can be in different time zones, and each chat platform has its own markup for local times. So
+ * `timestampMarkup` writes a time in a platform-neutral markup that contains both the Unix time and a preformatted
+ * text. Each platform's renderer extracts these with `splitTimestamps`, and falls back to the preformatted text where
+ * it can't show a local time.
  */
 import type { Locale } from './language.ts'
 
 /**
- * The monotonic clock for waits, rates and the age of caches, in milliseconds. It begins at the wall clock's time, but does not
- * follow when that is set. So its values mean nothing to another process: never store or show them.
+ * Returns the time in milliseconds on a monotonic clock, for use in timeouts, rate limits and cache ages.
+ *
+ * The clock starts at the wall-clock time but ignores later adjustments to it. Its values are therefore meaningless to
+ * other processes, so never store or display them.
  */
 export const steadyNow = (): number => Math.floor(performance.timeOrigin + performance.now())
 
-/** A stored time may be this far ahead because hosts' clocks differ. If it is further, the clock was set back since. */
+/**
+ * How far a stored timestamp may be in the future because of clock differences between hosts. If it is further ahead,
+ * we assume that the clock has been set back.
+ */
 export const clockSlackMs = 5000
 
-/** A smaller difference between the two clocks may come from a pause between reading them. */
+/**
+ * The smallest backward jump of the wall clock that we detect. A smaller difference may just be a delay between reading
+ * the two clocks.
+ */
 const minClockStepMs = 500
 
-/** Returns a function that says whether the wall clock has been set back since this call. */
+/** Returns a function that checks whether the wall clock has been set back since this call. */
 export function watchClockSetBack(): () => boolean {
   const offsetMs = Date.now() - steadyNow()
   return () => Date.now() - steadyNow() < offsetMs - minClockStepMs
@@ -32,7 +41,7 @@ const units = [
   ['s', 1],
 ] as const
 
-/** `3 d 4 h`, `2 min 4 s`: the two largest units, the same in every language. */
+/** Formats a duration with up to two units, such as `3 d 4 h` or `2 min 4 s`, regardless of language. */
 export function formatDuration(seconds: number): string {
   let remainingSeconds = Math.max(0, Math.round(seconds))
   const parts: string[] = []
@@ -51,7 +60,7 @@ export function formatDuration(seconds: number): string {
 
 const toIntlLocale = ({ language }: Locale) => (language === 'es' ? 'es-419' : 'en-GB')
 
-/** What is shown of a moment: `time` 03:12, `minute` 17 Dec, 03:12, `second` 17 Dec, 03:12:04. */
+/** How much of a timestamp to show: `time` (03:12), `minute` (17 Dec, 03:12) or `second` (17 Dec, 03:12:04). */
 export type TimestampStyle = 'time' | 'minute' | 'second'
 
 const formatsByStyle: Record<TimestampStyle, Intl.DateTimeFormatOptions> = {
@@ -60,12 +69,12 @@ const formatsByStyle: Record<TimestampStyle, Intl.DateTimeFormatOptions> = {
   second: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit' },
 }
 
-/** Making a format takes long, so each is kept. */
+/** Formatters by language, time zone and style. They are cached because creating one is slow. */
 const timeFormats = new Map<string, Intl.DateTimeFormat>()
 
 /**
- * A moment (milliseconds since the epoch) as fixed text that names its zone: `17 Dec, 03:12 GMT-5`. For files and other
- * plain text; cards use `timestampMarkup`.
+ * Formats a time (in milliseconds since the epoch) as plain text that includes the time zone, such as
+ * `17 Dec, 03:12 GMT-5`. Use this for files and other plain text, and `timestampMarkup` for cards.
  */
 export function formatTime(ms: number, reader: Locale, style: TimestampStyle = 'minute'): string {
   const key = `${reader.language} ${reader.tz} ${style}`
@@ -75,57 +84,63 @@ export function formatTime(ms: number, reader: Locale, style: TimestampStyle = '
   return format.format(ms)
 }
 
-/** A moment found in the text of a message. `text`: how `formatTime` writes it. */
+/** A timestamp that was extracted from the text of a message. */
 export interface TimestampPart {
   seconds: number
   style: TimestampStyle
+  /** The fallback text, as produced by `formatTime`. */
   text: string
 }
 
 /**
- * A moment in a text stands between U+FDD0 and U+FDD1. Unicode reserves both for use inside programs, so no text needs
- * them; `replaceTimestampMarks` takes them out of everything that comes from outside.
+ * Matches the output of `timestampMarkup`, which is delimited by U+FDD0 and U+FDD1. Unicode reserves both code points
+ * for internal use, so real text doesn't need them. `replaceTimestampMarks` removes them from external input.
  */
 const timestampPattern = /\uFDD0(\d+) (time|minute|second) ([^\uFDD0\uFDD1]*)\uFDD1/g
-/** A moment that was cut in the middle, or a mark alone. */
+/** Matches timestamp markup that was truncated, or a stray delimiter. */
 const brokenMarkPattern = /\uFDD0[^\uFDD1]*$|[\uFDD0\uFDD1]/g
 
 /**
- * A moment (milliseconds since the epoch) for the text of a message. Each chat shows it in the zone of its reader;
- * where that is impossible (button labels, notifications, code blocks) it is written in the zone of `reader`, named.
+ * Returns the markup for a time (in milliseconds since the epoch) in a chat message. The chat platform shows it in each
+ * user's own time zone. Where that isn't possible (button labels, notifications and code blocks), it is shown in the
+ * time zone of `reader`, with the zone's name.
  */
 export function timestampMarkup(ms: number, reader: Locale, style: TimestampStyle = 'minute'): string {
   return `\uFDD0${Math.floor(ms / 1000)} ${style} ${formatTime(ms, reader, style)}\uFDD1`
 }
 
-/** The text in its parts: plain text, and the moments in it. */
+/** Splits a message's text into plain strings and timestamps. Broken timestamp markup is dropped. */
 export function splitTimestamps(text: string): (string | TimestampPart)[] {
   const parts: (string | TimestampPart)[] = []
-  let from = 0
+  let plainTextStart = 0
 
   for (const match of text.matchAll(timestampPattern)) {
-    const [markup, seconds, style, fixed] = match
-    parts.push(text.slice(from, match.index).replace(brokenMarkPattern, ''))
-    parts.push({ seconds: Number(seconds), style: style as TimestampStyle, text: fixed! })
-    from = match.index + markup.length
+    const [markup, seconds, style, fallbackText] = match
+    parts.push(text.slice(plainTextStart, match.index).replace(brokenMarkPattern, ''))
+    parts.push({ seconds: Number(seconds), style: style as TimestampStyle, text: fallbackText! })
+    plainTextStart = match.index + markup.length
   }
 
-  parts.push(text.slice(from).replace(brokenMarkPattern, ''))
+  parts.push(text.slice(plainTextStart).replace(brokenMarkPattern, ''))
   return parts.filter((part) => part !== '')
 }
 
 export const hasTimestamps = (text: string): boolean => /[\uFDD0\uFDD1]/.test(text)
 
-/** The text with its moments as fixed text, for places that take nothing else. */
+/** Replaces all timestamp markup with its fallback text, for places that only support plain text. */
 export const timestampsAsText = (text: string): string =>
   text.replace(timestampPattern, '$3').replace(brokenMarkPattern, '')
 
-/** JSON from outside with U+FFFD for the marks of a moment: nobody can write one into a card. */
+/**
+ * Replaces the timestamp delimiters in external JSON with U+FFFD, so that nobody can inject timestamp markup into a
+ * card.
+ */
 export function replaceTimestampMarks(json: string): string {
-  // An answer can have megabytes, and a plain search is much faster than the pattern.
+  // Check with a plain search first. It is much faster than the regular expression, and a response can be megabytes
+  // long.
   if (!['\\u', '\uFDD0', '\uFDD1'].some((part) => json.includes(part))) return json
 
-  // Every escape is matched, so that `\\\\ufdd0`, a backslash and five letters, stays what it is.
+  // Match every escape sequence, so that `\\ufdd0` (an escaped backslash followed by plain text) is left unchanged.
   return json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (match) => (match.length === 2 ? match : '\uFFFD'))
 }
 
@@ -137,7 +152,7 @@ export function isTimeZone(name: string): boolean {
   }
 }
 
-/** The day of a moment in the reader's zone: `3 Mar 2026`. */
+/** Formats the date of a timestamp in the reader's time zone, such as `3 Mar 2026`. */
 export function formatDay(ms: number, reader: Locale): string {
   return new Intl.DateTimeFormat(toIntlLocale(reader), {
     timeZone: reader.tz,
