@@ -1,26 +1,30 @@
 /**
- * Verifies the audit trail in one pass, and names what was done to it.
+ * Verifies the audit trail in a single pass and reports how it has been tampered with, if at all.
  *
- * Entries are numbered without gaps, and each is signed together with the signature (MAC) of the one before it. A wrong
- * MAC means `changed`, a skipped number `missing`, and a number out of order `moved` or `inserted`. For example, 1 2 4
- * 3 reports entry 3 as moved, and 1 2 4 reports it as missing.
+ * Entries are numbered consecutively, and each entry's signature (MAC) also covers the MAC of the previous entry. We
+ * report an invalid MAC as `changed`, a skipped number as `missing`, and a number that is out of order as `moved` or
+ * `inserted`. For example, entry 3 is `moved` in the sequence 1 2 4 3, and `missing` in 1 2 4.
  *
- * A head is the number and MAC of an entry that was once the newest. Heads that were saved elsewhere show what the
- * chain cannot: that its end was `cut`, or that it was `rewritten` by somebody who has the key.
+ * A head is the number and MAC of an entry that was the newest at some point. Heads saved outside Redis reveal what the
+ * chain alone can't: that its end was `cut` off, or that it was `rewritten` by an attacker who has the key.
  */
 import type { AuditFault, AuditRange, AuditRecord, AuditVerdict, Head } from '../../core/audit.ts'
 import { type Chain, emptyHead, headOf, type StoredEntry, splitHead } from './chain.ts'
 
 interface Options {
-  /** The head that the oldest entry follows. Default: the beginning of the chain. */
+  /**
+   * The head of the entry just before the first one to check, if older entries have been deleted. Defaults to the start
+   * of the chain.
+   */
   floor?: Head | undefined
-  /** Heads of this chain that were stored outside of Redis, in any order. */
+  /** Heads of this chain that were saved outside Redis, in any order. */
   heads?: readonly Head[]
 }
 
 /**
- * Checks a chain from its oldest to its newest entry: the MAC of each entry, then its position. Entries removed at the
- * end, or a chain rewritten with the key, can only be found with heads that were stored elsewhere.
+ * Checks the MAC and position of each entry, and returns the faults that were found. `entries` must be ordered oldest
+ * first. Without `options.heads`, this can't detect entries removed from the end, or a chain that was rewritten with
+ * the key.
  */
 export async function verify(
   chain: Chain,
@@ -38,18 +42,20 @@ export async function verify(
   return verifier.verdict(heads.length)
 }
 
-/** The state of one check: the entries so far, and the faults found. */
+/** Holds the state of one verification. Pass each entry to `add`, then call `verdict` for the result. */
 class ChainVerifier {
+  /** The MACs of the saved heads, by entry number. */
   readonly #savedHeads: ReadonlyMap<number, ReadonlySet<string>>
   readonly #changed = new Set<number>()
   readonly #missing: AuditRange[] = []
   readonly #faults: AuditFault[] = []
-  /** The numbers of the entries that differ from a saved head. */
+  /** The numbers of the entries whose MAC differs from a saved head. */
   readonly #differing: number[] = []
+  /** The highest entry number that matched a saved head. Starts at the floor. */
   #lastMatchingSeq: number
   #entryCount = 0
   #firstSeq: number | undefined
-  /** The newest entry in its correct position. Its MAC is absent when the entry was modified. */
+  /** The newest entry that was in its correct position. `mac` is `undefined` if that entry was modified. */
   #last: { seq: number; mac: string | undefined }
 
   constructor(floor: { seq: number; mac: string }, savedHeads: ReadonlyMap<number, ReadonlySet<string>>) {
@@ -59,41 +65,45 @@ class ChainVerifier {
     this.#compareWithSaved(floor)
   }
 
-  /** @param record undefined if the entry was modified */
+  /**
+   * Checks the next entry of the trail.
+   * @param record The parsed entry, or `undefined` if its MAC is invalid.
+   */
   add(stored: StoredEntry, record: AuditRecord | undefined): void {
     this.#entryCount += 1
-    const next = this.#last.seq + 1
-    const seq = record?.seq ?? next
+    const expectedSeq = this.#last.seq + 1
+    const seq = record?.seq ?? expectedSeq
     this.#firstSeq ??= seq
 
     if (!record) {
-      // It may have replaced the next entry or been inserted before it. The next valid entry shows which.
+      // Assume for now that this entry replaced the expected one. If it was inserted before it instead, the next valid
+      // entry will show that.
       this.#changed.add(seq)
       this.#last = { seq, mac: undefined }
       return
     }
 
     const entry = { seq, mac: Buffer.from(stored.mac).toString() }
-    if (seq < next) {
+    if (seq < expectedSeq) {
       this.#addOutOfOrder(entry)
       return
     }
 
     const { mac: previousMac } = this.#last
     const followsOtherEntry = previousMac !== undefined && Buffer.from(stored.prev).toString() !== previousMac
-    if (seq > next) this.#missing.push({ from: next, to: seq - 1 })
+    if (seq > expectedSeq) this.#missing.push({ from: expectedSeq, to: seq - 1 })
     else if (followsOtherEntry) this.#faults.push({ code: 'unlinked', from: seq, to: seq })
 
     this.#last = entry
     this.#compareWithSaved(entry)
   }
 
-  /** A valid entry with a number that was already passed: it was moved here, or inserted. */
+  /** Handles a valid entry whose number we have already passed, which means that an entry was moved or inserted. */
   #addOutOfOrder(entry: { seq: number; mac: string }): void {
     const { seq } = entry
-    // The modified entry before this one was inserted, and was counted in its place.
+    // We gave this number to a preceding modified entry, but here is the real one. So the modified entry was inserted.
     if (this.#last.mac === undefined && this.#changed.has(seq)) {
-      for (const number of this.#changed) if (number >= seq) this.#changed.delete(number)
+      for (const changedSeq of this.#changed) if (changedSeq >= seq) this.#changed.delete(changedSeq)
       this.#addFault('inserted', seq)
       this.#last = entry
       this.#compareWithSaved(entry)
@@ -105,14 +115,17 @@ class ChainVerifier {
     if (wasMissing) this.#compareWithSaved(entry)
   }
 
-  /** Consecutive entries with the same fault are one fault: after a new start of the trail there can be many. */
+  /**
+   * Records a fault, merging consecutive entries with the same fault into one range. There can be many of these if the
+   * trail was restarted from the beginning.
+   */
   #addFault(code: 'inserted' | 'moved', seq: number): void {
     const last = this.#faults.at(-1)
     if (last?.code === code && last.to === seq - 1) last.to = seq
     else this.#faults.push({ code, from: seq, to: seq })
   }
 
-  /** Splits the missing range around an entry that has turned up. Returns whether the entry was missing. */
+  /** Removes an entry that has turned up from the missing ranges, and returns whether it was missing. */
   #takeFromMissing(seq: number): boolean {
     const index = this.#missing.findIndex(({ from, to }) => from <= seq && seq <= to)
     if (index < 0) return false
@@ -133,6 +146,10 @@ class ChainVerifier {
     else this.#differing.push(seq)
   }
 
+  /**
+   * Returns the result for the entries added so far.
+   * @param heads The number of saved heads that the trail was compared with.
+   */
   verdict(heads: number): AuditVerdict {
     const missing = this.#missing.map((range) => ({ code: 'missing' as const, ...range }))
     const faults = [...this.#listChanges(), ...missing, ...this.#faults, ...this.#listHeadFaults()]
@@ -145,14 +162,17 @@ class ChainVerifier {
     return { ...extent, heads, faults }
   }
 
-  /** If no MAC at all is right, the chain was most likely written with another key. */
+  /**
+   * Returns the faults for entries with an invalid MAC. If there are several entries and none is valid, reports
+   * `other-key` instead, because the chain was most likely signed with a different key.
+   */
   #listChanges(): AuditFault[] {
     const areAllChanged = this.#entryCount > 1 && this.#changed.size === this.#entryCount
     if (areAllChanged) return [{ code: 'other-key', from: this.#firstSeq ?? 1, to: this.#last.seq }]
     return groupIntoRanges(this.#changed).map((range) => ({ code: 'changed', ...range }))
   }
 
-  /** The faults that only the saved heads can show. */
+  /** Returns the faults that only the saved heads can reveal: `cut` and `rewritten`. */
   #listHeadFaults(): AuditFault[] {
     const faults: AuditFault[] = []
 
@@ -167,12 +187,12 @@ class ChainVerifier {
   }
 }
 
-/** Consecutive numbers become one range. */
+/** Groups consecutive numbers into ranges. For example, 1, 2, 3, 7 becomes 1–3 and 7–7. */
 function groupIntoRanges(numbers: ReadonlySet<number>): AuditRange[] {
   const ranges: AuditRange[] = []
   for (const seq of [...numbers].sort((a, b) => a - b)) {
-    const before = ranges.at(-1)
-    if (before && before.to === seq - 1) before.to = seq
+    const lastRange = ranges.at(-1)
+    if (lastRange && lastRange.to === seq - 1) lastRange.to = seq
     else ranges.push({ from: seq, to: seq })
   }
   return ranges

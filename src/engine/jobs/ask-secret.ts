@@ -1,9 +1,9 @@
 /**
- * Lets a running job wait for a secret, such as root's password, that a person types outside of the chat.
+ * Lets a running job wait for a secret, such as the root password, which a user enters outside the chat.
  *
- * The job stores only the handle (id) of its request, never the secret. After a crash it waits on the same request if
- * that is still open. A secret is deleted when it is taken, so one that the crashed process had received is asked for
- * again.
+ * The job stores only the handle (ID) of its request, never the secret itself. After a crash it resumes waiting for the
+ * same request if that is still open. Reading a secret deletes it, so if the crashed process had already received the
+ * secret, the user is asked again.
  */
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -13,18 +13,21 @@ import type { Secrets } from '../../core/secrets.ts'
 import { AlreadyEnded } from './effects.ts'
 import type { RunScope } from './run-options.ts'
 
-/** How often to check whether the person has typed the secret. */
+/** How often to check whether the user has entered the secret. */
 const checkIntervalMs = 500
 
-interface Question {
+interface SecretRequest {
   step: string
   purpose: string
-  /** What the person is asked for, such as "root's password on pve4". */
+  /** What the user is asked for, such as "root's password on pve4". */
   label: string
 }
 
-/** @throws UserError `no-secret` when the requester has not typed it in time */
-export async function askForSecret(question: Question, run: RunScope): Promise<Secret> {
+/**
+ * Asks the job's requester for a secret and waits until they enter it. The job's card shows a note in the meantime.
+ * @throws UserError `no-secret` if they don't enter it in time.
+ */
+export async function askForSecret(question: SecretRequest, run: RunScope): Promise<Secret> {
   const { cancellation, card, endedInAudit, ports, record } = run
   const { secrets } = ports
   if (!secrets) throw new Error('this process cannot ask for secrets')
@@ -50,7 +53,12 @@ export async function askForSecret(question: Question, run: RunScope): Promise<S
   }
 }
 
-async function findOrSendRequest({ step, purpose, label }: Question, secrets: Secrets, run: RunScope): Promise<string> {
+/** Returns the handle of this step's request. Reuses the request from an earlier run if it is still open. */
+async function findOrSendRequest(
+  { step, purpose, label }: SecretRequest,
+  secrets: Secrets,
+  run: RunScope,
+): Promise<string> {
   const field = `step:secret ${step}` as const
   const earlierHandle = run.stored.read<{ result: string }>(field)?.result
   if (earlierHandle !== undefined && (await secrets.state(earlierHandle)) !== 'gone') return earlierHandle

@@ -1,13 +1,13 @@
 /**
- * Learns from the audit trail which jobs have ended on any host, so that none is run a second time.
+ * Follows the audit trail to learn which jobs have finished on any host, so that no job is run twice.
  *
- * Somebody who can write to Redis could put an old signed job back into the queue. The audit trail records each end,
- * and nobody can write an entry without the key. Every worker process reads new entries each second and copies the ends
- * into local files. So deleting an entry helps an attacker only within that second, and not on the host where the job
- * has ended.
+ * An attacker who can write to Redis could put an old, validly signed job back into the queue. But the audit trail
+ * records the end of every job, and its entries can't be forged without the key. Every worker process reads the new
+ * entries once a second and copies the job results to local files. Deleting an entry therefore only helps the attacker
+ * within that second, and not on the host where the job finished.
  *
- * Each entry has a number (`seq`), a signature (`mac`) and the signature of the entry before it (`prev`). The same
- * reading therefore notices gaps, and entries that Redis has lost.
+ * Each entry has a number (`seq`), a signature (`mac`) and the previous entry's signature (`prev`), so we also detect
+ * gaps in the trail and entries that Redis has lost.
  */
 import type { AuditRecord, Head, ReadEntry } from '../../core/audit.ts'
 import { eventLifetimeMs } from '../messaging/inbox.ts'
@@ -15,32 +15,37 @@ import type { AuditLog } from '../store/audit-log.ts'
 import { type EndedJobs, startedOrderLifetimeMs } from './ended-jobs.ts'
 import { droppedOrderOf } from './pending-orders.ts'
 
-/** Entries are returned with their id in Redis, oldest first. */
+/** Reads audit entries together with their Redis stream IDs, oldest first. */
 interface Trail {
-  /** Everything since a time (ms), also from the files of this host. */
+  /** Yields all entries since the given time (in epoch milliseconds), including those in this host's archive files. */
   entries(since: number): AsyncIterable<ReadEntry & { id: string }>
-  /** The entries in Redis after this id. */
+  /** Yields the entries in Redis that come after the given stream ID. */
   entriesAfter(id: string): AsyncIterable<ReadEntry & { id: string }>
 }
 
 interface Options {
   trail: Trail
   log: Pick<AuditLog, 'hasLost' | 'unread'>
-  /** Where this host remembers what it has read: how jobs have ended, and which have sent something to Proxmox. */
+  /** This host's record of the jobs that have finished, and their results. */
   ended: EndedJobs
+  /** This host's record of the jobs that have sent a change to Proxmox. */
   acted: Pick<EndedJobs, 'of' | 'add'>
   now(): number
-  /** How often it reads without being asked. @default 1000 */
+  /** How often to poll for new entries. Defaults to one second. */
   intervalMs?: number | undefined
-  /** Runs each of those reads, and reports them if they keep failing or hang. */
+  /** Wraps each poll, and reports if polls keep failing or hang. If omitted, failures are ignored. */
   supervise?(round: () => Promise<void>): Promise<unknown>
-  /** Called with the number of an entry that does not follow the one that was read before. */
+  /** Called with the number of an entry that was modified or doesn't follow the previous entry. */
   broken(at: number): void
-  /** Called with an entry that this process has read or written, and that Redis no longer has. */
+  /**
+   * Called with the head (number and signature) of an entry that this process has read or written, but that Redis no
+   * longer has.
+   */
   lost(head: Head): void
 }
 
 const readIntervalMs = 1000
+/** How far back the first read goes. This covers the time for which a signed event or job remains valid. */
 const readBackMs = startedOrderLifetimeMs + eventLifetimeMs
 
 export class AuditedJobEnds {
@@ -60,14 +65,17 @@ export class AuditedJobEnds {
     this.#timer.unref()
   }
 
-  /** How a job has ended. `cancelled` also for a job that was cancelled and has not stopped yet. */
+  /**
+   * Returns the job's result, or `undefined` if it isn't known to have finished. Also returns `cancelled` for a job
+   * that was cancelled but hasn't stopped yet.
+   */
   async of(job: string): Promise<string | undefined> {
     return this.#options.ended.of(job)
   }
 
-  /** Resolves when every entry that was written before this call is read. Rejects if `close` comes first. */
+  /** Resolves once every entry that was written before this call has been read. Rejects if `close` is called first. */
   catchUp(): Promise<void> {
-    // Calls that come while the trail is being read share the next reading.
+    // A read that is in progress may miss the latest entries, so all callers that arrive during it share the next read.
     this.#nextRead ??= this.#currentRead
       .catch(() => {})
       .then(() => {
@@ -83,9 +91,9 @@ export class AuditedJobEnds {
     const { signal } = this.#closing
     const unreadHeads = [...log.unread]
 
-    // Every job waits for this reading, so the check and the first entries share one round trip.
+    // Every job waits for this read, so run the loss check in parallel with fetching the entries to save a round trip.
     const lossChecked = this.#reportLostLastEntry()
-    // Its failure is thrown where it is awaited.
+    // Avoid an unhandled rejection. The error is still thrown where we await the promise below.
     lossChecked.catch(() => {})
 
     for await (const { id, seq, prev, mac, record } of this.#newEntries()) {
@@ -106,14 +114,17 @@ export class AuditedJobEnds {
     await lossChecked
     signal.throwIfAborted()
     this.#hasReadFiles = true
-    const [unread] = unreadHeads.filter((head) => log.unread.delete(head))
-    if (unread !== undefined) lost(unread)
+    // If this process wrote an entry before the read began and we haven't come across it, Redis has lost it.
+    const [lostHead] = unreadHeads.filter((head) => log.unread.delete(head))
+    if (lostHead !== undefined) lost(lostHead)
   }
 
+  /** Calls `lost` if the last entry that we read has disappeared from Redis. Reports each entry only once. */
   async #reportLostLastEntry(): Promise<void> {
     const last = this.#lastEntry
     if (!last || last.isLost) return
-    // `isLost` is tested again because the check of an earlier, failed reading may have set it meanwhile.
+    // Test `isLost` again after the `await`, because the check from an earlier, failed read may have set it in the
+    // meantime.
     if (!(await this.#options.log.hasLost(last)) || last.isLost) return
 
     this.#closing.signal.throwIfAborted()
@@ -121,7 +132,10 @@ export class AuditedJobEnds {
     this.#options.lost(`${last.seq}.${last.mac}`)
   }
 
-  /** New entries arrive in Redis, so the files are read only once, also while the trail is empty. */
+  /**
+   * Returns the entries that we haven't read yet. New entries always arrive in Redis, so we only need to read the
+   * archive files once, even if the trail is still empty.
+   */
   #newEntries(): ReturnType<Trail['entries']> {
     const { trail, now } = this.#options
     if (this.#lastEntry) return trail.entriesAfter(this.#lastEntry.id)
@@ -129,9 +143,13 @@ export class AuditedJobEnds {
     return this.#hasReadFiles ? trail.entriesAfter(String(sinceMs)) : trail.entries(sinceMs)
   }
 
+  /**
+   * Copies what matters from an audit entry to this host's files: revoked web sign-ins, jobs that have sent a change,
+   * orders that were rejected or cancelled, and job results.
+   */
   async #remember({ kind, job, card, result, revoked }: AuditRecord): Promise<void> {
     if (revoked && (await this.#options.ended.of(revoked)) === undefined) await this.#options.ended.add(revoked, kind)
-    // A change that was made at once has no job, so the key of its card is used instead.
+    // A change that was applied immediately has no job, so use the key of its card instead.
     const id = job ?? card
     if (kind === 'effect' && job !== undefined && (await this.#options.acted.of(job)) === undefined) {
       await this.#options.acted.add(job, 'acted')
@@ -144,8 +162,9 @@ export class AuditedJobEnds {
   }
 
   /**
-   * Afterwards nothing is written or reported, so the caller may delete the data folder and the trail. It waits for the disk
-   * only, because a reading never ends while Redis is down.
+   * Stops following the trail. Once this resolves, nothing more is written or reported, so the caller may delete the
+   * data folder and the trail. We only wait for the current disk write, because a read never finishes while Redis is
+   * down.
    */
   async close(): Promise<void> {
     clearInterval(this.#timer)

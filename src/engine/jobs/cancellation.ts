@@ -1,12 +1,13 @@
 /**
- * Decides what a cancel does to a job that runs.
+ * Decides what happens to a running job when a user cancels it.
  *
- * Proxmox cannot take back a rollback, a request to HA or a node's shutdown, and any task may end before its stop
- * arrives. So a cancel only forbids further changes. A worker that has sent something runs on, with its locks, until it
- * has read its result back or comes to its next change. A worker that has sent nothing is interrupted. Each part (child
- * job) is judged by itself.
+ * Proxmox can't take back a rollback, an HA request or a node shutdown, and any task may finish before our stop request
+ * arrives. So cancelling only forbids further changes. A worker that hasn't sent anything yet is interrupted. A worker
+ * that has sent a change keeps running, and keeps its locks, until it has read back the result or reaches its next
+ * change. If a job consists of several parts (child jobs), this is decided for each part separately.
  *
- * After a crash the stored request cancels the next run from its start, and the journal says what has been sent.
+ * The cancel request is stored, so after a crash the next run is cancelled from the start. The job's journal tells us
+ * what had already been sent.
  */
 import { setMaxListeners } from 'node:events'
 import { Cancelled } from '../../core/errors.ts'
@@ -16,12 +17,16 @@ import { type JobRequest, mustRestore, type Worker } from '../../core/worker.ts'
 import { listWrites, parseStep } from './journal.ts'
 import type { StoredRun } from './runs.ts'
 
-/** The part number of a job's own steps. */
+/** The part number that stands for the job as a whole. Its child jobs are numbered from 1. */
 export const wholeJob = 0
 
-/** How long a cancelled job waits for a result that it cannot read. Its locks may be needed to rescue a dead node's guests. */
+/**
+ * How long a cancelled job keeps waiting for a result that it can't read. It must give up eventually, because its locks
+ * may be needed to rescue the guests of a dead node.
+ */
 export const silenceTimeoutMs = 120_000
 
+/** Tracks whether one run of a job has been cancelled, and which of its steps have already sent a change. */
 export class Cancellation {
   readonly #request = new AbortController()
   readonly #error: Cancelled
@@ -31,12 +36,12 @@ export class Cancellation {
 
   constructor(id: string, stored: StoredRun) {
     this.#error = new Cancelled(id)
-    // Each task of a job on many guests listens.
+    // Lift the listener limit, because a job on many guests adds a listener for each task.
     setMaxListeners(0, this.signal)
     for (const { step } of listWrites(stored)) this.noteSent(step)
   }
 
-  /** Aborts with the request. */
+  /** A signal that aborts as soon as cancellation is requested. */
   get signal(): AbortSignal {
     return this.#request.signal
   }
@@ -45,7 +50,10 @@ export class Cancellation {
     return this.signal.aborted
   }
 
-  /** Some of the work was left undone, so the job ends as cancelled even if its worker catches the error. */
+  /**
+   * Whether cancelling caused some work to be skipped. If so, the job finishes as cancelled even if its worker catches
+   * the `Cancelled` error.
+   */
   get hasCutShort(): boolean {
     return this.#hasCutShort
   }
@@ -55,22 +63,29 @@ export class Cancellation {
     for (const interrupt of this.#interrupters.splice(0)) interrupt()
   }
 
+  /** Records that the step has sent a change. */
   noteSent(step: string): void {
     this.#sentSteps.push(parseStep(step))
   }
 
+  /** Returns whether the given part has sent a change. For `wholeJob`, a change from any part counts. */
   hasSent(part: number): boolean {
     return this.#sentSteps.some((sent) => part === wholeJob || sent.part === part)
   }
 
-  /** Call this before anything that a cancelled job must not begin. @throws Cancelled */
+  /**
+   * Throws `Cancelled` if the job has been cancelled. Call this before anything that a cancelled job must not start.
+   */
   throwIfRequested(): void {
     if (!this.isRequested) return
     this.#hasCutShort = true
     throw this.#error
   }
 
-  /** Wraps a polled read, so that it throws `Cancelled` once it has failed for too long and the job is cancelled. */
+  /**
+   * Wraps a function that is polled. If the job is cancelled and `read` hasn't succeeded for `silenceTimeoutMs`, the
+   * wrapper throws `Cancelled` instead of the read's own error.
+   */
   limitSilence<T>(read: () => Promise<T>, now: () => number = steadyNow): () => Promise<T> {
     let answeredAtMs = now()
     return async () => {
@@ -85,13 +100,17 @@ export class Cancellation {
     }
   }
 
-  /** Returns a signal that aborts with the request, unless this part has something to follow by then. */
+  /**
+   * Returns a signal that aborts when the job is cancelled, unless this part has sent a change by then and must wait
+   * for its result. An `interruptible` worker is aborted even in that case, unless it has sent its `pointOfNoReturn`
+   * step.
+   */
   createInterruption(part: number, { interruptible, pointOfNoReturn }: Worker): AbortSignal {
     const interruption = new AbortController()
     const interrupt = (): void => {
-      const isPastReturn = this.#sentSteps.some((sent) => sent.part === part && sent.name === pointOfNoReturn)
-      const runsOn = interruptible ? isPastReturn : this.hasSent(part)
-      if (!runsOn) interruption.abort(this.#error)
+      const isPastPointOfNoReturn = this.#sentSteps.some((sent) => sent.part === part && sent.name === pointOfNoReturn)
+      const keepsRunning = interruptible ? isPastPointOfNoReturn : this.hasSent(part)
+      if (!keepsRunning) interruption.abort(this.#error)
     }
 
     if (this.isRequested) interrupt()
@@ -103,13 +122,17 @@ export class Cancellation {
 const findWorkerOfStep = ({ worker, payload }: JobRequest, step: string): Worker =>
   worker.parts?.(payload)[parseStep(step).part - 1]?.worker ?? worker
 
-/** A task such as `hastop` only hands a request to HA, which carries it out even if the task is stopped. */
+/**
+ * Returns whether cancelling the job should stop this Proxmox task. HA tasks such as `hastop` can't be stopped
+ * usefully, because they only pass a request to HA, which carries it out regardless.
+ */
 export function isStoppable(job: JobRequest, { step, upid }: { step: string; upid: string }): boolean {
+  // The sixth field of a UPID is the task type.
   const isHaRequest = upid.split(':')[5]?.startsWith('ha')
   return !isHaRequest && !findWorkerOfStep(job, step).unstoppable
 }
 
-/** Tells from the job's latest write what people can expect of a cancel. */
+/** Predicts from the job's latest write what cancelling will do, so that we can tell the user what to expect. */
 export function predictCourse(job: JobRequest, stored: StoredRun): CancelCourse {
   if (stored.hasBegun && mustRestore(job)) return 'restoring'
 
@@ -119,7 +142,7 @@ export function predictCourse(job: JobRequest, stored: StoredRun): CancelCourse 
   const { step, upid, state } = latest
   if (upid !== undefined) return isStoppable(job, { step, upid }) ? 'stopping' : 'finishing'
 
-  // A request that has no answer yet may still start a task.
+  // A request that has no response yet may still start a task, which we could then stop.
   const mayBeStopped = state === 'open' && !findWorkerOfStep(job, step).unstoppable
   return mayBeStopped ? 'stopping' : 'finishing'
 }

@@ -1,9 +1,9 @@
 /**
- * Decides whether a job may run, each time a process takes it: at first, on a retry, and after a crash.
+ * Checks whether a job may run each time a process picks it up: on its first attempt, on a retry and after a crash.
  *
- * A job can wait for a long time. Meanwhile it may have been cancelled or become too old, or its requester may have
- * lost a role. The exception is a job that must restore something, such as a drill that has switched off a node:
- * refusing it would leave the node off. Even that job fails if it keeps crashing.
+ * A job can wait for a long time. In the meantime it may have been cancelled or expired, or its requester may have lost
+ * their role. We make an exception for a job that must restore something, such as a drill that has powered off a node,
+ * because rejecting it would leave the node off. Even such a job fails if it keeps crashing.
  */
 import { Cancelled, UserError } from '../../core/errors.ts'
 import { wholeJob } from './cancellation.ts'
@@ -11,21 +11,24 @@ import { orderLifetimeMs, startedOrderLifetimeMs } from './ended-jobs.ts'
 import type { Run } from './run.ts'
 import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
 
-/** A job that was started five times in a row without any progress probably crashes its process, so it fails. */
+/**
+ * How many times in a row a job may start without making progress. After that, we assume that it crashes its process
+ * and fail it.
+ */
 const maxStartsWithoutProgress = 5
 
 interface Dependencies {
   runs: Runs
-  /** Why the requester may no longer run this job; undefined if they still may. */
+  /** Returns the reason why the requester may no longer run this job, or `undefined` if they still may. */
   whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
   now(): number
 }
 
 /**
- * Checks, each time a job starts, that it may still run. A job that has changed something and must restore it is not
- * refused, unless it keeps crashing: it is asked to restore at once.
+ * Throws if the job may no longer run. If the job has changed something that it must restore, we don't reject it for
+ * its age or permissions, but ask it to stop early and restore instead.
  * @throws Cancelled
- * @throws UserError `keeps-crashing`, `order-too-old`, or what `whyNotAllowed` says
+ * @throws UserError `keeps-crashing`, `too-late`, `order-too-old`, or the error from `whyNotAllowed`.
  */
 export async function checkStart(run: Run, dependencies: Dependencies): Promise<void> {
   const { record } = run
@@ -34,14 +37,15 @@ export async function checkStart(run: Run, dependencies: Dependencies): Promise<
   const { starts, cancelledBy } = await dependencies.runs.countStart(record.id)
   if (cancelledBy !== undefined) await run.cancel(cancelledBy)
   if (run.cancellation.isRequested) {
-    // It only follows what it has sent, so neither its age nor its requester's role matters.
+    // Let a cancelled job wait for the results of what it has already sent. It won't make new changes, so its age and
+    // its requester's role don't matter.
     if (run.cancellation.hasSent(wholeJob) && starts <= maxStartsWithoutProgress) return
     throw new Cancelled(record.id)
   }
 
   const mustRestore = await run.mustRestore()
   if (starts > maxStartsWithoutProgress) {
-    // The refusal's own sentence ends with a full stop.
+    // Remove the trailing period, because the error message adds its own.
     const left = (await run.leftovers()).replace(/\.$/, '')
     throw new UserError('keeps-crashing', { starts: maxStartsWithoutProgress, left, job: record.id })
   }
@@ -52,7 +56,10 @@ export async function checkStart(run: Run, dependencies: Dependencies): Promise<
   run.askToStop(refusal.code)
 }
 
-/** An order is valid for a day, or for a week once it has caused a task. */
+/**
+ * Returns an error if the job has missed its `startBy` deadline or is too old. A job is valid for a day, or for a week
+ * once it has started a Proxmox task.
+ */
 async function checkAge(record: JobRecord, { runs, now }: Dependencies): Promise<UserError | undefined> {
   const { id, dueAtMs, startBy = Infinity } = record
   const hasMissedStart = now() > startBy && !(await runs.hasBegun(id))
@@ -61,7 +68,7 @@ async function checkAge(record: JobRecord, { runs, now }: Dependencies): Promise
   const ageMs = now() - readyAtOf(record)
   if (ageMs <= orderLifetimeMs) return undefined
 
-  // A scheduled job that is late asks when it is planned again.
+  // Don't reject a scheduled job that is late. It asks for confirmation when it is planned again.
   if (dueAtMs !== undefined && !(await runs.hasBegun(id))) return undefined
 
   const hasTask = (await runs.upids(id)).length > 0
@@ -77,7 +84,7 @@ async function checkRights(
   try {
     return await whyNotAllowed(record)
   } catch (error) {
-    // Rights cannot be checked while the cluster does not answer. That must not keep a node switched off.
+    // Permissions can't be checked while the cluster is unreachable, and that must not leave a node powered off.
     if (mustRestore) return undefined
     throw error
   }

@@ -1,8 +1,9 @@
 /**
- * Keeps the unfinished and the just ended jobs in memory, for `OwnWork.listCurrent`.
+ * Caches the unfinished and recently finished jobs in memory, for `OwnWork.listCurrent`.
  *
- * Each of 300 `vm create` at once asks about all the others. So a job is read when it is first seen and when it has left
- * the queue, and callers that arrive during a reading share the next one.
+ * If 300 `vm create` commands arrive at once, each needs to know about all the others. To keep that fast, we normally
+ * read a job only when we first see it and when it leaves the queue, and callers that arrive during a refresh share the
+ * next one.
  */
 
 import { setImmediate } from 'node:timers/promises'
@@ -10,10 +11,14 @@ import { steadyNow } from '../../core/time.ts'
 import type { OwnJob } from '../../core/work/own-work.ts'
 import type { Runs } from './runs.ts'
 
+/** How long a finished job is still listed. */
 const keepEndedMs = 60_000
-/** A job that has begun and ended between two readings is found among so many of the newest. */
+/** How many of the newest jobs each refresh looks at, to catch jobs that started and finished between two refreshes. */
 const newestJobCount = 30
-/** So many of the oldest jobs that may have chosen another node by now are read again. Plans predict the choice of the rest. */
+/**
+ * How many jobs with a choice of nodes we periodically read again, oldest first, because they may have picked a
+ * different node by now. For the remaining jobs, the plans predict which node will be picked.
+ */
 const rereadJobCount = 3
 const rereadIntervalMs = 1000
 
@@ -30,9 +35,11 @@ export class CurrentJobs {
     this.#readJob = readJob
   }
 
+  /** Refreshes the cache and returns the unfinished and recently finished jobs, oldest first. */
   list(): Promise<OwnJob[]> {
     this.#nextReading ??= this.#reading.then(async () => {
-      // A plan's requests to Proxmox leave first, so that this reading costs it no time.
+      // Let the calling plan send its Proxmox requests first, so that this refresh runs while it waits for the
+      // responses.
       await setImmediate()
       this.#nextReading = undefined
       const jobs = this.#read()
@@ -48,6 +55,7 @@ export class CurrentJobs {
     const sinceMs = Date.now() - keepEndedMs
     const isCurrent = ({ id, createdAt, endedAt = createdAt }: OwnJob): boolean => queued.has(id) || endedAt > sinceMs
 
+    // Discard the cached jobs that may have changed, then read those and any jobs that we haven't seen yet.
     const unfinished = this.#jobs.filter(({ endedAt }) => endedAt === undefined)
     const perhapsEnded = unfinished.filter(({ id }) => !queued.has(id))
     const outdated = new Set([...perhapsEnded, ...this.#pickUnsettled(unfinished)])
@@ -57,12 +65,15 @@ export class CurrentJobs {
     for (const { id } of kept) unreadIds.delete(id)
     const fresh = await Promise.all(Array.from(unreadIds, (id) => this.#readJob(id)))
 
+    // Keep the newest jobs cached even when they are no longer current, so that we don't read them again on every
+    // refresh.
     this.#jobs = [...kept, ...fresh.filter((job) => job !== undefined)]
       .filter((job) => isCurrent(job) || newestIds.includes(job.id))
       .sort((a, b) => a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1))
     return this.#jobs.filter(isCurrent)
   }
 
+  /** Returns a few jobs whose choice of node may have changed. Does so at most once per `rereadIntervalMs`. */
   #pickUnsettled(jobs: readonly OwnJob[]): OwnJob[] {
     if (steadyNow() < this.#rereadAtMs) return []
 

@@ -1,12 +1,15 @@
 /**
- * Holds a job back while a colleague's earlier job works on the same subjects.
+ * Holds a job back while another user's earlier job is working on the same subjects (guests, nodes, storages and so
+ * on).
  *
- * A line waits for such a job before it is planned, but an open question holds no colleague back. So `vm create` may have chosen
- * pve1 by the time that `node drain pve1` is confirmed, and the two share no lock. Afterwards the job is planned again as usual.
+ * A command normally waits for such jobs before it is planned, but a command that is awaiting confirmation doesn't
+ * block other users. So by the time `node drain pve1` is confirmed, someone's `vm create` may have chosen pve1, and the
+ * two jobs have no lock in common. After waiting, the job is planned again as usual.
  *
- * Anybody's job on many guests also holds a job back, for the guests that core/work/held-guests.ts names.
+ * A job that works through many guests also holds back later jobs, even from the same user. core/work/held-guests.ts
+ * decides for which guests.
  *
- * A job that is held back gives up its locks, so no jobs can wait for each other.
+ * A job that is held back releases its locks, so jobs can't deadlock.
  */
 import { coversManyGuests, describeLaterWork, listHeldSubjects } from '../../core/work/held-guests.ts'
 import type { OwnJob, OwnOrder, OwnWork } from '../../core/work/own-work.ts'
@@ -25,7 +28,10 @@ interface Blocker {
   holder: string
 }
 
-/** Names the job and the shared subject, as for a lock that is held. */
+/**
+ * Returns the earlier job that this job must wait for, or `undefined` if there is none. The result has the same form as
+ * a lock conflict: `holder` is the earlier job's ID, and `lock` is the cluster and the subject that they conflict over.
+ */
 export async function findEarlierJob(
   record: JobRecord,
   { catalogue, work }: Dependencies,
@@ -39,20 +45,21 @@ export async function findEarlierJob(
   const dependsOn = matchDependencies(subjects)
   const mayWaitFor = ({ id, path }: OwnOrder): boolean =>
     id !== record.id && (command.waitsOnlyFor?.includes(path) ?? !command.overtakes?.includes(path))
-  const countsBySubjects = (other: OwnOrder): boolean => {
-    // The card names the other job, which somebody with a role in a pool may not see.
+  const blocksOnSharedSubjects = (other: OwnOrder): boolean => {
+    // The card would show the other job, which a user whose role is limited to pools may not be allowed to see.
     if (record.within) return false
-    // A line passes its requester's own drill if it names no node, but its plan may have found only the drill's node.
+    // Of the requester's own jobs, only drills apply. A command that specifies no node doesn't wait for a drill before
+    // planning, but its plan may have found no other node than the drill's.
     return other.requester !== record.requester || isDrill(other.subjects)
   }
   const isAwaited = (other: OwnOrder): boolean =>
     mayWaitFor(other) &&
-    (countsBySubjects(other) || coversManyGuests(other)) &&
+    (blocksOnSharedSubjects(other) || coversManyGuests(other)) &&
     dependsOn(withoutWildcards(other.subjects))
 
-  // Use the time at which this job became ready to run, not when its line was typed. Otherwise a retry or a scheduled
-  // job would count as typed before the job on many guests began, and would wait longer than it must.
-  const later = describeLaterWork({ values: record.values, askedAt: readyAtOf(record) }, entry)
+  // Use the time at which this job became ready to run, not when its command was typed. Otherwise a retried or
+  // scheduled job would appear to predate a running job on many guests, and would wait longer than necessary.
+  const laterWork = describeLaterWork({ values: record.values, askedAt: readyAtOf(record) }, entry)
   const toBlocker = (subject: string | undefined, { id }: OwnJob): Blocker => ({
     lock: `${record.cluster}:${subject}`,
     holder: id,
@@ -61,22 +68,26 @@ export async function findEarlierJob(
   for (const job of await work.listUnfinished(record.cluster, isAwaited)) {
     if (!goesFirst(job, record)) continue
 
-    const held = listHeldSubjects(job, later)
-    // A job on many guests has released most of its locks, but may still hold those guests against this job.
+    const held = listHeldSubjects(job, laterWork)
+    // A job on many guests has released most of its locks, but this job may still have to wait for some of those
+    // guests.
     const heldLock = job.guestProgress && locks.find((lock) => held.changes.includes(lock))
     if (heldLock !== undefined) return toBlocker(heldLock, job)
 
-    if (countsBySubjects(job) && dependsOn(withoutWildcards(held))) {
-      return toBlocker(subjects.changes.find((one) => held.uses.includes(one)) ?? held.changes[0], job)
+    if (blocksOnSharedSubjects(job) && dependsOn(withoutWildcards(held))) {
+      return toBlocker(subjects.changes.find((subject) => held.uses.includes(subject)) ?? held.changes[0], job)
     }
   }
   return undefined
 }
 
+/**
+ * Returns whether the other job takes precedence over `record`, because it has already started or was queued earlier.
+ */
 function goesFirst({ id, state, createdAt }: OwnJob, record: JobRecord): boolean {
   if (state === 'running' || state === 'retrying') return true
   if (state !== 'queued' && state !== 'waiting-for-lock') return false
 
-  // Two clicks can come in the same millisecond.
+  // Two jobs can be created in the same millisecond, so break ties by ID.
   return createdAt === record.createdAt ? id < record.id : createdAt < record.createdAt
 }

@@ -1,12 +1,13 @@
 /**
- * Remembers in local files which jobs have ended, so that nobody who can write to Redis can run one again.
+ * Records in local files which jobs have finished, so that an attacker who can write to Redis can't run a job again.
  *
- * There is one file for each day, with lines of the form `JOB-ID ok`. All processes of a host share the files, and each
- * reads only what was appended since it last looked. A file is kept for as long as a signed order could still start its
- * jobs.
+ * There is one file per day, with lines such as `JOB-ID ok`. All processes on a host share the files, and each process
+ * only reads what has been appended since its last read. A file is kept for as long as a signed order could still start
+ * one of its jobs.
  *
- * Lines are read and appended synchronously. Each job waits for several of them before its first request, and a line
- * takes less time than the three or four turns in Node's thread pool that an asynchronous call needs.
+ * We read and append synchronously on purpose. Each job waits for several of these operations before its first request,
+ * and a synchronous call is faster than the three or four trips through Node's thread pool that an asynchronous one
+ * needs.
  */
 import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
@@ -14,11 +15,14 @@ import { join } from 'node:path'
 import { eventLifetimeMs } from '../messaging/inbox.ts'
 
 const dayMs = 24 * 3600_000
-/** An order that is older is not started any more. */
+/** The maximum age at which an order can still be started. */
 export const orderLifetimeMs = dayMs
-/** A job that has caused a task is continued for longer, as tasks may take days. */
+/** The maximum age of a job that has already started a Proxmox task. This is longer because tasks can take days. */
 export const startedOrderLifetimeMs = 7 * dayMs
-/** As long as a signed message or order could start the job again, and two days more for clocks that differ. */
+/**
+ * How many days a file is kept: for as long as a signed message or order could restart a job, plus two days to allow
+ * for clock differences.
+ */
 const keepDays = (startedOrderLifetimeMs + eventLifetimeMs) / dayMs + 2
 
 export class EndedJobs {
@@ -27,24 +31,27 @@ export class EndedJobs {
   readonly #days = new Map<string, { bytesRead: number; jobs: Map<string, string> }>()
   #openDay = ''
 
-  /** @param name of the folder below `dataDir` */
+  /** @param name The name of the folder under `dataDir` that holds the files. */
   constructor(dataDir: string, now: () => number, name = 'ended-jobs') {
     this.#folder = join(dataDir, name)
     this.#now = now
   }
 
-  /** @param state one word: `ok`, `failed`, `cancelled` */
+  /**
+   * Records that a job has finished.
+   * @param state The job's result as a single word, such as `ok`, `failed` or `cancelled`.
+   */
   async add(id: string, state: string): Promise<void> {
     const day = formatDay(this.#now())
     if (day !== this.#openDay) await this.#startDay(day)
-    // The leading line break ends an incomplete line that a crash or a full disk may have left.
+    // Start with a line break, in case a crash or a full disk has left an incomplete line.
     appendFileSync(join(this.#folder, day), `\n${id} ${state}\n`, { mode: 0o600 })
   }
 
-  /** How a job has ended. Undefined if its end is not known here. */
+  /** Returns the job's recorded result, or `undefined` if there is none on this host. */
   async of(id: string): Promise<string | undefined> {
     const now = this.#now()
-    // The search begins with tomorrow, since the clock of another process may be a little ahead.
+    // Start with tomorrow's file, because another process's clock may be slightly ahead.
     for (let daysAgo = -1; daysAgo < keepDays; daysAgo++) {
       const day = formatDay(now - daysAgo * dayMs)
       const mayStillGrow = daysAgo < 2
@@ -56,7 +63,7 @@ export class EndedJobs {
     return undefined
   }
 
-  /** Deletes the files that are too old. */
+  /** Prepares for the first write of a day by creating the folder and deleting expired files. */
   async #startDay(day: string): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     const oldest = formatDay(this.#now() - keepDays * dayMs)
@@ -81,7 +88,7 @@ export class EndedJobs {
   }
 }
 
-/** A cache, because every request of the web chat needs the names of about a dozen days. */
+/** Caches formatted dates by day number, because every web chat request needs the file names of about a dozen days. */
 const dayNames = new Map<number, string>()
 
 function formatDay(ms: number): string {
@@ -91,9 +98,10 @@ function formatDay(ms: number): string {
   return name
 }
 
-/** The text of a file from a byte position on. It is empty if the file does not exist. */
+/** Returns the file's text from the given byte offset, or an empty string if the file doesn't exist. */
 function readFrom(path: string, position: number): string {
-  // Every request of the web chat asks, and mostly nothing was added. This costs far less than opening the file.
+  // Check the size first, which is much cheaper than opening the file. This runs on every web chat request, and usually
+  // nothing has been appended.
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size <= position) return ''
 

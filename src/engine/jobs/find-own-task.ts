@@ -1,12 +1,12 @@
 /**
- * Finds the Proxmox task that a job may have started before a crash, or whose answer was lost.
+ * Finds the Proxmox task that a job may have started just before a crash, or with a request whose response was lost.
  *
- * The job then lacks the task's id (UPID), so it searches the node's task list. A task is its own if it began after the
- * order, was started by the same user and token, has the expected type and subject, and is not claimed by another job
- * or step.
+ * In those cases the job doesn't have the task's ID (UPID), so we search the node's task list. A task belongs to the
+ * job if it started after the job was ordered, was started by the same user and token, has the expected type and target
+ * (such as a VMID), and hasn't been claimed by another job or step.
  *
- * Tasks are dated by the clock of their node, and clocks differ. So the time of the order is converted to that node's
- * clock first.
+ * Task times use the clock of their node, and clocks differ, so we first convert the time of the order to that node's
+ * clock.
  */
 import { bestEffort } from '../../core/observed.ts'
 import { noNode } from '../../core/order.ts'
@@ -16,14 +16,17 @@ import type { RunOptions } from './run-options.ts'
 
 const maxListedTasks = 500
 
-/** How far the clocks of two nodes may seem to differ because they are read one after the other. */
+/** Allowance for the error in comparing two nodes' clocks, which we can't read at exactly the same moment. */
 const clockSlackSeconds = 2
-/** How far the clocks of two hosts of Quorum may differ. Nothing keeps them in step. */
+/** Allowance for the clock difference between two hosts that run Quorum. Nothing keeps their clocks in sync. */
 export const hostSlackSeconds = 30
 
 /**
- * Searches the cluster for a task that an earlier run of this job has caused. The search begins at the time of the
- * order, which is part of the signed order, so that it also works when Redis has lost the intent.
+ * Finds and claims the task that an earlier run of this job started for `effect`. Returns its UPID, or `undefined` if
+ * there is none.
+ *
+ * The search starts from the time of the order, which is part of the signed job. So it also works if Redis has lost the
+ * intent (the record that we store before sending a request).
  */
 export async function findOwnTask(effect: TaskEffect, options: RunOptions): Promise<string | undefined> {
   const { ports, record, proxmox } = options
@@ -33,7 +36,7 @@ export async function findOwnTask(effect: TaskEffect, options: RunOptions): Prom
   const tasks = await listTasks(client, effect, sinceSeconds)
   if (tasks.length === 0) return undefined
 
-  // These belong to other steps, or to earlier iterations of this step.
+  // The job's known tasks belong to other steps, or to earlier iterations of this step.
   const knownUpids = await ports.runs.upids(record.id)
   const { user, tokenid } = client.identity
 
@@ -51,14 +54,14 @@ export async function findOwnTask(effect: TaskEffect, options: RunOptions): Prom
   return undefined
 }
 
-/** When the job was ordered, in seconds on the clock of this node. */
+/** Returns when the job was ordered, in seconds on the clock of `node`. */
 async function readOrderTime(
   node: string,
   client: Pick<ProxmoxWriterPort, 'nodeTime'>,
   options: RunOptions,
 ): Promise<number> {
   const { ports, proxmox, record } = options
-  // The order was dated by the clock of `record.node`.
+  // `record.since` uses the clock of `record.node`, so it only needs converting for other nodes.
   if (node === record.node) return record.since
 
   const readOrderNodeTime = async () => (record.node === noNode ? undefined : proxmox().nodeTime(record.node))
@@ -68,13 +71,13 @@ async function readOrderTime(
   ])
   if (orderNodeTime !== undefined) return record.since + nodeTime - orderNodeTime - clockSlackSeconds
 
-  // That node is offline, or there is none, so the age of the order is taken from the clock of this host.
+  // The job's node is offline or the job has none, so work out the order's age with this host's clock instead.
   const ageSeconds = (ports.now() - record.askedAt) / 1000
   return nodeTime - ageSeconds - hostSlackSeconds
 }
 
 async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskEffect, sinceSeconds: number) {
-  // Proxmox filters by VMID only. The caller compares other ids, such as the name of a file.
+  // Proxmox can only filter by VMID. The caller compares other kinds of ID, such as file names.
   const isVmid = /^\d+$/.test(effect.id ?? '')
 
   const lists = effect.types.map((type) => {

@@ -1,9 +1,10 @@
 /**
- * Ends a job: stops and cleans up what a failed or cancelled job has left, reports the result, and releases its locks.
+ * Finishes a job: stops and cleans up what a failed or cancelled job has left behind, reports the result, and releases
+ * the job's locks.
  *
- * The order of the writes matters, because the process can die between any two. The job is marked as ended only after
- * its card is in the outbox. A crash before that makes the next process run the job again from its stored steps and
- * show the card, so no job ends without a result in the chat.
+ * The order of the writes matters, because the process can die between any two of them. We only mark the job as
+ * finished once its card is in the outbox. After a crash before that point, the next process replays the job from its
+ * stored steps and shows the card, so no job finishes without a result in the chat.
  */
 import { LostJob } from '../../core/errors.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
@@ -21,14 +22,15 @@ import type { JobRecord } from './runs.ts'
 
 type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 'log' | 'ports' | 'report'>
 
-/** Says how a job has ended: on its card, in the audit trail and on this host. Then its locks are free. */
+/** Records the job's result in the audit trail, on its card and in a file on this host, then releases its locks. */
 export async function endJob(state: EndState, run: Run, dependencies: Dependencies): Promise<void> {
   const { catalogue, ports, log } = dependencies
   const { id, pressed } = run.record
 
-  // The step is still to be done. This comes before the job's card, whose Retry would hide the button again.
-  const isStepOpen = state.name === 'failed' || state.name === 'cancelled'
-  if (pressed && isStepOpen) await ports.outbox.restoreButton?.(pressed)
+  // If a button started this job and the job didn't succeed, show that button again. Do this before publishing the
+  // job's card, because clicking Retry there hides the button again.
+  const isUnsuccessful = state.name === 'failed' || state.name === 'cancelled'
+  if (pressed && isUnsuccessful) await ports.outbox.restoreButton?.(pressed)
 
   switch (state.name) {
     case 'ok':
@@ -60,7 +62,7 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
       break
     }
     case 'plan-changed':
-      // The order's card belongs to its next job now, or to the question to the people who decide.
+      // Leave the card alone. It now shows the order's next job, or a new request for confirmation or approval.
       await auditEnd(run, { result: 'plan-changed' }, dependencies)
       await ports.runs.setView(id, { state: 'cancelled', endedAt: ports.now() }, run.scope.token)
       break
@@ -75,7 +77,10 @@ export async function endJob(state: EndState, run: Run, dependencies: Dependenci
   await dependencies.jobs.releaseLocks(run.record)
 }
 
-/** The job ends also if this fails: its card then names what is left on the cluster. */
+/**
+ * Runs the worker's cleanup. A failure is only logged, so that the job still finishes and its card lists what is left
+ * on the cluster. `LostJob` (another process has taken over the job) is rethrown.
+ */
 async function cleanUp(run: Run, { log }: Dependencies, failure?: MessageError): Promise<void> {
   try {
     await run.cleanUp(failure)
@@ -85,17 +90,20 @@ async function cleanUp(run: Run, { log }: Dependencies, failure?: MessageError):
   }
 }
 
-/** Writes the end into a file on this host, where nobody who can write to Redis can change it. */
+/** Records the job's result in a file on this host, where an attacker who can write to Redis can't change it. */
 async function rememberEnd(state: EndState, { id }: JobRecord, { endedJobs, report }: Dependencies): Promise<void> {
-  await endedJobs?.add(id, nameEnd(state)).catch((error) => report(error, { job: id }))
+  await endedJobs?.add(id, getResultName(state)).catch((error) => report(error, { job: id }))
 }
 
-function nameEnd(state: EndState): string {
+function getResultName(state: EndState): string {
   if (state.name === 'ended-before') return state.as
   return state.name === 'plan-changed' ? 'cancelled' : state.name
 }
 
-/** The end of a job is shown also when the audit trail cannot be written. */
+/**
+ * Records the job's result in the audit trail. If the entry can't be written, reports the error instead of throwing, so
+ * that the result is still shown.
+ */
 async function auditEnd(
   run: Run,
   { result, who = run.record.requester }: { result: string; who?: Identity | undefined },
@@ -106,7 +114,7 @@ async function auditEnd(
   await run.effects.audit('ended', { who, result, upids }).catch((error) => report(error, { job: id, result }))
 }
 
-/** Shows a state on the job's card and in lists of jobs. */
+/** Shows the job's state on its card and in job lists, and notifies the requester if necessary. */
 export async function showState(
   state: Parameters<typeof buildJobCard>[0],
   run: Run,
@@ -142,18 +150,22 @@ export async function showState(
   const { endedAt, ...outcome } = view
   const hasReconnected = watchReconnect(ports.runs.redis)
 
-  // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
+  // Store the result before publishing the card, because users react to the card immediately. Store `endedAt` last, so
+  // that the card is published again if we crash before then.
   if (endedAt !== undefined) await ports.runs.setView(record.id, outcome, run.scope.token)
   await publishCard()
   await ports.runs.setView(record.id, view, run.scope.token)
 
-  // Redis may have lost the card and stored the end, after which nobody shows the job again.
+  // If we had to reconnect, Redis may have lost the card but stored `endedAt`, and nothing would show the result later.
   if (hasReconnected()) await publishCard()
 }
 
 const hasSucceeded = ({ name }: Pick<JobState, 'name'>): boolean => name === 'ok' || name === 'warning'
 
-/** Whether the requester must be told of this state, which the card alone shows only to somebody who is watching. */
+/**
+ * Returns whether to send the requester a notification about this state. They only notice a card update if they happen
+ * to be watching.
+ */
 function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, cancelledBy?: Identity): boolean {
   if (name === 'failed') return true
   if (name === 'cancelled') return cancelledBy !== record.requester || record.dueAtMs !== undefined
@@ -161,7 +173,7 @@ function isWorthNotifying({ name }: JobState, record: JobRecord, nowMs: number, 
   if (!hasSucceeded({ name })) return false
   if (record.dueAtMs !== undefined) return true
 
-  // Nobody waits for a job that a drill schedule has started.
+  // A job without a plan was started by a drill schedule, so no user is waiting for it.
   const isOrderedByPerson = record.plan !== undefined
   return isOrderedByPerson && nowMs - record.createdAt >= unwatchedAfterMs
 }

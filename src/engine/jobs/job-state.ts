@@ -1,33 +1,40 @@
 /**
- * The states of a job, and the event that leads to each.
+ * Defines the states of a job and the events that lead to them.
  *
- * Only an unavailable service causes a retry. A `UserError` is a refusal that waiting would not change, so it fails the
- * job at once. A job that finishes with warnings, or could not read its result back, ends as `warning` instead of `ok`.
+ * A job is only retried if a service was unavailable. A `UserError` won't go away by waiting, so it fails the job
+ * immediately. A job that finishes with warnings, or that couldn't verify its result, ends in the state `warning`
+ * instead of `ok`.
  */
 import type { Answer } from '../../core/command.ts'
 import { Unavailable, type UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import type { Outcome } from '../../core/worker.ts'
 
-/** The first run and four retries. */
+/** One initial attempt plus four retries. */
 export const maxJobAttempts = 5
 
-/** What can happen to a job that a worker process has taken from the queue. */
+/** The events that can occur after a worker process has taken a job from the queue. */
 export type JobEvent =
   | { type: 'needs-root' }
-  /** Its plan has changed since it was ordered: a new job runs instead, or people are asked again. */
+  /** The plan has changed since the job was ordered. A new job runs instead, or users are asked to confirm again. */
   | { type: 'plan-changed' }
-  /** By now its command only has something to say, such as that the VM is running already. */
+  /**
+   * When planned again, the command had nothing to do and only returned a message, such as that the VM is already
+   * running.
+   */
   | { type: 'answered'; answer: Answer }
   | { type: 'lock-held'; lock: string; holder: string }
   | { type: 'locks-acquired' }
   | { type: 'finished'; outcome: Outcome }
   | { type: 'error'; error: UserError | Unavailable }
   | { type: 'cancelled' }
-  /** The job was queued again after its end. `as`: `ok`, `warning`, `cancelled`, or the code of the error. */
+  /**
+   * The job had already finished and was queued again. `as` is its result: `ok`, `warning`, `cancelled` or an error
+   * code.
+   */
   | { type: 'ended-before'; as: string }
 
-/** The state that an event leads to, with what its card and the audit trail say about it. */
+/** A job's state, with the details that its card and the audit trail need. */
 export type JobState =
   | { name: 'waiting-for-root' }
   | { name: 'waiting-for-lock'; lock: string; holder: string }
@@ -43,9 +50,9 @@ export type JobState =
 export type EndState = Exclude<JobState, { name: 'waiting-for-root' | 'waiting-for-lock' | 'running' | 'retrying' }>
 
 /**
- * The life of a job, without side effects; JobRunner does what each new state asks for.
- * Drawn in docs/develop/architecture.md, "The life of a job".
- * @param attempt the number of this run of the job, from 1
+ * Returns the state that an event leads to. This has no side effects: `JobRunner` acts on the new state. For a diagram,
+ * see "The life of a job" in docs/develop/architecture.md.
+ * @param attempt The number of the current attempt, starting at 1.
  */
 export function transition(attempt: number, event: JobEvent): JobState {
   switch (event.type) {
@@ -58,7 +65,7 @@ export function transition(attempt: number, event: JobEvent): JobState {
     case 'plan-changed':
       return { name: 'plan-changed' }
     case 'answered': {
-      // The card has the colour that the answer has when the command is typed.
+      // Keep the answer's own state, so that the card has the same color as if the command had just been typed.
       const answer: Message = { state: 'info', ...event.answer }
       const isHarmless = answer.state === 'ok' || answer.state === 'info'
       return { name: isHarmless ? 'ok' : 'warning', answer }

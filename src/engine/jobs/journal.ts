@@ -1,31 +1,39 @@
 /**
- * Builds a job's journal, for the card of a failed or cancelled job.
+ * Builds a job's journal: the list of changes that it has sent, which the card of a failed or cancelled job shows.
  *
- * The list is put together from what the job stores anyway, so a worker cannot forget to report a write. Before each
- * request it stores an intent (`intent:apply`). Afterwards it stores the id of the Proxmox task (`upid:apply`) or the
- * result of the step (`step:apply`). An intent without either may or may not have taken effect.
+ * The journal is derived from data that the job stores anyway, so a worker can't forget to report a write. Before each
+ * request, the job stores an intent, which is a record that it is about to send the request (`intent:apply` for the
+ * step `apply`). Afterwards it stores either the ID of the Proxmox task (`upid:apply`) or the step's result
+ * (`step:apply`). An intent with neither may or may not have taken effect.
  */
 import type { Intent, StoredRun } from './runs.ts'
 
 export interface Write extends Pick<Intent, 'label' | 'subject'> {
-  /** The name under which it is stored: `2/apply#3` is iteration 3 of the step `apply` in part 2. */
+  /** The ID under which the step is stored. For example, `2/apply#3` is iteration 3 of the step `apply` in part 2. */
   step: string
   /**
-   * `open`: no answer is stored, or the end of its task is unknown, so it may still take effect. `failed`: it has ended with an
-   * error, perhaps halfway. `noted`: it was left to somebody else, such as a person with a shell.
+   * What we know about the write:
+   * - `done`: it succeeded.
+   * - `failed`: it ended with an error, but may have been partly applied.
+   * - `open`: no response is stored or its task's result is unknown, so it may still take effect.
+   * - `noted`: it was left to someone else, such as a user with a shell.
    */
   state: 'done' | 'failed' | 'open' | 'noted'
   upid?: string | undefined
 }
 
-/** Lists the writes in their order, without those that are known to have changed nothing. Every task is still `open`. */
+/**
+ * Lists the job's writes in the order in which they were sent, except those that are known to have changed nothing. A
+ * write that started a task is always `open` here, because this function doesn't look up task results.
+ */
 export function listWrites(stored: StoredRun): Write[] {
   const listSteps = (prefix: string): string[] =>
     stored.fields.filter((field) => field.startsWith(prefix)).map((field) => field.slice(prefix.length))
   const writes: (Write & { sentAt?: number })[] = []
 
-  // A task that was found again after a loss of data has no intent.
+  // Include steps that only have a UPID. A task that we found again after Redis lost data has no intent.
   for (const step of new Set([...listSteps('intent:'), ...listSteps('upid:')])) {
+    // Skip retries such as `clone#try2`. They are looked up through their step below.
     if (step.includes(attemptMark)) continue
 
     const attemptId = toAttemptId(step, findLatestAttempt(stored, step))
@@ -33,7 +41,7 @@ export function listWrites(stored: StoredRun): Write[] {
     const upid = stored.read<string>(`upid:${attemptId}`)
     const result = stored.read<{ result: unknown }>(`step:${step}`)?.result
 
-    const state = upid === undefined ? judgeRequest(intent, result) : 'open'
+    const state = upid === undefined ? getWriteState(intent, result) : 'open'
     if (state !== 'no-change') writes.push({ ...intent, step, state, upid })
   }
 
@@ -44,10 +52,14 @@ export function listWrites(stored: StoredRun): Write[] {
 
 const attemptMark = '#try'
 
-/** A task is attempted again only if it has changed nothing, so its latest attempt stands for the step. */
+/** Returns the ID under which an attempt at a step is stored: `clone` for the first, then `clone#try2` and so on. */
 export const toAttemptId = (step: string, attempt: number): string =>
   attempt === 1 ? step : `${step}${attemptMark}${attempt}`
 
+/**
+ * Returns the number of the step's latest attempt, starting at 1. A task is only retried if it changed nothing, so the
+ * latest attempt represents the whole step.
+ */
 export function findLatestAttempt(stored: StoredRun, step: string): number {
   const isStored = (id: string): boolean => (stored.read(`intent:${id}`) ?? stored.read(`upid:${id}`)) !== undefined
   let attempt = 1
@@ -55,10 +67,12 @@ export function findLatestAttempt(stored: StoredRun, step: string): number {
   return attempt
 }
 
-function judgeRequest(intent: Intent | undefined, result: unknown): Write['state'] | 'no-change' {
+/** Returns the state of a write that has no Proxmox task. */
+function getWriteState(intent: Intent | undefined, result: unknown): Write['state'] | 'no-change' {
   if (!mayHaveChanged(intent)) return 'no-change'
 
-  // After an intent, `there` is the job's own change, found again by a later attempt.
+  // `there` means that the change was already in place. Since there is an intent, an earlier attempt of this job made
+  // it.
   if (result === 'made' || result === 'there') return 'done'
   return intent?.state === 'failed' ? 'failed' : 'open'
 }
@@ -66,11 +80,17 @@ function judgeRequest(intent: Intent | undefined, result: unknown): Write['state
 export const mayHaveChanged = (intent: Intent | undefined): boolean =>
   intent !== undefined && (intent.state !== 'failed' || intent.mayBePartlyDone === true)
 
-/** After Redis has lost data, an empty journal proves nothing. But a scheduled job has written nothing before its time. */
+/**
+ * Returns whether the journal is known to list all of the job's writes. It may not if Redis has lost data since the job
+ * was ordered, unless the job was scheduled and wasn't due yet at that time.
+ */
 export const isJournalComplete = ({ record, lossAt }: StoredRun): boolean =>
   record !== undefined && (lossAt === undefined || lossAt < (record.dueAtMs ?? 0))
 
-/** `2/apply#3` gives part 2 and the name `apply`. A step of the job itself has part 0. */
+/**
+ * Splits a step ID into its part number and name. For example, `2/apply#3` returns part 2 and the name `apply`. Steps
+ * of the job itself, rather than of a child job, have part 0.
+ */
 export function parseStep(step: string): { part: number; name: string } {
   const [, part = 0, name = step] = /^(?:(\d+)\/)?([^#]*)/.exec(step) ?? []
   return { part: Number(part), name }

@@ -1,6 +1,6 @@
 /**
- * Says what a job that has failed or was cancelled has left on the cluster. The job's journal decides. Its worker only
- * adds detail, or proves a write undone:
+ * Describes what a failed or cancelled job has left behind on the cluster. The description is based on the job's
+ * journal of writes. The worker can only add details or show that a write has been undone. For example:
  *
  *     Node pve2 has a pending network change.          (from the worker)
  *     Steps done: Prepare the change (vmbr1)           (from the journal)
@@ -22,22 +22,26 @@ import type { RunOptions } from './run-options.ts'
 import type { JobRecord } from './runs.ts'
 
 interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerStrings>, 'job' | 'translate'> {
-  /** The ends of the tasks that this run has followed. */
+  /** The exit statuses of the tasks that this run has followed to their end. */
   exitsByUpid: ReadonlyMap<string, string>
   isCancelled: boolean
   labelOf(step: string): string
 }
 
-/** A job on many guests must not ask a failing cluster about each of them. Further tasks stay unknown. */
+/**
+ * The most tasks whose status we query, so that a job on many guests doesn't flood a failing cluster with requests. The
+ * results of any other tasks are reported as unknown.
+ */
 const maxTaskReads = 10
 const maxListedSubjects = 8
 
+/** Returns the leftovers text for the job's card. If the leftovers can't be determined, the text says why. */
 export async function describeLeftovers(run: EndedRun): Promise<string> {
   const { record, ports } = run
   const strings = ports.strings[record.language]
 
   try {
-    // A retry takes over the card of the failed job, so it answers for that job's writes too.
+    // A retry takes over the failed job's card, so include the writes of the earlier jobs too.
     const jobs = await Promise.all([...listEarlierJobs(record), record.id].map((id) => findLeftovers(id, run)))
     const writes = jobs.flatMap((job) => job.writes)
     const { details, isComplete } = jobs.at(-1)!
@@ -55,7 +59,7 @@ export function describeUnknownLeftovers(cause: unknown, { record: { language },
 }
 
 export function describeCause(cause: unknown, language: Language): string {
-  // The message of an outage lists each address that was tried.
+  // Use a generic text, because the message of an `Unavailable` error lists every address that was tried.
   if (cause instanceof Unavailable) return reasonTexts[language]['no-answer']
   return quote(cause instanceof Error ? cause.message : String(cause))
 }
@@ -71,7 +75,8 @@ async function findLeftovers(
   const isCurrent = id === run.record.id
   const record = isCurrent ? run.record : stored.record
 
-  // Tasks are read first: what the worker then sees can no longer be changed by one that has ended.
+  // Read the task results before asking the worker, so that a task that we list as finished can't change what the
+  // worker sees.
   const writes = await withTaskEnds(listWrites(stored), run)
   const isWorthAsking = record?.worker === run.record.worker && (isCurrent || writes.length > 0)
   const reported = isWorthAsking ? await askWorker(record, run) : []
@@ -83,6 +88,10 @@ async function findLeftovers(
   }
 }
 
+/**
+ * Marks the writes whose tasks have finished as `done` or `failed`, querying Proxmox for results that we don't have
+ * yet.
+ */
 async function withTaskEnds(writes: Write[], { exitsByUpid, proxmox }: EndedRun): Promise<Write[]> {
   const exits = new Map<string | undefined, string | undefined>(exitsByUpid)
   const unfollowed = writes.flatMap(({ upid }) => upid ?? []).filter((upid) => !exits.has(upid))
@@ -120,8 +129,9 @@ async function askWorker({ id, payload, language }: JobRecord, run: EndedRun): P
   }
 }
 
+/** Returns whether this entry from the worker's `leftovers` says that the write has been undone. */
 function provesUndone(entry: Leftover, { step, state }: Write): boolean {
-  // No reading proves anything about a write that may still take effect.
+  // A write that may still take effect can't be considered undone, whatever the worker has seen.
   if (typeof entry === 'string' || state === 'open') return false
 
   if (entry.iteration === undefined) return step.split('#')[0] === entry.undone
@@ -140,7 +150,7 @@ function describeWrites(writes: readonly Write[], run: EndedRun, { common }: Str
   ]
 }
 
-/** Names each step once: `Shut down the guests (100, 101); Set the flag (noout)`. */
+/** Formats the writes with each step listed once, such as `Shut down the guests (100, 101); Set the flag (noout)`. */
 function listSteps(writes: readonly Write[], { labelOf, job }: EndedRun): string {
   const subjectsByLabel = new Map<string, Set<string>>()
   for (const { step, label = labelOf(step), subject } of writes) {

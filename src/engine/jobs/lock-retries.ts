@@ -1,9 +1,10 @@
 /**
- * Sends a request again, after a pause, if a lock of Proxmox has timed out and nothing was changed. Workers do not notice it.
+ * Retries a request after a pause if Proxmox timed out waiting for one of its own locks and nothing was changed. The
+ * retries are transparent to workers.
  *
- * Each attempt at a task is an effect of its own: `clone`, then `clone#try2`. So it is sent at most once, and only after
- * the one before it has failed. After a crash the job goes on with the latest one. A call that Proxmox has refused
- * directly has left no task, and is repeated under the same name.
+ * Each attempt at a task is stored under its own ID (`clone`, then `clone#try2`), so it is sent at most once, and only
+ * after the previous attempt has failed. After a crash, the job continues with the latest attempt. A call that Proxmox
+ * rejects directly hasn't started a task, so it is retried under the same ID.
  */
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -15,7 +16,10 @@ import { findLatestAttempt, mayHaveChanged, toAttemptId } from './journal.ts'
 import type { RunScope } from './run-options.ts'
 import { type Intent, isUrgent } from './runs.ts'
 
-/** With Proxmox's own 10 s for each attempt, a job gives up after a little over three minutes. */
+/**
+ * The pause before each retry. Proxmox itself waits 10 seconds per attempt, so a job gives up after a little over three
+ * minutes.
+ */
 const pausesSeconds = [2, 4, 8, 16, 30, 30, 30]
 const maxAttempts = pausesSeconds.length + 1
 
@@ -33,6 +37,7 @@ export class LockRetries {
     this.#options = options
   }
 
+  /** Calls `send`, and retries it if Proxmox rejects it with a lock timeout before changing anything. */
   async sendCall<T>(step: string, send: () => Promise<T>, attempt = 1): Promise<T> {
     const { ports, record } = this.#options
     try {
@@ -45,6 +50,7 @@ export class LockRetries {
     }
   }
 
+  /** Starts a task and returns its UPID. Remembers how it was started, so that `followTask` can retry it. */
   async startTask(
     step: string,
     start: TaskAttempt['start'],
@@ -56,6 +62,10 @@ export class LockRetries {
     return upid
   }
 
+  /**
+   * Waits for a task to finish. If it failed on a lock timeout without changing anything, starts and follows a new
+   * attempt.
+   */
   async followTask(upid: string, follow: (upid: string) => Promise<TaskEnd>): Promise<TaskEnd> {
     try {
       return await follow(upid)
@@ -73,12 +83,18 @@ export class LockRetries {
     }
   }
 
-  /** A shutdown on battery has no time to wait. */
+  /**
+   * Returns whether another attempt is allowed. An urgent job (a shutdown on UPS battery) has no time to wait for
+   * retries.
+   */
   #mayRetry(attempt: number): boolean {
     return attempt < maxAttempts && !isUrgent(this.#options.record)
   }
 
-  /** A cancel ends the pause, and `Effects` then refuses to send. */
+  /**
+   * Shows a retry note on the card, waits, and calls `tryAgain`. Cancelling the job ends the pause early, and `Effects`
+   * then refuses to send the request.
+   */
   async #afterPause<T>(failedAttempt: number, tryAgain: () => Promise<T>): Promise<T> {
     const { card, cancellation, ports, record, signal } = this.#options
     const { lockTimedOut } = ports.strings[record.language].common
