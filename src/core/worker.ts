@@ -1,10 +1,11 @@
 /**
- * The contract of the files in workers/. A worker runs one kind of job, and its process may be killed at any line.
+ * The API for the files in `workers/`. Each worker runs one kind of job, and must cope with its process being killed at
+ * any point.
  *
- * The next process calls `run` again from the top. A finished step returns its stored result, an unfinished one runs again, and
- * `startTaskOnce` and `applyOnce` look for their write on the cluster before they send it. So code outside a step must be safe
- * to repeat, and a value that must stay the same, such as a chosen VMID, belongs in a step. See "Replay" in
- * docs/develop/architecture.md.
+ * After a crash, the next process calls `run` again from the top. A finished step returns its stored result, an
+ * unfinished step runs again, and `startTaskOnce` and `applyOnce` check the cluster for their change before they send
+ * it. So code outside a step must be safe to repeat, and a value that must not change, such as a chosen VMID, must be
+ * computed inside a step. See "Replay" in docs/develop/architecture.md.
  */
 
 import type { z } from 'zod'
@@ -20,52 +21,58 @@ import type { Identity, PoolScope } from './roles.ts'
 import type { Secret } from './secret.ts'
 import type { Step, StoredSteps } from './steps.ts'
 
-/** The texts of a worker in one language: a label for each step in their order, and `done` as the title of a success. */
+/** A worker's user-facing texts in one language. */
 export interface WorkerStrings {
+  /** A label for each step, in the order in which the steps run. */
   steps: Record<string, string>
+  /** The title of the job's card when the job succeeds. */
   done: string
   strings?: Record<string, string>
   errors?: Record<string, ErrorText>
 }
 
-/** The end of a Proxmox task that ended well. */
+/** The result of a Proxmox task that succeeded. */
 export interface TaskEnd {
   upid: string
-  /** `OK` or `WARNINGS: n`. */
+  /** The exit status: `OK` or `WARNINGS: n`. */
   exit: string
   log: string[]
-  /** Seconds, on the clock of the node that ran it. */
+  /** The start time in seconds, on the clock of the node that ran the task. */
   starttime: number
   endtime?: number
 }
 
-/** How to recognise an effect on the cluster that this job may have caused before a crash. */
+/**
+ * Describes a Proxmox task for `startTaskOnce`: how to start it, and how to recognize it if this job already started it
+ * before a crash.
+ */
 export interface TaskEffect {
-  /** The node that runs the task; its clock dates the intent. */
+  /** The node that runs the task. Its clock is used to record when we were about to start the task. */
   node: string
-  /** Task types, as in a UPID: `qmcreate`, or `qmstart` and, for a guest under HA, `hastart`. */
+  /** The possible task types, as they appear in a UPID. For example, a start is `qmstart`, or `hastart` under HA. */
   types: readonly string[]
-  /** The task's id, which is the VMID for guests. Without it, `isOurs` decides. */
+  /** The task's `id` field, which is the VMID for guest tasks. If omitted, `isOurs` identifies the task. */
   id?: string
-  /** The client that makes the call, if it is not the cluster's acting token, such as root@pam on a host. */
+  /** The client that sends the request, such as root@pam on a host. Defaults to the cluster's token for changes. */
   by?: Pick<ProxmoxPort, 'identity' | 'nodeTime' | 'tasks'>
-  /** Checks further proof that a task is this job's, such as the job's id in the description of the guest. */
+  /** Checks for further evidence that a task belongs to this job, such as the job's ID in the guest's description. */
   isOurs?: (task: { upid: string; id: string; running: boolean }) => Promise<boolean>
-  /** The call itself. Sent at most once for one intent. */
+  /** Sends the request and returns the task's UPID. Called at most once for each stored intent to start the task. */
   send: () => Promise<string>
 }
 
-/** Takes the name of a step, or a step from `defineStep` if other code reads its result. */
+/** Runs a step. Pass the step's name, or a step from `defineStep` if other code reads its result. */
 export type RunStep<Name extends string> = <Result>(
   step: Name | Step<Name, Result>,
   work: () => Promise<Result>,
   iteration?: number,
 ) => Promise<Result>
 
-/** What workers may use beyond Proxmox. */
+/** The services that workers can use besides Proxmox. */
 // biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts and the modules in src/app/features/ declare the members.
 export interface RunServices {}
 
+/** What a worker's `run` function receives. `P` is the type of the job's payload, and `E` is the worker's texts. */
 export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   payload: P
   job: {
@@ -74,96 +81,119 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
     requester: Identity
     language: Language
     tz: string
-    /** The key of its card, and where that is shown. */
+    /** The key of the job's chat card, which is shown in `target`. */
     card: string
     target: Target
     attempt: number
-    /** The node whose clock dates the order, and its time then, in seconds. */
+    /** When the job was ordered (`at`, in seconds), on the clock of `node`. */
     ordered: { node: string; at: number }
     /**
-     * It may have changed the cluster before, even if nothing of it is stored: Redis can lose its last second. False only if it
-     * has certainly sent nothing, so that looking for its own VM costs no requests.
+     * Whether an earlier attempt may have changed the cluster, even if no step is stored (Redis can lose its last
+     * second of writes). `false` means that the job has definitely sent nothing, so it can skip searching for a VM that
+     * it created.
      */
     mayHaveActed: boolean
   }
   proxmox: ProxmoxWriterPort
-  /** For jobs that need root@pam (`rootOnly` in their needs); throws for others. */
+  /** A connection as root@pam. Throws unless the job needs root (see `rootOnly` in `Permission`). */
   root: ProxmoxRootPort
-  /** For workers that change access rights (`token: 'access'` in their needs); throws for others. */
+  /** A connection for changing access rights. Throws unless the worker's `permissions` include `token: 'access'`. */
   access: ProxmoxAccessPort
 
   /**
-   * Runs `work` and stores its result, which a later attempt gets instead. If it is interrupted it runs again, so it must not
-   * change the cluster: `startTaskOnce` and `applyOnce` do that.
-   * @param iteration counts the repetitions of a step that needs a new result, such as a VMID that was taken meanwhile
+   * Runs `work` and stores its result, which later attempts get instead of running it again. An interrupted step does
+   * run again, so `work` must not change the cluster. Use `startTaskOnce` or `applyOnce` for that.
+   * @param iteration distinguishes repetitions of a step that need a new result, for example after the chosen VMID was
+   *   taken
    */
   runStep: RunStep<keyof E['steps'] & string>
   /**
-   * Starts one Proxmox task at most once, and returns its UPID. It stores the intent, searches for the task in case an earlier
-   * attempt has started it, and only then sends the call.
-   * @throws LostJob if another worker owns the job by now, and UserError for what Proxmox refuses
+   * Starts a Proxmox task at most once, and returns its UPID. It first stores the intent to start the task, then checks
+   * whether an earlier attempt has already started it, and only then sends the request.
+   * @throws LostJob if another worker process has taken over the job
+   * @throws UserError if Proxmox rejects the request
    */
   startTaskOnce(name: keyof E['steps'] & string, task: TaskEffect, iteration?: number): Promise<string>
   /**
-   * Makes a change that has no task, unless the cluster shows it already. If the answer is lost, the cluster is read again, and
-   * the call is never repeated blindly.
-   * @returns `made` if it sent the call, and `there` if somebody had made the change, perhaps this job before a crash
+   * Makes a change that has no Proxmox task, unless the cluster already shows it. If the response is lost, we read the
+   * cluster again instead of blindly repeating the request.
+   * @returns `made` if it sent the request, or `there` if the change was already made, possibly by this job before a
+   *   crash
    */
   applyOnce(name: keyof E['steps'] & string, change: ChangeEffect, iteration?: number): Promise<'made' | 'there'>
   /**
-   * Asks the requester for a secret outside of the chat, and waits for it. It is kept in memory only, so after a crash the person
-   * is asked again.
+   * Asks the requester to enter a secret outside the chat, and waits for it. The secret is only kept in memory, so the
+   * user is asked again after a crash.
    * @throws UserError `no-secret` after ten minutes
    */
   secret(name: keyof E['steps'] & string, ask: { purpose: string; label: string }): Promise<Secret>
 
   /**
-   * Declares the events that this job is about to cause. They are shown in its thread and alert nobody. Any other event is an
-   * incident at once, and so is an expected problem that is not over after `forMs` or when the job ends. A second call replaces
-   * the first.
+   * Declares the cluster events that this job is about to cause, so that they are shown in the job's thread instead of
+   * raising an alert. A second call replaces the first.
+   *
+   * Any other event still becomes an incident immediately. An expected problem becomes an incident if it outlasts
+   * `limit.forMs` or the job.
    */
   expectChanges(changes: readonly ExpectedChange[], limit: ExpectationLimit): Promise<void>
-  /** Stops expecting events. Unless the work has succeeded, what is still wrong becomes an incident at once. */
+  /** Stops expecting events. Unless `succeeded` is true, any remaining problem becomes an incident immediately. */
   endExpectation(result: { succeeded: boolean }): Promise<void>
-  /** Tells a worker with `restores` whether it should end early. Such a worker is never interrupted, so it must ask. */
+  /**
+   * Returns the pending request to stop early, if any. A worker with `restores` is never interrupted, so it must poll
+   * this.
+   */
   readStopRequest(): Promise<StopRequest | undefined>
-  /** Whether an earlier run of this job has finished the step. */
+  /** Returns whether an earlier run of this job has finished the step. */
   hasFinishedStep(step: keyof E['steps'] & string, iteration: number): boolean
-  /** Reserves a name in this cluster (`vmid:105`) for some hours. Returns whether this job has got it. */
+  /** Reserves a name, such as `vmid:105`, in this cluster for several hours. Returns whether this job got it. */
   claim(name: string): Promise<boolean>
-  /** Runs `work`, which starts and awaits the task of `step`, once few enough other jobs use the storages of the plan's `placement`. */
+  /**
+   * Runs `work` once few enough other jobs are using the storages in the plan's `placement`. `work` should start the
+   * task of `step` and wait for it.
+   */
   inStorageTurn<T>(turn: { step: keyof E['steps'] & string; load: StorageLoad }, work: () => Promise<T>): Promise<T>
 
   /**
-   * Calls `read` every `intervalMs` until it gives a value. There is no result if `timeoutMs` have passed. A
-   * failed request to Proxmox counts as "not yet", and only the error of the last call is thrown.
+   * Calls `read` every `intervalMs` until it returns a value, or returns `undefined` after `timeoutMs`. A failed
+   * Proxmox request is treated as "not yet", and is only thrown if it was the last attempt.
    */
   pollUntil<T>(
     read: () => Promise<T | undefined>,
     times: {
       intervalMs: number
       timeoutMs: number
-      /** For an `interruptible` worker: this wait follows something that it has sent. */
+      /**
+       * Keeps polling after a cancel. An `interruptible` worker sets this to wait for a change that it has already
+       * sent.
+       */
       outlastsCancel?: true
     },
   ): Promise<T | undefined>
   /**
-   * Waits for a task's end, showing its percent and log. Throws `UserError('task-failed')` with Proxmox's line. After a harmless
-   * timeout of a lock the task is started again, so the end may have another UPID.
+   * Waits for a task to finish, and shows its progress and log. If the task fails with a harmless lock timeout, it is
+   * started again, so the result may have a different UPID.
+   * @throws UserError `task-failed` with Proxmox's error message
    */
   waitForTask(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
-  /** Stores the log of a task on a host that the cluster cannot reach, for `job log`. Saving it again replaces it. */
+  /**
+   * Stores a task's log for `job log`, for hosts that the cluster can't reach. Replaces any earlier log of that task.
+   */
   saveTaskLog(upid: string, lines: readonly string[]): Promise<void>
 
   /**
-   * Runs another kind of job as part `n` (from 1) of this one. Its steps are stored under names of their own, so that it goes on
-   * after a crash. This job must hold the locks that the part needs. If the part cannot verify its result, neither can this job.
+   * Runs another kind of job as part `n` of this job, counting from 1. The part's steps are stored under their own
+   * names, so it resumes after a crash.
+   *
+   * This job must hold the locks that the part needs. If the part can't verify its result, this job's result is
+   * unverified too.
    */
   runChild(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
   /**
-   * Runs jobs as parts of this one, `atOnce` at a time. One that fails does not stop the others. The result of part `n` is
-   * stored as iteration `n` of the step. This job must declare the locks of all parts, but from here on it holds those
-   * of a part only while that part runs.
+   * Runs jobs as parallel parts of this job, at most `atOnce` at a time. A failed part doesn't stop the others. The
+   * result of part `n` is stored as iteration `n` of `step`.
+   *
+   * This job must declare the locks of all parts, but from this call on it only holds a part's locks while that part
+   * runs.
    */
   runChildren(
     step: Step<keyof E['steps'] & string, PartResult>,
@@ -171,140 +201,172 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
     atOnce: number,
   ): Promise<PartResult[]>
   /**
-   * Calls `work` for one guest after the other. This job must declare the locks of all of them, but from here on it
-   * holds only the current one. It keeps its other locks. A part of another job releases nothing.
+   * Calls `work` for each guest in turn. This job must declare the locks of all these guests, but from this call on it
+   * only holds the current guest's lock, plus its other locks. If the job runs as a part of another job, no locks are
+   * released.
    */
   forEachGuest(vmids: readonly number[], work: (index: number) => Promise<void>): Promise<void>
 
   /**
-   * Tells the card that the job goes through its steps once more, such as for the next node. The progress then counts
-   * these rounds, so that it does not reach its end during the first one.
+   * Reports that the job is starting another round of its steps, for example for the next node. The card's progress
+   * then takes the rounds into account, so that it doesn't reach 100% in the first round.
    */
   beginRound(round: { n: number; of: number }): void
-  /** Shows more on the card, such as the VMID once it is chosen. */
+  /** Adds fields to the job's card, such as the VMID once it has been chosen. */
   addCardFields(fields: Field[]): Promise<void>
   /**
-   * Says something in the thread of its card; the same name again edits that line. A new line in the state `waiting`
-   * notifies the requester, unless it only reminds them. Its `log` is lines to paste, which enter the journal under this name.
+   * Posts a message in the thread of the job's card, or edits the earlier message with the same `name`. A new message
+   * in the `waiting` state notifies the requester, unless `isReminder` is set. The message's `log` holds commands for
+   * the user to paste, which are recorded in the job's journal under `name`.
    */
   postInThread(name: string, message: Message, options?: { isReminder: boolean }): Promise<void>
-  /** The words shared by all, in the language of the job. */
+  /** The texts that all commands and workers share, in the job's language. */
   strings: Strings
   translate: Translate<E['strings']>
-  /** Makes one of the worker's own errors. */
+  /** Creates one of the errors that the worker defines in its texts. */
   userError: UserErrorFactory<E['errors']>
   signal: AbortSignal
 }
 
-/** Whether a task fills its new disks with data, or leaves them empty. */
+/** Whether a task fills its new disks with data (`copies`) or leaves them empty (`allocates`). */
 export type StorageLoad = 'copies' | 'allocates'
 
-/** A change that Proxmox makes at once, without a task: there is no UPID to find again, only the state that it leaves. */
+/**
+ * Describes a change for `applyOnce`. Proxmox makes it immediately, without a task, so after a crash we can only detect
+ * it from the resulting state.
+ */
 export interface ChangeEffect {
-  /** The call, as the audit trail has it: `POST /cluster/ha/resources`. */
+  /** The request as it appears in the audit trail, such as `POST /cluster/ha/resources`. */
   call: string
-  /** What it is about: `vm:100`. */
+  /** The resource that is changed, such as `vm:100`. */
   id?: string
-  /** Whether the cluster is as wanted. Asked on every attempt before anything is sent. */
+  /** Returns whether the cluster is in the desired state. Called on every attempt before anything is sent. */
   isDone: () => Promise<boolean>
-  /** The call itself. Sent at most once, unless the cluster shows that an earlier one did not arrive. */
+  /** Sends the request. Called at most once, unless the cluster shows that an earlier request didn't arrive. */
   send: () => Promise<unknown>
-  /** It only puts back what an earlier change of the job has displaced, so a cancelled job sends it too. */
+  /** Set if this only restores something that the job changed earlier. It is then sent even after a cancel. */
   tidiesUp?: true
-  /** How long a change that an earlier attempt may have sent can take to show. @default 10_000 */
+  /**
+   * How long to wait for a change that an earlier attempt may have sent to become visible.
+   * @default 10_000
+   */
   appearTimeoutMs?: number
 }
 
-/** Who cancelled the job, or why it would no longer be allowed to start: somebody has lost a role. */
+/**
+ * A request to stop a job early. `by` is the user who cancelled it. `code` is the error for why the job would no longer
+ * be allowed to start, for example because a user has lost a role.
+ */
 export type StopRequest = { by: Identity } | { code: string }
 
-/** What a finished job says: values for `done`, fields for its card. */
+/** The result of a finished job, which is shown on its card. */
 export interface Outcome {
   /**
-   * What the job has read back from the cluster to prove its result. If that is unknown, the card is a warning with the reason,
-   * and neither `done` nor `title` is shown. A reading that shows a wrong result is a refusal or a warning.
+   * What the job read back from the cluster to verify its result. If this reading is unknown, the card shows a warning
+   * with the reason instead of `done` or `title`. If it shows a wrong result, the worker should throw a user error or
+   * add a warning.
    */
   verified: Observed<unknown>
-  /** In place of `done`. */
+  /** Replaces the worker's `done` text as the title of the card. */
   title?: string
+  /** The values for the placeholders in the worker's `done` text. */
   values?: Values
   fields?: Field[]
   warnings?: string[]
   table?: NonNullable<Message['table']>
   image?: Message['image']
-  /** What people see in place of the fields of the plan and the outcome. The warnings are added to it. */
+  /** A short version that users see instead of the plan's and the outcome's fields. Warnings are added to it. */
   summary?: { text?: string; fields: Field[] }
-  /** Buttons for what people often want next. */
+  /** Buttons for likely next steps. */
   actions?: Action[]
-  /** There was nothing to do. */
+  /** Set if there was nothing to do. */
   isSkipped?: true
 }
 
 /**
- * An outcome that can fill a `done` text with the placeholders `Name`. It needs no values if `done` is not shown. A function that
- * builds the outcome for `run` returns, for example, `OutcomeWith<'node'>`.
+ * An outcome with values for the placeholders `Name` of the worker's `done` text. The values are optional if `done`
+ * won't be shown. Use this as the return type of a helper that builds the outcome for `run`, as in
+ * `OutcomeWith<'node'>`.
  */
 export type OutcomeWith<Name extends string> = [Name] extends [never]
   ? Outcome
   : Outcome & ({ values: ValuesOf<Name> } | { title: string } | { verified: Unobserved })
 
-/** Says that a reading has shown nothing to remain of the writes of a step: of one iteration, or else of all. */
+/**
+ * Reports that nothing remains on the cluster of the writes of the step named `undone`. Applies to all iterations of
+ * the step unless `iteration` is given.
+ */
 export interface Undone {
   undone: string
   iteration?: number
 }
 
-/** A line for the card of a job that did not end well, or a write that the card need not list. */
+/** A note for the card of a failed or cancelled job, or an undone write that the card can leave out. */
 export type Leftover = string | Undone
 
-/** How one of several parallel parts has ended. A result that could not be verified is among its warnings. */
+/** The result of one part in `runChildren`. A result that couldn't be verified is reported in `warnings`. */
 export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: MessageError }
 
-/** What a job does to a guest. After `restarts`, Proxmox runs it again without Quorum's help. */
+/** How a job takes a guest out of service. With `restarts`, Proxmox brings the guest back without Quorum's help. */
 export interface Interruption {
   vmid: number
   effect: 'stops' | 'restarts' | 'expires' | 'erases'
 }
 
+/** The definition of one kind of job. `S` is the schema of its payload, and `E` is its English texts. */
 export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings = WorkerStrings> {
   payload: S
-  /** The Proxmox privileges that its calls need, beyond those of every job. `quorum doctor` checks them. */
+  /** The Proxmox privileges that it needs in addition to `baseJobPermissions`. `quorum doctor` checks them. */
   permissions?: readonly Permission[]
-  /** For a worker of which only some jobs need root@pam: whether this one does. */
+  /** Returns whether this job needs root@pam. Define it if only some of the worker's jobs do. */
   needsRoot?(payload: z.output<S>): boolean
-  /** Whether this job waits for a person, such as for a password or a pasted line. It cannot be ordered with `at:`. */
+  /** Returns whether this job waits for user input, such as a password. Such a job can't be scheduled with `at:`. */
   needsPerson?(payload: z.output<S>): boolean
-  /** A cancel does not stop its Proxmox tasks, because an interrupted one would do more harm than a finished one. */
+  /** Set if cancelling must not stop its Proxmox tasks, because interrupting them does more harm than finishing. */
   unstoppable?: true
   /**
-   * A cancel aborts its `signal` and its `pollUntil` even after it has sent something, because it waits for people or for the
-   * moment of its next change. Other workers run on until they have their result or come to their next change.
+   * Set if cancelling should abort `signal` and `pollUntil` even after the job has sent a change. This is for workers
+   * that wait for users, or for the right moment for their next change. Other workers continue until they finish or
+   * reach their next change.
    */
   interruptible?: true
-  /** The step with whose first write an `interruptible` worker becomes like the others. */
+  /** The step after whose first write an `interruptible` worker is treated like any other worker. */
   pointOfNoReturn?: string
-  /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */
+  /** Returns this job's child jobs in order. Each keeps its own rules for who may run it and what may be stopped. */
   parts?(payload: z.output<S>): readonly JobRequest[]
-  /** The guests that this job takes out of service. Its plan warns if Quorum runs in one of them. */
+  /** Returns the guests that this job takes out of service. The plan warns if Quorum runs in one of them. */
   interrupts?(payload: z.output<S>): readonly Interruption[]
-  /** Once started, it always ends by itself after restoring what it changed. It reads `readStopRequest` to end early. */
+  /**
+   * Set if a started job must always restore what it changed before it ends. It is never interrupted, and polls
+   * `readStopRequest` to end early.
+   */
   restores?: true
-  /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
+  /** Returns the names of the resources that the job needs exclusive access to, such as `guest:100` or `cluster`. */
   locks(payload: z.output<S>): string[]
-  /** A job that `overrules`, such as a forced stop, does not wait for the lock of one that `yields`, such as a shutdown. */
+  /**
+   * Returns the job's lock priority. A job that `overrules`, such as a forced stop, doesn't wait for a lock held by a
+   * job that `yields`, such as a shutdown.
+   */
   precedence?(payload: z.output<S>): 'overrules' | 'yields' | undefined
-  /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */
+  /** Returns the workers whose jobs may run while this job holds their locks, given the steps stored so far. */
   sharesLocksWith?(results: StoredSteps<keyof E['steps'] & string>): readonly string[]
   text: Bilingual<E>
   run(context: RunContext<z.output<S>, E>): Promise<OutcomeWith<Placeholders<E['done']>>>
-  /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */
+  /**
+   * Returns whether the cluster proves that the job has already made its change, in which case the job keeps its plan.
+   * Called when Redis may have lost the job's steps.
+   */
   hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
-  /** How long that proof may take to appear. @default 30_000 */
+  /**
+   * How long to wait for the proof that `hasActed` looks for.
+   * @default 30_000
+   */
   appearTimeoutMs?: number
   /**
-   * Removes what a failed or cancelled job has made for temporary use. Its steps need names or iterations that `run` does not use.
+   * Removes the temporary resources of a failed or cancelled job. Its steps must use names or iterations that `run`
+   * doesn't use.
    * @param upids the tasks that the job has caused
-   * @param failure what the card says of the error, unless the job was cancelled
+   * @param failure the error shown on the card, or `undefined` if the job was cancelled
    */
   cleanUp?(
     context: RunContext<z.output<S>, E>,
@@ -312,28 +374,32 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
     results: StoredSteps<keyof E['steps'] & string>,
     failure?: MessageError,
   ): Promise<void>
-  /** Asked before a retry: true if it can finish what the failed run has made. It then keeps its plan. */
+  /** Returns whether a retry can finish what the failed run started, in which case the retry keeps the same plan. */
   canResume?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /**
-   * Asked after a failure or a cancel. The card lists the job's writes in any case, so this only adds detail, or proves a write
-   * undone. Let a failed read throw: the card then gives the reason.
+   * Describes what a failed or cancelled job has left on the cluster. The card always lists the job's writes, so this
+   * only adds detail or reports a write as undone. Don't catch failed requests here: if this throws, the card shows the
+   * reason.
    */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'translate' | 'strings'> & {
       results: StoredSteps<keyof E['steps'] & string>
-      /** The tasks that the whole job has caused. */
+      /** The tasks that the whole job has caused, including its parts. */
       upids: readonly string[]
       isCancelled?: boolean
     },
   ): Promise<Leftover[]>
-  /** A request for this worker. Made of plain JSON; never a secret. */
+  /** Builds a request to run this worker. The payload must be plain JSON and must never contain a secret. */
   job(payload: z.input<S>): JobRequest
 }
 
-/** The job that a part belongs to; of a whole job its own id. */
+/** Returns the ID of the job that a part belongs to (`j-1` for `j-1.002`). Other job IDs are returned unchanged. */
 export const wholeJobId = (id: string): string => id.replace(/\.\d{3}$/, '')
 
-/** The id of a part of a job. No part's id begins with another's, since both mark what they make on the cluster. */
+/**
+ * Returns the ID of part `n` of a job, such as `j-1.002`. The padding keeps one part's ID from being a prefix of
+ * another's, which matters because parts label what they create on the cluster with their ID.
+ */
 export const partJobId = (job: string, n: number): string => `${job}.${String(n).padStart(3, '0')}`
 
 export interface JobRequest {
@@ -341,13 +407,13 @@ export interface JobRequest {
   payload: unknown
 }
 
-/** Whether a job, or a part of it, must put things back before it ends. */
+/** Returns whether a job, or any of its parts, must restore what it changed before it ends. */
 export const mustRestore = ({ worker, payload }: JobRequest): boolean =>
   worker.restores === true || (worker.parts?.(payload).some(mustRestore) ?? false)
 
 /**
- * Defines one kind of job. Its file's name is the job's name. A wrong payload, a missing language or a step without a
- * label is a compile error.
+ * Defines one kind of job, which is named after the worker's file. A wrong payload, a missing translation or a step
+ * without a label is a compile error.
  */
 export function defineWorker<S extends z.ZodType, const E extends WorkerStrings, const Es>(
   worker: Omit<Worker<S, E>, 'job' | 'text'> & { text: WrittenTexts<E, Es> },
@@ -368,23 +434,23 @@ export interface JobView {
   worker: string
   title: string
   cluster: string
-  /** The node that does it. */
+  /** The node that runs the job. */
   node?: string
   requester: Identity
   state: 'queued' | 'waiting-for-lock' | 'running' | 'retrying' | 'ok' | 'warning' | 'failed' | 'cancelled'
   progress?: Progress
-  /** 1 = next. */
+  /** The job's position in the queue, where 1 is next. */
   position?: number
-  /** Locks it holds or waits for, and the job in front. */
+  /** The locks that the job holds or is waiting for, each with the ID of the job that currently holds it. */
   locks: { name: string; owner?: string }[]
   error?: { code: string; values: Values; raw?: string }
-  /** Where it acts, for roles that are limited to pools. */
+  /** The guests and pools that the job acts on, for checking roles that are limited to pools. */
   within?: PoolScope
-  /** Milliseconds since the epoch, our own clock. */
+  /** In milliseconds since the epoch, on Quorum's clock. */
   createdAt: number
-  /** The time that it was scheduled for. */
+  /** The time that the job was scheduled for, if any. */
   dueAtMs?: number
-  /** That time is still to come. Its state is `queued`. */
+  /** Set while `dueAtMs` is still in the future. The state is then `queued`. */
   isScheduled?: true
   endedAt?: number
   upids: string[]

@@ -1,7 +1,10 @@
-/** Changes a finished card both for programs and for people, who may see an abridged form of it. */
+/**
+ * Helpers for editing a card that has already been built. They change both the full message, which scripts read, and
+ * the `abridged` version that users may see instead.
+ */
 import type { Action, Message } from '../message.ts'
 
-/** `change` gets an empty text if the card has none. */
+/** Returns a copy of the card with `change` applied to its text. A missing text is passed as an empty string. */
 export function amendText(card: Message, change: (text: string) => string): Message {
   const amended = { ...card, text: change(card.text ?? '').trim() }
   if (card.abridged) amended.abridged = { ...card.abridged, text: change(card.abridged.text ?? '').trim() }

@@ -1,11 +1,15 @@
-/** Words the result of checking the whole audit trail, for the chat and for `quorum audit verify`. */
+/** Formats the result of verifying the whole audit trail, for the chat and for `quorum audit verify`. */
 import type { AuditVerdict } from '../audit.ts'
 import { getLanguage, interpolate } from '../language.ts'
 import type { Strings } from '../ports.ts'
 import { shortenList } from './name-list.ts'
 
-const maxFaults = 20
+const maxListedFaults = 20
 
+/**
+ * Returns a title with the overall result, and lines that list any faults. The last lines note which entries are
+ * missing on this host, and how many saved heads (checkpoints of the trail) were compared.
+ */
 export function describeAuditVerdict(
   { entries, heads, absent = [], faults }: AuditVerdict,
   strings: Strings,
@@ -15,12 +19,12 @@ export function describeAuditVerdict(
     ...absent.map(({ from, to }) => interpolate(audit.absent, { from, to })),
     heads > 0 ? interpolate(audit.held, { heads }) : audit.unheld,
   ]
-  const lines = faults.map(({ code, from, to, file }) => {
+  const faultLines = faults.map(({ code, from, to, file }) => {
     const line = interpolate(audit.faults[code], { from, to })
     return file === undefined ? line : `${file}: ${line}`
   })
   if (faults.length > 0)
-    return { title: audit.broken, lines: [...shortenList(lines, getLanguage(strings), maxFaults), ...notes] }
+    return { title: audit.broken, lines: [...shortenList(faultLines, getLanguage(strings), maxListedFaults), ...notes] }
   if (entries === 0) return { title: audit.empty, lines: notes }
   return { title: interpolate(audit.whole, { entries }), lines: notes }
 }

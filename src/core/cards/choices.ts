@@ -1,8 +1,8 @@
 /**
- * Lists the values that an argument can name, such as the guests, HA groups or ISO images of a cluster. Forms and completion
- * offer them, and the resolver finds them in sentences.
+ * Lists the possible values of a command argument, such as a cluster's guests, HA groups or ISO images. Forms and
+ * autocompletion offer these values, and the natural-language resolver looks for them in sentences.
  *
- * The argument's kind selects the list. These are only suggestions: a command's plan checks whatever value it gets.
+ * They are only suggestions: a command's plan validates whatever value it receives.
  */
 
 import type { Inventory, NamedGroup } from '../conversation.ts'
@@ -14,33 +14,40 @@ import type { Services } from '../services.ts'
 import type { ArgFacts } from '../values/args.ts'
 import { holdsDiskImages, isDiskImage } from '../values/disk-images.ts'
 
-/** A value that a form or the completion offers for an argument. */
+/** A value that a form or autocompletion offers for an argument. */
 export interface Choice {
   value: string
   label: string
-  /** What a person would type for it, where that is not `value`. */
+  /** What a user would type for this choice, if it differs from `value`. */
   typed?: string
 }
 
-/** What Quorum itself knows of a cluster. People whose role is limited to pools get none of it. */
+/**
+ * The names that come from Quorum instead of Proxmox: configured hosts and draft HA groups. Omitted for users whose
+ * role is limited to pools.
+ */
 export type OwnNames = Pick<Services, 'hosts' | 'drafts'>
 
 const toChoice = (value: string): Choice => ({ value, label: value })
 
 const toSortedChoices = (values: readonly string[]): Choice[] => [...new Set(values)].sort().map(toChoice)
 
-/** Lists what the cluster offers for an argument. For most kinds, such as a size, it offers nothing. */
-export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined, own?: OwnNames): Promise<Choice[]> {
+/** Returns the values to offer for an argument, based on its kind. Most kinds, such as a size, have none. */
+export async function choices(
+  facts: ArgFacts,
+  proxmox: ProxmoxPort | undefined,
+  ownNames?: OwnNames,
+): Promise<Choice[]> {
   if (facts.names === 'image') return [...(facts.options ?? []), ...(await listDiskImages(proxmox))].map(toChoice)
   if (facts.kind === 'boolean' || facts.kind === 'choice') return (facts.options ?? []).map(toChoice)
-  if (!proxmox) return facts.names === 'host' ? (own?.hosts ?? []).map(({ name }) => toChoice(name)) : []
+  if (!proxmox) return facts.names === 'host' ? (ownNames?.hosts ?? []).map(({ name }) => toChoice(name)) : []
 
   switch (facts.names ?? facts.kind) {
     case 'group':
-      return own ? toSortedChoices((await listHaGroups(proxmox, own)).map(({ name }) => name)) : []
+      return ownNames ? toSortedChoices((await listHaGroups(proxmox, ownNames)).map(({ name }) => name)) : []
     case 'host': {
       const resources = await bestEffort(proxmox.resources(), 'members are then offered too')
-      return listHostsToJoin(proxmox.cluster, resources?.nodes ?? [], own).map(toChoice)
+      return listHostsToJoin(proxmox.cluster, resources?.nodes ?? [], ownNames).map(toChoice)
     }
     case 'guest':
       return listGuests(await proxmox.resources(), facts.only)
@@ -61,13 +68,16 @@ export async function choices(facts: ArgFacts, proxmox: ProxmoxPort | undefined,
   }
 }
 
-/** The names that cost no request for each guest or storage. `withIsoImages` adds the rest. */
-export async function readNames(proxmox: ProxmoxPort, own: OwnNames | undefined): Promise<Inventory & Resources> {
+/**
+ * Reads the names in a cluster that can be listed without a request per guest or storage. `withIsoImages` adds the
+ * rest.
+ */
+export async function readNames(proxmox: ProxmoxPort, ownNames: OwnNames | undefined): Promise<Inventory & Resources> {
   const [resources, groups] = await Promise.all([
     proxmox.pace.within('urgent', (signal) => readResources(proxmox, signal)),
-    own && observe(listHaGroups(proxmox, own)),
+    ownNames && observe(listHaGroups(proxmox, ownNames)),
   ])
-  const host = listHostsToJoin(proxmox.cluster, resources.nodes, own)
+  const host = listHostsToJoin(proxmox.cluster, resources.nodes, ownNames)
   return {
     ...resources,
     groups: groups?.isKnown ? groups.value : [],
@@ -76,6 +86,7 @@ export async function readNames(proxmox: ProxmoxPort, own: OwnNames | undefined)
   }
 }
 
+/** Adds the names of the ISO images to an inventory, or marks them as `unread` if a storage couldn't be listed. */
 export async function withIsoImages(inventory: Inventory & Resources, proxmox: ProxmoxPort): Promise<Inventory> {
   const { listed, unread = [] } = inventory
   const { names, isComplete } = await listIsoImages(proxmox, inventory)
@@ -87,26 +98,27 @@ const listPools = ({ guests }: Resources): string[] =>
 
 const listTags = ({ guests }: Resources): string[] => [...new Set(guests.flatMap(({ tags }) => tags))]
 
-const listHostsToJoin = (cluster: string, members: Inventory['nodes'], own: OwnNames | undefined): string[] =>
-  (own?.hosts ?? [])
+/** Returns the configured hosts that aren't members yet and aren't assigned to another cluster. */
+const listHostsToJoin = (cluster: string, members: Inventory['nodes'], ownNames: OwnNames | undefined): string[] =>
+  (ownNames?.hosts ?? [])
     .filter((host) => (host.cluster ?? cluster) === cluster && !members.some(({ name }) => name === host.name))
     .map(({ name }) => name)
 
 /**
- * Lists the HA groups. From Proxmox VE 9 on a group is a node affinity rule, or a draft in Quorum while it has no
- * guest. A rule that avoids nodes is listed without any, so that no form or sentence takes them for its members.
+ * Lists the HA groups. Since Proxmox VE 9, a group is a node affinity rule, or a draft stored in Quorum while it has no
+ * guests. A rule that avoids nodes is listed without nodes, so that they aren't mistaken for the group's members.
  */
 export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): Promise<NamedGroup[]> {
   const options = { wait: 'urgent' } as const
   const { rules, groups = [] } = await proxmox.haAffinities(options)
   if (!rules) {
-    const managed = await proxmox.haResources(options)
-    const listSids = (name: string): string[] => managed.filter(({ group }) => group === name).map(({ sid }) => sid)
+    const haResources = await proxmox.haResources(options)
+    const listSids = (name: string): string[] => haResources.filter(({ group }) => group === name).map(({ sid }) => sid)
     return groups.map(({ group, nodes }) => ({ name: group, nodes, sids: listSids(group) }))
   }
 
-  const kept = await drafts.list(proxmox.cluster)
-  const empty = kept.filter(({ name }) => !rules.some(({ rule }) => rule === name))
+  const allDrafts = await drafts.list(proxmox.cluster)
+  const draftsWithoutRule = allDrafts.filter(({ name }) => !rules.some(({ rule }) => rule === name))
   return [
     ...rules
       .filter(({ type }) => type === 'node-affinity')
@@ -115,7 +127,7 @@ export async function listHaGroups(proxmox: ProxmoxPort, { drafts }: OwnNames): 
         nodes: affinity === 'negative' ? [] : nodes,
         sids: resources,
       })),
-    ...empty.map(({ name, nodes, avoidsNodes }) => ({ name, nodes: avoidsNodes ? [] : nodes, sids: [] })),
+    ...draftsWithoutRule.map(({ name, nodes, avoidsNodes }) => ({ name, nodes: avoidsNodes ? [] : nodes, sids: [] })),
   ]
 }
 
@@ -123,13 +135,13 @@ function listGuests({ guests }: Resources, only: ArgFacts['only']): Choice[] {
   const countByName = new Map<string, number>()
   for (const { name } of guests) countByName.set(name.toLowerCase(), (countByName.get(name.toLowerCase()) ?? 0) + 1)
 
-  const fitting = guests
+  const matchingGuests = guests
     .filter(({ kind, template }) => only !== 'vm-templates' || (kind === 'qemu' && template))
     .filter(({ template }) => only !== 'no-templates' || !template)
     .toSorted((a, b) => a.vmid - b.vmid)
 
-  return fitting.map(({ vmid, name, node, status }) => {
-    // The value is the VMID, because several guests may have one name.
+  return matchingGuests.map(({ vmid, name, node, status }) => {
+    // Use the VMID as the value, because several guests can have the same name.
     const choice: Choice = { value: String(vmid), label: `${name || vmid} (${vmid}, ${node}, ${status})` }
     const isUniqueWord = countByName.get(name.toLowerCase()) === 1 && /^\S+$/.test(name)
     if (isUniqueWord) choice.typed = name
@@ -144,7 +156,10 @@ const listStorages = ({ storages }: Resources, wantedContent: readonly string[])
     .filter(({ content }) => wantedContent.length === 0 || wantedContent.some((type) => content.includes(type)))
     .map(({ storage }) => storage)
 
-/** Lists names without their version: `debian-12-standard` for `debian-12-standard_12.7-1_amd64.tar.zst`. */
+/**
+ * Lists container templates without their version, such as `debian-12-standard` for
+ * `debian-12-standard_12.7-1_amd64.tar.zst`.
+ */
 async function listContainerTemplates(proxmox: ProxmoxPort): Promise<string[]> {
   const [node] = listOnlineNodes(await proxmox.resources())
   if (node === undefined) return []
@@ -163,18 +178,19 @@ async function listIsoImages(
   return { names: [...new Set(volids.map(toFileName))], isComplete }
 }
 
-/** Lists disk images by file name, or by volume id where storages with different names have that file. */
+/** Lists disk images by file name, or by volume ID if several storages have a file with that name. */
 async function listDiskImages(proxmox: ProxmoxPort | undefined): Promise<string[]> {
   if (!proxmox) return []
   const resources = await bestEffort(proxmox.resources(), 'the official cloud images are still offered')
   const { volids } = await listFiles(proxmox, resources?.storages.filter(holdsDiskImages) ?? [], 'import')
 
   const images = volids.filter(isDiskImage)
-  const hasNamesake = (volid: string): boolean =>
+  const hasDuplicateName = (volid: string): boolean =>
     images.some((other) => other !== volid && toFileName(other) === toFileName(volid))
-  return images.map((volid) => (hasNamesake(volid) ? volid : toFileName(volid))).sort()
+  return images.map((volid) => (hasDuplicateName(volid) ? volid : toFileName(volid))).sort()
 }
 
+/** Lists the volumes of one content type on the available storages. `isComplete` is false if any request failed. */
 async function listFiles(
   proxmox: ProxmoxPort,
   storages: Resources['storages'],
@@ -182,7 +198,7 @@ async function listFiles(
 ): Promise<{ volids: string[]; isComplete: boolean }> {
   const usable = storages.filter(({ content, status }) => content.includes(contentType) && status === 'available')
 
-  // Every node lists a shared storage, so only the first is asked.
+  // A shared storage appears once for every node, so only query its first entry.
   const distinct = usable.filter((row) => !row.shared || row === usable.find(({ storage }) => storage === row.storage))
   const lists = await Promise.all(
     distinct.map(({ node, storage }) => observe(proxmox.storageContents(node, storage, contentType))),

@@ -1,4 +1,4 @@
-/** Table cells and fields that many cards show in the same way: usage, states and times. */
+/** Builders for the table cells and fields that many cards share: resource usage, colored states and times. */
 
 import type { Locale } from '../language.ts'
 import type { Field, Tone } from '../message.ts'
@@ -7,13 +7,16 @@ import { formatDay, type TimestampStyle, timestampMarkup } from '../time.ts'
 import { formatSize } from '../values/args.ts'
 import type { JobView } from '../worker.ts'
 
-/** From this percent of usage on, a storage is called nearly full. */
+/** The usage, in percent, at which a storage is reported as nearly full. */
 export const nearlyFullPercent = 85
 
-/** `total` must be above 0. A VM can report more memory than it has, so the result is at most 100. */
+/**
+ * Returns `used` as a percentage of `total`, which must be above 0. The result is capped at 100, because a VM can
+ * report using more memory than it has.
+ */
 export const percentOf = (used: number, total: number): number => Math.min(100, Math.round((used / total) * 100))
 
-/** `3 GiB / 16 GiB`, with a bar. People see a unit only once: `3 / 16 GiB`. */
+/** Returns a cell such as `3 GiB / 16 GiB` with a usage bar. Users see a repeated unit only once: `3 / 16 GiB`. */
 export function usageCell(usedBytes: number, totalBytes: number): Cell {
   const text = `${formatSize(usedBytes)} / ${formatSize(totalBytes)}`
   const short = text.replace(/^(\S+) (\S+) \/ (\S+) \2$/, '$1 / $3 $2')
@@ -24,7 +27,7 @@ export const cellToField = (name: string, { text, ...mark }: Cell): Field => ({ 
 
 export const asDetail = (field: Field): Field => ({ ...field, weight: 'detail' })
 
-/** For the results of checks. */
+/** The color for each result of a check. */
 export const verdictTones = { pass: 'good', warn: 'warning', fail: 'bad', unknown: 'unknown' } as const
 
 export const jobTones: Record<JobView['state'], Tone> = {
@@ -38,7 +41,7 @@ export const jobTones: Record<JobView['state'], Tone> = {
   cancelled: 'off',
 }
 
-/** The times of a table's rows, in their order. People see the date only in the first row of each day. */
+/** Returns a time cell for each row of a table. Users only see the date when it differs from the previous row's. */
 export function timeCells(timesMs: readonly number[], reader: Locale, style: TimestampStyle = 'minute'): Cell[] {
   const days = timesMs.map((ms) => formatDay(ms, reader))
   return timesMs.map((ms, index) => {

@@ -1,9 +1,9 @@
 /**
- * The contract for showing something in a chat. Code never posts a message: it puts the newest state of a card into the
- * outbox.
+ * The interface for showing messages in a chat. Code never posts a message directly. Instead, it puts the latest state
+ * of a card into the outbox.
  *
- * A card is one message with a key. Putting the same key again edits that message, for example from "queued" to
- * "running" to the result. src/engine/messaging stores and delivers the cards.
+ * A card is a chat message with a key. Putting the same key again edits that message, for example from "queued" to
+ * "running" to the result. `src/engine/messaging` stores and delivers the cards.
  */
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
@@ -12,67 +12,77 @@ import type { Identity } from '../roles.ts'
 
 /** One message in a chat, which is edited whenever its state changes. */
 export interface Card {
-  /** Made from what caused it (an event id, a job id), so that the same cause gives the same card. */
+  /** The card's ID. It is derived from the event or job ID, so that handling the same cause twice gives one card. */
   key: string
   target: Target
-  /** The key of the card whose thread it belongs to. */
+  /** The key of the card in whose thread this card is posted. */
   thread?: string
   message: Message
   /**
-   * One of `CardStage`. A message with a lower number than the stored one is dropped, so that a late or repeated write
-   * never shows an older state.
+   * The card's stage, based on `CardStage`. An update with a lower number than the stored one is dropped, so that a
+   * late or repeated write never brings back an older state.
    */
   order: number
 
-  /** The cluster in which the commands of its buttons run. */
+  /** The cluster in which the card's buttons run their commands. */
   cluster?: string | undefined
-  /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
+  /** The buttons refer to the guests and snapshots that existed at this time, on the cluster's clock. */
   seenAtSeconds?: number | undefined
-  /** Set if it offers the plan of a sentence. */
+  /** Set if the card offers a plan in response to a free-text sentence. */
   offer?: OfferTerms | undefined
-  /** Set if its button runs several lines of a pasted block. */
+  /** Set if the card has a button that runs several lines of a pasted block of commands. */
   block?: BlockOffer | undefined
-  /** It is changed again at this time, so it is kept until then, with the card whose thread it belongs to. */
+  /** When the card will next be updated. The card and its thread's parent card are kept at least until then. */
   neededAtMs?: number
-  /** Without one, the card has the language of its channel. */
+  /** Defaults to the language of the channel. */
   language?: Language
-  /** The card is about this student's simulated cluster, and its buttons act there. */
+  /** Set if the card is about this student's simulated cluster. Its buttons then act on that cluster. */
   student?: Identity
 
-  /** Shown to this person only. Where the platform cannot do that, others may see a refusal, but no other card. */
+  /**
+   * Shows the card only to this user. If the platform can't do that, others may see an error card, but no other kind.
+   */
   onlyTo?: Identity
-  /** People and groups that its message notifies when it is posted. Quorum chooses them; no text of a card does. */
+  /** The users and groups to notify when the card is posted. Mentions only come from here, never from a card's text. */
   mentions?: readonly Identity[]
-  /** If a job waits for this direct message, this is where it was ordered. A person who accepts no direct messages is told there. */
+  /**
+   * For a direct message that a job is waiting on, the place where the job was ordered. If the user doesn't accept
+   * direct messages, we notify them there.
+   */
   origin?: { target: Target; thread?: string | undefined }
 }
 
-/** What an offer has shown, and its line would not give again at the click. */
+/** The details that an offer showed and that could differ if its command were planned again when the user clicks. */
 export interface OfferTerms {
-  /** Until then a click confirms the plan. Later the command asks again, as every confirmation expires. */
+  /** Until this time, a click confirms the plan. After it, the command asks again, as with any expired confirmation. */
   expiresAtMs: number
-  /** The time of the change. "In 2 hours" would be another one. */
+  /** The scheduled time of the change. Evaluating "in 2 hours" again would give a different time. */
   dueAtMs: number | undefined
-  /** The node that the plan has chosen. Between nodes of nearly equal load, that changes every few seconds. */
+  /** The node that the plan chose. If nodes have nearly equal load, a new plan could choose a different one. */
   node: string | undefined
-  /** It keeps a default node, such as that of a clone's source, whatever other jobs send there meanwhile. */
+  /** Pins a default node, such as the node of a clone's source, regardless of what other jobs place there. */
   placement?: GuestPlacement | undefined
-  /** The lines that are offered once this one is accepted. */
+  /** The commands to offer next, once this one is accepted. */
   next?: string[]
 }
 
-/** The lines that one button runs in order: the rest of a block that has stopped, or a block that was pasted twice. */
+/**
+ * The commands that one button runs in order: the rest of a pasted block that stopped, or a block that was pasted
+ * twice.
+ */
 export interface BlockOffer {
   lines: readonly string[]
-  /** The cards of the block's earlier lines. The offered lines wait for those that have not ended. */
+  /** The card keys of the block's earlier lines. The offered lines wait for any of them that haven't finished. */
   after?: readonly string[] | undefined
-  /** When the button expires, in milliseconds since the epoch. Without this, it does not expire. */
+  /** When the button expires, in milliseconds since the epoch. If omitted, it doesn't expire. */
   expiresAtMs?: number
-  /** The cards of the offered lines, once the button was pressed. */
+  /** The card keys of the offered lines. Set once the button has been pressed. */
   startedCards?: readonly string[]
 }
 
-/** The states of a card in their order. */
+/**
+ * The stages that a card goes through, in order. `interim` is for provisional messages that any other stage replaces.
+ */
 export const CardStage = {
   interim: -1,
   waiting: 0,
@@ -84,26 +94,29 @@ export const CardStage = {
 
 const stagesPerJob = 100
 
-/** The place of a state in the life of an order's card. What a later job of the order shows replaces all of an earlier one. */
+/**
+ * Returns the `Card.order` value for a stage of an order's card. Each later job of the order, such as a retry, gets a
+ * higher range, so that its updates replace those of earlier jobs.
+ */
 export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number => run * stagesPerJob + stage
 
 /**
- * Sends cards to the chats: in order per thread, only the newest state of each card, within the platform's rate limits. A
- * card is stored first, so a crash neither loses nor repeats it.
+ * Delivers cards to the chats, in order per thread and within the platform's rate limits. Only the latest state of each
+ * card is sent. Cards are stored before they are sent, so a crash neither loses nor duplicates them.
  */
 export interface Outbox {
-  /** Stores the card unless a later state is stored already, and returns whether it did. It does not wait until the card is sent. */
+  /** Stores the card unless a later stage is already stored, and returns whether it did. Doesn't wait for delivery. */
   put(card: Card, condition?: PutCondition): Promise<boolean>
   /**
-   * Hides a button whose step has been taken, also in later states of its card. A state without that button ends this,
-   * so a card can offer the step anew. An outbox that delivers nothing needs neither this nor `restoreButton`.
+   * Hides a button whose action has been taken. It stays hidden in later updates until the card is put without that
+   * button, after which the card can offer it again. An outbox that delivers nothing can omit this and `restoreButton`.
    */
   hideButton?(button: PressedButton): Promise<void>
-  /** Shows a hidden button again, because its step has failed or was cancelled. */
+  /** Shows a hidden button again, after its action has failed or was cancelled. */
   restoreButton?(button: PressedButton): Promise<void>
 }
 
 export interface PutCondition {
-  /** Stores the card only if the stored one still has this version, so that an edit of it undoes no newer state. */
+  /** Only store the card if the stored card still has this version, so that an edit doesn't overwrite a newer state. */
   ifVersion?: number | undefined
 }

@@ -1,17 +1,18 @@
 /**
- * The short form of a plan, which people read before they agree to it. Programs and `--explain` get the plan's fields.
+ * Builds the short version of a plan, which users read before they confirm or approve it. Scripts and `--explain` get
+ * the plan's full fields.
  *
- * A summary names the fields and warnings that it stands for. Every other one stays in sight, so nothing that is added
- * to a plan later, such as the name of its cluster, can be lost.
+ * A summary lists the fields and warnings that it replaces. All others stay visible, so anything that is added to the
+ * plan later, such as the cluster's name, can't get lost.
  */
 import type { Abridged, Field } from '../message.ts'
 
 export interface PlanSummary {
-  /** What will happen, the most important first. */
+  /** What will happen, with the most important sentence first. */
   sentences: readonly string[]
   replacedFields: readonly Field[]
   replacedWarnings?: readonly string[]
-  /** In place of "Confirm". */
+  /** Replaces the label "Confirm" on the button. */
   confirmLabel?: string
 }
 
@@ -21,10 +22,13 @@ export const withSummary = <Plan>(plan: Plan, summary: PlanSummary): Summarized<
 
 export type AbridgedPlan = Required<Pick<Abridged, 'text' | 'fields'>>
 
-/** A chat may cut a longer text off, and with it the last warnings. */
+/** The maximum length of a summary. A chat platform may truncate a longer text, which would hide the last warnings. */
 const maxTextLength = 1500
 
-/** Undefined if people are to see the whole plan. */
+/**
+ * Returns the summary together with the warnings and fields that it doesn't replace. Returns `undefined` if the plan
+ * has no summary or the text would be too long, in which case users see the full plan.
+ */
 export function abridgePlan(plan: Summarized<{ fields: Field[]; warnings: string[] }>): AbridgedPlan | undefined {
   const { summary, fields, warnings } = plan
   if (!summary) return undefined
@@ -36,5 +40,5 @@ export function abridgePlan(plan: Summarized<{ fields: Field[]; warnings: string
   return { text, fields: fields.filter((field) => !summary.replacedFields.includes(field)) }
 }
 
-/** A summary calls guests by their names alone: `web1 (vm:100)` becomes `web1`. */
+/** Removes guest IDs, because a summary refers to guests by name only: `web1 (vm:100)` becomes `web1`. */
 const withoutGuestIds = (text: string): string => text.replace(/ \((?:vm|ct):\d+\)/g, '')

@@ -1,20 +1,20 @@
 /**
- * Gives people one reply for each thing that happened, and programs one for each event.
+ * Merges related replies for users, while scripts still get one reply per event.
  *
- * "HA is fencing node pve1" and "Node pve1 is fenced" are two steps of one thing, so they have the same topic. In Slack and
- * Discord the second edits the first. Programs read the web chat's API and would miss an event that was edited away, so there
- * both are posted, and the page shows the later one.
+ * For example, "HA is fencing node pve1" and "Node pve1 is fenced" are two stages of the same thing, so they share a
+ * topic. In Slack and Discord, the second reply edits the first. Scripts read the web chat's API and would miss an
+ * event that was overwritten, so the web chat stores both replies and its page only shows the later one.
  */
 import type { Message, Target } from '../message.ts'
 
 export interface Reply extends Message {
-  /** Of the replies with one topic, people see only the last. It must be fit to be the key of a card. */
+  /** Users only see the last reply of each topic. The topic must be usable as a card key. */
   topic?: string
-  /** Another message tells people the same. */
+  /** Set if the reply is only for scripts, because another message gives users the same information. */
   isForPrograms?: true
 }
 
-/** The card to put into the outbox for a reply, or undefined if its chat does not get it. */
+/** Returns the card to put into the outbox for a reply, or `undefined` if the reply shouldn't be sent to its chat. */
 export function routeReply<Card extends { key: string; target: Target; message: Reply }>(card: Card): Card | undefined {
   if (card.target.startsWith('web:')) return card
 
@@ -22,11 +22,11 @@ export function routeReply<Card extends { key: string; target: Target; message: 
   return isForPrograms ? undefined : { ...card, key: topic }
 }
 
-/** What people see of the web chat's messages, which are given in the order in which they were posted. */
-export function foldReplies<Listed extends { message: Reply }>(messages: readonly Listed[]): Listed[] {
-  const lastByTopic = new Map(messages.map((listed) => [listed.message.topic, listed]))
-  return messages.filter((listed) => {
-    const { topic, isForPrograms } = listed.message
-    return !isForPrograms && (topic === undefined || lastByTopic.get(topic) === listed)
+/** Filters the web chat's messages down to those that users should see. `messages` must be in posting order. */
+export function foldReplies<Entry extends { message: Reply }>(messages: readonly Entry[]): Entry[] {
+  const lastByTopic = new Map(messages.map((entry) => [entry.message.topic, entry]))
+  return messages.filter((entry) => {
+    const { topic, isForPrograms } = entry.message
+    return !isForPrograms && (topic === undefined || lastByTopic.get(topic) === entry)
   })
 }

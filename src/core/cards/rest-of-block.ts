@@ -1,8 +1,8 @@
 /**
- * Shows the lines of a pasted block that were not run as one card, with one button that continues with them.
+ * When a pasted block of commands stops partway, shows the remaining lines on one card with a button to continue.
  *
- * orders/waiting/drop-line.ts drops each line by itself, and programs read an answer for each. People see only the card
- * of the first dropped line, which lists them all. dialog/blocks/block-buttons.ts takes the click.
+ * `orders/waiting/drop-line.ts` drops each line separately, and scripts get a response for each. Users only see the
+ * card of the first dropped line, which lists them all. `dialog/blocks/block-buttons.ts` handles the button.
  */
 import { defineTexts } from '../language.ts'
 import type { Action, Message } from '../message.ts'
@@ -26,7 +26,7 @@ const texts = defineTexts({
 
 export const continueAction = 'run.block.continue'
 
-const maxListedLength = 150
+const maxQuotedLineLength = 150
 
 interface Stores {
   outbox: { find(key: string): Promise<Card | undefined> }
@@ -34,8 +34,9 @@ interface Stores {
 }
 
 /**
- * Adapts the card of a dropped line to its block. A line outside a block keeps its message.
- * @param obstacleCard the card of the work that has stopped the line
+ * Returns the message for a dropped line. The first dropped line of a block lists the remaining lines, and the others
+ * are marked as replaced by its card. Outside a block, `dropped` is returned unchanged.
+ * @param obstacleCard the card key of the order that caused the line to be dropped
  */
 export async function presentRestOfBlock(
   order: Order,
@@ -48,46 +49,54 @@ export async function presentRestOfBlock(
   const firstCard = await findFirstDroppedCard(order, obstacleCard, stores)
   if (firstCard !== order.card) return { message: { ...dropped, replacedBy: firstCard } }
 
-  const own = texts[order.language]
+  const localTexts = texts[order.language]
   const lines = [redact(order.formLine ?? order.line), ...(await listLinesDroppedWith(order, stores))]
-  const text = `${own.rest}\n${listBlockLines(lines)}`
+  const text = `${localTexts.rest}\n${listBlockLines(lines)}`
+  // Redacted lines can't be run again, so ask the user to paste them instead of offering a button.
   if (lines.some((line) => line.includes(redactedPlaceholder))) {
-    return { message: { ...dropped, abridged: { text: `${text}\n${own.hasSecret}`, actions: [] } } }
+    return { message: { ...dropped, abridged: { text: `${text}\n${localTexts.hasSecret}`, actions: [] } } }
   }
 
-  // Programs keep the button that runs this line alone, in its place.
-  const goOn: Action = { id: continueAction, label: own.goOn, style: 'primary' }
-  const actions = [...(dropped.actions ?? []), goOn]
+  // Add the new button last, so that scripts find the one that runs only this line in its usual position.
+  const continueButton: Action = { id: continueAction, label: localTexts.goOn, style: 'primary' }
+  const actions = [...(dropped.actions ?? []), continueButton]
   return {
-    message: { ...dropped, text, actions, abridged: { text, actions: [goOn] } },
+    message: { ...dropped, text, actions, abridged: { text, actions: [continueButton] } },
     block: { lines, after: order.follows },
   }
 }
 
-/** Lists lines for a card, each in a row of its own. */
+/** Formats command lines as a bulleted list for a card. */
 export const listBlockLines = (lines: readonly string[]): string =>
   lines.map((line) => `• \`${quoteLine(line)}\``).join('\n')
 
-/** Shortens a line, and removes what would end the code marks around it. */
+/**
+ * Prepares a command line for display as inline code. Redacts secrets, removes `/pve`, replaces backticks and truncates
+ * it.
+ */
 export function quoteLine(line: string): string {
   const text = redact(line)
     .replace(/^\s*\/pve\s+/i, '')
     .replace(/\s+/g, ' ')
     .replaceAll('`', "'")
-  return text.length > maxListedLength ? `${text.slice(0, maxListedLength - 1)}…` : text
+  return text.length > maxQuotedLineLength ? `${text.slice(0, maxQuotedLineLength - 1)}…` : text
 }
 
-/** Walks back through the lines that were dropped, or that still wait behind the same obstacle and so will be. */
+/**
+ * Returns the card key of the first line in this run of dropped lines. Walks back through the earlier lines that were
+ * dropped, or that will be because they are waiting behind the same obstacle.
+ */
 async function findFirstDroppedCard(order: Order, obstacleCard: string, stores: Stores): Promise<string> {
   const earlierCards = order.follows ?? []
   const obstacleIndex = earlierCards.indexOf(obstacleCard)
 
   let firstCard = order.card
   for (const [index, card] of [...earlierCards.entries()].reverse()) {
-    // A continued block also follows cards of the original block, which do not list its lines.
+    // Stop at the start of this block. A continued block also follows the original block's cards, which don't list its
+    // lines.
     if (laterCardOfBlock(card, 1) !== firstCard) break
 
-    // The pending order is read first, because it is removed only after its card shows that it was dropped.
+    // Read the pending order before the card, because it is only removed after the card shows that it was dropped.
     const isWaiting = (await stores.pendingOrders.find(card))?.kind === 'wait'
     const isDropped = (await stores.outbox.find(card))?.message.error?.code === 'line-dropped'
     const willBeDropped = isWaiting && obstacleIndex >= 0 && index > obstacleIndex
@@ -98,14 +107,14 @@ async function findFirstDroppedCard(order: Order, obstacleCard: string, stores: 
 }
 
 /**
- * Lists the later lines up to one that has ended by itself, as after its Cancel. The lines behind that have their own
- * card.
+ * Returns the later lines of the block, up to the first one that has finished separately, for example because it was
+ * cancelled. The lines after that one get their own card.
  */
 async function listLinesDroppedWith({ card, laterLines = [] }: Order, { outbox }: Stores): Promise<readonly string[]> {
   const laterCards = await Promise.all(laterLines.map((_, i) => outbox.find(laterCardOfBlock(card, i + 1))))
-  const hasEndedByItself = (later: Card | undefined): boolean =>
+  const hasFinishedSeparately = (later: Card | undefined): boolean =>
     later !== undefined && !['queued', 'running'].includes(later.message.state) && later.message.replacedBy !== card
 
-  const endedIndex = laterCards.findIndex(hasEndedByItself)
+  const endedIndex = laterCards.findIndex(hasFinishedSeparately)
   return endedIndex < 0 ? laterLines : laterLines.slice(0, endedIndex)
 }

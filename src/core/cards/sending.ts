@@ -1,7 +1,10 @@
-/** What the senders of Slack and Discord share with the delivery of cards, which retries after any error but these two. */
+/**
+ * Errors and helpers shared by the Slack and Discord senders and the code that delivers cards. Delivery treats
+ * `Throttled` and `Gone` specially, and retries after any other error.
+ */
 import type { Card } from './outbox.ts'
 
-/** The rate limit of the platform is reached. */
+/** Thrown when the platform's rate limit has been reached. */
 export class Throttled extends Error {
   override readonly name = 'Throttled'
   readonly retryAfterMs: number
@@ -12,11 +15,17 @@ export class Throttled extends Error {
   }
 }
 
-/** The message cannot be edited or posted: it was deleted or is too old, its place is closed, or the bot was removed. */
+/**
+ * Thrown when a message can't be posted or edited, because it was deleted or is too old, its channel or thread is
+ * closed, or the bot was removed.
+ */
 export class Gone extends Error {
   override readonly name = 'Gone'
 }
 
-/** Whether the card shows progress, which is soon replaced. Its edit may wait while results and questions are sent. */
+/**
+ * Returns whether the card only shows progress that will soon be replaced. Such an edit can wait while results and
+ * questions are sent.
+ */
 export const isTransientState = ({ message }: Pick<Card, 'message'>): boolean =>
   message.state === 'queued' || message.state === 'running' || message.state === 'stale'

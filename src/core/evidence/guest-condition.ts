@@ -1,15 +1,17 @@
 /**
- * Decides whether a guest (a VM or container) works.
+ * Determines whether a guest is really working, and if not, what condition it is in.
  *
- * Proxmox calls every VM with a QEMU process `running`. QEMU may have halted it, which shows as another word such as
- * `internal-error`. Or QEMU hangs while it opens a disk: then every list says `running`, and only the start task or the storage
- * tells the truth. So a guest works only if its word is `running` and nothing else that was read speaks against it.
+ * Proxmox reports every VM that has a QEMU process as `running`. QEMU may have halted the VM, which shows as a more
+ * specific status such as `internal-error`. QEMU may also hang while opening a disk, in which case every list says
+ * `running` and only the start task or the storage reveals the problem. So a guest only `works` if its status is
+ * `running` and no other evidence contradicts that.
  *
- * A backup holds the lock `backup`, and may stop or pause its guest. To read the disks of a VM that is off, it starts a
- * process that stays in `prelaunch`. The lock outlives a backup that is killed, so only a running task explains these states.
+ * A backup holds the `backup` lock and may stop or pause its guest. To read the disks of a stopped VM, it starts a QEMU
+ * process that stays in `prelaunch`. The lock remains if the backup is killed, so we only attribute these states to a
+ * backup while its task is running.
  *
- * `works` says only that a process has started. Whether the system inside answers is known from its guest agent or a probe
- * (src/features/watch/signals/). A caller that has such a `signal` gets a finer verdict in place of `works`.
+ * `works` only means that the process has started. Whether the operating system responds is known from the guest agent
+ * or a probe (see `src/features/watch/signals/`). Callers that pass such a `signal` get it back in place of `works`.
  */
 import type { Liveness } from './node-liveness.ts'
 import { hasSucceeded } from './task-exit.ts'
@@ -17,25 +19,28 @@ import { hasSucceeded } from './task-exit.ts'
 export type GuestCondition =
   | 'works'
   | 'stopped'
-  /** It was paused or has gone to sleep, and `vm resume` brings it back. */
+  /** The guest was paused or has gone to sleep. `vm resume` brings it back. */
   | 'paused'
-  /** QEMU waits after a failed write. */
+  /** QEMU is waiting after a failed disk write. */
   | 'frozen'
-  /** QEMU has ended its execution, and only a stop and a start bring it back. */
+  /** QEMU has stopped executing the guest. Only a stop followed by a start brings it back. */
   | 'halted'
   | 'starting'
-  /** A migration or a snapshot holds it for a moment. */
+  /** The guest is briefly suspended, for example for a migration or a snapshot. */
   | 'busy'
-  /** It is off or paused while a backup holds it. A guest that runs during its backup `works`. */
+  /** The guest is off or paused during a backup. A guest that keeps running during its backup `works`. */
   | 'in-backup'
-  /** Its start has failed and left a process behind. */
+  /** The start task failed but left a process behind. */
   | 'start-failed'
   | 'storage-unavailable'
-  /** Its word is not in the list below. A card shows that word. */
+  /** The status isn't in `conditionByStatus`. Cards show the raw status instead. */
   | 'unfamiliar'
   | 'unknown'
 
-/** `silent`: its probe fails. `agent-silent`: its guest agent does not answer, and no probe shows more. */
+/**
+ * How a running guest fails to respond. `silent` means that its probe fails. `agent-silent` means that its guest agent
+ * doesn't respond and no probe tells us more.
+ */
 export type Silence = 'silent' | 'agent-silent'
 export type GuestSignal = Silence | 'answers'
 export type SignalledCondition = GuestCondition | GuestSignal
@@ -43,7 +48,7 @@ export type SignalledCondition = GuestCondition | GuestSignal
 export const isSilence = (condition: SignalledCondition | undefined): condition is Silence =>
   condition === 'silent' || condition === 'agent-silent'
 
-/** The words of Proxmox, and QEMU's `RunState`, which pvestatd passes on. */
+/** Maps Proxmox's own statuses, and the QEMU `RunState` values that pvestatd passes on, to conditions. */
 const conditionByStatus: ReadonlyMap<string, GuestCondition> = new Map([
   ['running', 'works'],
   ['stopped', 'stopped'],
@@ -71,28 +76,32 @@ export interface TaskFacts {
   exit?: string
 }
 
-/** What has been read about a guest. Its row of `/cluster/resources` or its `status/current` fits as it is. */
+/** What we know about a guest. An entry of `/cluster/resources` or a `status/current` response can be passed as is. */
 export interface ConditionFacts {
   status: string
-  /** The list keeps the last state of a guest for a while after its node has gone. */
+  /** The state of the guest's node. Proxmox keeps listing a guest's last status for a while after its node is gone. */
   nodeLiveness?: Liveness | undefined
-  /** How its newest start on its present node stands, if that has not succeeded. See `markOpenStarts`. */
+  /** The state of the guest's latest start task on its current node, unless it succeeded. Set by `markOpenStarts`. */
   openStart?: 'running' | 'failed' | undefined
-  /** One of its disks is on a storage that is known to serve no data. */
+  /** Whether one of the guest's disks is on a storage that is known to be unavailable. */
   isStorageUnavailable?: boolean | undefined
   lock?: string | undefined
-  /** See `markBackups`. */
+  /** The running backup that holds the guest's lock. Set by `markBackups`. */
   backup?: RunningBackup | undefined
-  /** An earlier reading showed it stopped. A list without QEMU's own word calls the process of a backup `running`. */
+  /**
+   * Whether an earlier reading showed the guest as stopped. We need this because lists that don't include QEMU's own
+   * status report a backup's process as `running`.
+   */
   wasStopped?: boolean | undefined
 }
 
 export interface RunningBackup {
   upid: string
-  /** If the VM is paused, this backup has not done that, as when the pause is older than its task. */
+  /** Whether a pause of the VM has a cause other than this backup, for example because it predates the backup task. */
   hasOtherPause?: boolean
 }
 
+/** Returns a guest's condition. If the guest works and has a `signal`, returns that signal instead of `works`. */
 export function judgeGuest(guest: ConditionFacts & { signal: GuestSignal | undefined }): SignalledCondition
 export function judgeGuest(guest: ConditionFacts): GuestCondition
 export function judgeGuest(guest: ConditionFacts & { signal?: GuestSignal | undefined }): SignalledCondition {
@@ -113,6 +122,7 @@ export function judgeGuest(guest: ConditionFacts & { signal?: GuestSignal | unde
 
 export const isWorking = (guest: ConditionFacts): boolean => judgeGuest(guest) === 'works'
 
+/** Returns whether the guest is off or paused as part of a backup, including a stopped VM that looks `running`. */
 function isHeldByBackup({ status, lock, backup, wasStopped }: ConditionFacts): boolean {
   if (lock !== 'backup') return false
   if (status === 'running') return wasStopped === true
@@ -120,13 +130,16 @@ function isHeldByBackup({ status, lock, backup, wasStopped }: ConditionFacts): b
   return status === 'paused' ? !backup.hasOtherPause : isSwitchedOff({ status, lock })
 }
 
-/** It has no process, or only the one that a backup has started. HA counts in the same way. */
+/** Returns whether the guest has no process, or only the one that a backup started. HA uses the same definition. */
 export const isSwitchedOff = ({ status, lock }: Pick<ConditionFacts, 'status' | 'lock'>): boolean =>
   status === 'stopped' || (status === 'prelaunch' && lock === 'backup')
 
-/** A job for several guests names none of them. A node runs one backup at a time, and later ones wait for the oldest. */
+/**
+ * Returns the running backup task that may cover a guest. A backup of several guests has an empty `id`. We pick the
+ * oldest match, because a node runs one backup at a time and later tasks wait.
+ */
 export function findBackupTask<T extends TaskFacts>(
-  { vmid, node }: Pick<StartedGuest, 'vmid' | 'node'>,
+  { vmid, node }: Pick<LocatedGuest, 'vmid' | 'node'>,
   tasks: readonly T[],
 ): T | undefined {
   return tasks
@@ -135,8 +148,8 @@ export function findBackupTask<T extends TaskFacts>(
     .sort((a, b) => a.starttime - b.starttime)[0]
 }
 
-/** Sets `backup` on copies of the guests whose lock a running backup explains. The others are not copied. */
-export function markBackups<G extends StartedGuest>(
+/** Returns the guests with `backup` set on those that are locked by a running backup. Only those guests are copied. */
+export function markBackups<G extends LocatedGuest>(
   guests: readonly G[],
   tasks: readonly (TaskFacts & { upid: string })[],
 ): G[] {
@@ -152,28 +165,31 @@ export function markBackups<G extends StartedGuest>(
 
 export const isPauseTask = ({ type }: Pick<TaskFacts, 'type'>): boolean => type === 'qmpause' || type === 'qmsuspend'
 
-/** A start that fails like this has not touched the process that was there. */
+/** Matches the errors of a start task that failed without affecting the guest's existing process. */
 export const harmlessStartError = /already running|is locked|can't lock file|no quorum/
 
-interface StartedGuest extends ConditionFacts {
+interface LocatedGuest extends ConditionFacts {
   vmid: number
   node: string
   counters?: { diskread: number; netin: number; netout: number } | undefined
 }
 
-/** While QEMU hangs before the boot, all its counters are 0. Only a row of `/cluster/resources` has them. */
-export function judgeTraffic({ counters }: Pick<StartedGuest, 'counters'>): 'some' | 'none' | 'unknown' {
+/**
+ * Returns whether the guest has had any disk reads or network traffic. All counters stay at 0 while QEMU hangs before
+ * booting. The result is `unknown` without counters, which only `/cluster/resources` provides.
+ */
+export function judgeTraffic({ counters }: Pick<LocatedGuest, 'counters'>): 'some' | 'none' | 'unknown' {
   if (!counters) return 'unknown'
   return counters.diskread + counters.netin + counters.netout > 0 ? 'some' : 'none'
 }
 
-/** QEMU goes on after its start task has timed out, and may still boot. */
-const hasBootedLate = (guest: StartedGuest, { exit = '' }: TaskFacts): boolean =>
+/** Returns whether the guest booted even though its start task timed out. QEMU keeps going after such a timeout. */
+const hasBootedLate = (guest: LocatedGuest, { exit = '' }: TaskFacts): boolean =>
   exit.endsWith('got timeout') && judgeTraffic(guest) === 'some'
 
-/** The newest start of each guest on each node, if it still runs or has failed. */
+/** Returns the latest start task of each guest on each node, if that task is still running or has failed. */
 export function findOpenStarts<T extends TaskFacts>(tasks: readonly T[]): T[] {
-  // The node is part of the key, because a live migration runs a start task on its target.
+  // Include the node in the key, because a live migration runs a start task on its target.
   const newestStarts = new Map<string, T>()
   for (const task of tasks) {
     if (task.type !== 'qmstart' && task.type !== 'vzstart') continue
@@ -185,8 +201,11 @@ export function findOpenStarts<T extends TaskFacts>(tasks: readonly T[]): T[] {
   return [...newestStarts.values()].filter((task) => !hasSucceeded(task))
 }
 
-/** Sets `openStart` on copies of the guests whose newest start task still runs or has failed. The others are not copied. */
-export function markOpenStarts<G extends StartedGuest>(guests: readonly G[], tasks: readonly TaskFacts[]): G[] {
+/**
+ * Returns the guests with `openStart` set on those whose latest start task is still running or has failed. Only those
+ * guests are copied.
+ */
+export function markOpenStarts<G extends LocatedGuest>(guests: readonly G[], tasks: readonly TaskFacts[]): G[] {
   const openStarts = new Map(findOpenStarts(tasks).map((task) => [`${task.node}/${task.id}`, task]))
 
   return guests.map((guest) => {

@@ -1,18 +1,17 @@
 /**
- * Decides whether HA, Proxmox's high availability, would restart a guest whose node fails. It reads the entries of
- * `/cluster/ha/status/current`.
+ * Determines whether HA would restart a guest if its node failed, based on the entries of `/cluster/ha/status/current`.
  *
- * An entry in HA's configuration protects nothing by itself. The cluster needs quorum (a majority of its votes), one
- * node's manager (CRM) must decide, the local resource manager (LRM) of each node must carry that out, and HA must be
- * armed. When these services end, Proxmox goes on listing their last states, and only a word in a text shows it:
+ * Being in the HA configuration isn't enough. The cluster must have quorum, the HA manager (CRM) must be running on one
+ * node to make decisions, each node's local resource manager (LRM) must be running to execute them, and HA must be
+ * armed. When these services die, Proxmox keeps listing their last states, and the only sign is in the status text:
  * `pve2 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)`.
  *
- * A state that is not listed here gives the verdict `unknown`, never `protected`.
+ * Any state that we don't recognize results in the verdict `unknown`, never `protected`.
  */
 import { type Reason, unobserved } from '../observed.ts'
 
-/** An entry of the HA status fits as it is. */
-interface Entry {
+/** The fields that we use from an entry of the HA status. */
+interface HaStatusEntry {
   type?: string
   node: string
   status?: string
@@ -25,42 +24,46 @@ interface Entry {
   armedState?: string
 }
 
-interface Unknown {
+interface UnknownVerdict {
   verdict: 'unknown'
   reason: Reason
 }
 
 /**
- * `idle`: HA has no guests, and needs no manager. `missing`: none has taken up the guests. That is normal for some seconds after
- * the first guest is added, but one reading cannot tell it from a manager that fails to start. `offline`: its node has left the
- * cluster, and another takes over.
+ * The state of the HA manager:
+ *
+ * - `idle`: HA has no guests, so it needs no manager.
+ * - `missing`: no manager has picked up the guests. This is normal for a few seconds after the first guest is added,
+ *   but a single reading can't distinguish that from a manager that fails to start.
+ * - `offline`: the manager's node has left the cluster, and another node will take over.
+ * - `silent`: the manager has stopped updating its status.
  */
-export type ManagerVerdict = { verdict: 'active' | 'idle' | 'missing' | 'offline' | 'silent' } | Unknown
+export type ManagerVerdict = { verdict: 'active' | 'idle' | 'missing' | 'offline' | 'silent' } | UnknownVerdict
 
-export type LrmVerdict = { verdict: 'alive' | 'dead' } | Unknown
+export type LrmVerdict = { verdict: 'alive' | 'dead' } | UnknownVerdict
 
-/** What keeps HA from starting or recovering a guest. */
+/** A reason why HA can't start or recover a guest. */
 export type HaGap = 'no-quorum' | 'error' | 'disarmed' | 'no-manager' | 'frozen' | 'dead-lrm' | 'not-found'
 
-/** `pending`: a working manager picks it up in its next round. */
+/** Whether HA protects a guest. `pending` means that a working manager will pick it up in its next round. */
 export type Protection =
   | { verdict: 'protected' | 'pending' | 'unmanaged' }
   | { verdict: 'unprotected'; gap: HaGap }
-  | Unknown
+  | UnknownVerdict
 
 export interface HaVerdict {
   manager: ManagerVerdict
-  /** By node. It is empty while HA has no guests, and lacks the nodes that have left the cluster. */
+  /** The LRMs by node name. Empty if HA has no guests, and omits nodes that have left the cluster. */
   lrms: ReadonlyMap<string, LrmVerdict>
-  /** By the guest's id in HA, such as `vm:100`. */
+  /** The guests by HA service ID, such as `vm:100`. */
   guests: ReadonlyMap<string, Protection>
 }
 
-/** Proxmox calls an HA service dead after this many seconds without an update. */
+/** Proxmox considers an HA service dead after this many seconds without an update. */
 export const silentAfterSeconds = 30
 
-/** The states in which the manager looks after a guest. In `fence` and `recovery` it is recovering it. */
-const attendedStates: ReadonlySet<string> = new Set([
+/** The states in which the manager is taking care of a guest. In `fence` and `recovery`, it is recovering the guest. */
+const supervisedStates: ReadonlySet<string> = new Set([
   'started',
   'starting',
   'request_start',
@@ -84,15 +87,19 @@ const gapByState: ReadonlyMap<string, HaGap> = new Map([
 ])
 
 const requestedStates = ['started', 'enabled', 'stopped', 'disabled']
-const livingLrmWord =
+/** Matches the statuses of an LRM that is running, such as `active` or `maintenance mode`. */
+const liveLrmStatus =
   /^(?:active|idle|wait_for_agent_lock|maintenance|(?:maintenance|restart|reboot|shutdown|disarm) mode)$/
-const staleWord = 'old timestamp - dead?'
+const staleStatus = 'old timestamp - dead?'
 
 export const isFamiliarHaState = (state: string): boolean =>
-  attendedStates.has(state) || gapByState.has(state) || ['queued', 'ignored', 'deleting'].includes(state)
+  supervisedStates.has(state) || gapByState.has(state) || ['queued', 'ignored', 'deleting'].includes(state)
 
-/** @param absentNodes the nodes that have left the cluster, whose HA services are expected to be silent */
-export function judgeHa(entries: readonly Entry[], absentNodes: readonly string[] = []): HaVerdict {
+/**
+ * Evaluates the HA status, and returns a verdict for the manager, each LRM and each guest.
+ * @param absentNodes the nodes that have left the cluster, whose HA services aren't expected to report
+ */
+export function judgeHa(entries: readonly HaStatusEntry[], absentNodes: readonly string[] = []): HaVerdict {
   const manager = judgeManager(entries, absentNodes)
   const lrmEntries = entries.some(isManaged) ? entries.filter(({ type }) => type === 'lrm') : []
   const lrms = new Map(
@@ -116,36 +123,39 @@ export const listDeadLrmNodes = ({ lrms }: HaVerdict): string[] =>
 export const hasGap = (protection: Protection | undefined, gap: HaGap): boolean =>
   protection?.verdict === 'unprotected' && protection.gap === gap
 
-export function judgeManager(entries: readonly Entry[], absentNodes: readonly string[] = []): ManagerVerdict {
+export function judgeManager(entries: readonly HaStatusEntry[], absentNodes: readonly string[] = []): ManagerVerdict {
   const master = entries.find(({ type }) => type === 'master')
   const hasGuests = entries.some(isManaged)
   if (!master) return { verdict: hasGuests ? 'missing' : 'idle' }
 
-  const word = readWord(master)
+  const status = parseStatus(master)
   const isAbsent = absentNodes.includes(master.node)
-  const isStale = word === staleWord || word === 'idle' || secondsSinceManagerUpdate(entries) > silentAfterSeconds
-  if (word === 'active' && !isStale && !isAbsent) return { verdict: 'active' }
+  const isStale = status === staleStatus || status === 'idle' || secondsSinceManagerUpdate(entries) > silentAfterSeconds
+  if (status === 'active' && !isStale && !isAbsent) return { verdict: 'active' }
   if (!hasGuests) return { verdict: 'idle' }
   if (isAbsent) return { verdict: 'offline' }
-  if (!isStale) return unknownWord(word)
+  if (!isStale) return toUnknownVerdict(status)
 
-  // A manager that went idle keeps its old timestamp until it wakes up for a new guest.
+  // An idle manager keeps its old timestamp until it wakes up for a new guest, so it isn't `silent` if all guests are
+  // new.
   const areAllQueued = entries.every((entry) => !isManaged(entry) || entry.state === 'queued')
   return { verdict: areAllQueued ? 'missing' : 'silent' }
 }
 
-/** Whether the manager's status is current. Unlike its verdict, this does not depend on whether HA has guests. */
-export const isManagerReporting = (entries: readonly Entry[] = []): boolean =>
-  entries.some((entry) => entry.type === 'master' && ['active', 'idle'].includes(readWord(entry)))
+/** Returns whether the manager's status is up to date. Unlike `judgeManager`, this ignores whether HA has guests. */
+export const isManagerReporting = (entries: readonly HaStatusEntry[] = []): boolean =>
+  entries.some((entry) => entry.type === 'master' && ['active', 'idle'].includes(parseStatus(entry)))
 
-export function judgeLrm(entry: Entry): LrmVerdict {
-  const word = readWord(entry)
-  if (word === staleWord || word === 'lost_agent_lock') return { verdict: 'dead' }
-  return livingLrmWord.test(word) ? { verdict: 'alive' } : unknownWord(word)
+export function judgeLrm(entry: HaStatusEntry): LrmVerdict {
+  const status = parseStatus(entry)
+  if (status === staleStatus || status === 'lost_agent_lock') return { verdict: 'dead' }
+  return liveLrmStatus.test(status) ? { verdict: 'alive' } : toUnknownVerdict(status)
 }
 
-/** The seconds since the manager last updated its status, by the clock of the LRMs. */
-export function secondsSinceManagerUpdate(entries: readonly Entry[]): number {
+/**
+ * Returns the seconds since the manager last updated its status, using the newest LRM timestamp as the current time.
+ */
+export function secondsSinceManagerUpdate(entries: readonly HaStatusEntry[]): number {
   const lrms = entries.filter(({ type, status }) => type === 'lrm' && !status?.includes('time drift'))
   const now = Math.max(0, ...lrms.map(({ timestamp }) => timestamp ?? 0))
 
@@ -153,8 +163,8 @@ export function secondsSinceManagerUpdate(entries: readonly Entry[]): number {
   return Math.max(0, now - updatedAt)
 }
 
-/** What holds for all guests. Releases that cannot disarm HA have no entry for fencing. */
-function judgeCluster(entries: readonly Entry[], manager: ManagerVerdict): Protection {
+/** Checks the conditions that apply to all guests. Proxmox releases that can't disarm HA have no `fencing` entry. */
+function judgeCluster(entries: readonly HaStatusEntry[], manager: ManagerVerdict): Protection {
   if (entries.some(({ type, quorate }) => type === 'quorum' && !quorate)) return unprotected('no-quorum')
 
   const armedState = entries.find(({ type }) => type === 'fencing')?.armedState ?? 'armed'
@@ -162,17 +172,18 @@ function judgeCluster(entries: readonly Entry[], manager: ManagerVerdict): Prote
   if (manager.verdict === 'missing' || manager.verdict === 'silent') return unprotected('no-manager')
   if (manager.verdict === 'unknown') return manager
 
-  // `standby` only repeats that the manager is not active.
-  return armedState === 'armed' || armedState === 'standby' ? { verdict: 'protected' } : unknownWord(armedState)
+  // Accept `standby`, which only means that the manager isn't active. That was already checked above.
+  return armedState === 'armed' || armedState === 'standby' ? { verdict: 'protected' } : toUnknownVerdict(armedState)
 }
 
-function judgeService(entry: Entry, clusterProtection: Protection, lrm: LrmVerdict | undefined): Protection {
+/** Determines one guest's protection from its own HA state, the cluster's protection and its node's LRM. */
+function judgeService(entry: HaStatusEntry, clusterProtection: Protection, lrm: LrmVerdict | undefined): Protection {
   if (!isManaged(entry)) return { verdict: 'unmanaged' }
 
   const { state = '', crmState = state, requestState = 'started' } = entry
-  const unfamiliarState = [state, crmState].find((word) => !isFamiliarHaState(word))
-  if (unfamiliarState !== undefined) return unknownWord(unfamiliarState)
-  if (!requestedStates.includes(requestState)) return unknownWord(requestState)
+  const unfamiliarState = [state, crmState].find((candidate) => !isFamiliarHaState(candidate))
+  if (unfamiliarState !== undefined) return toUnknownVerdict(unfamiliarState)
+  if (!requestedStates.includes(requestState)) return toUnknownVerdict(requestState)
 
   if (crmState === 'error') return unprotected('error')
   if (clusterProtection.verdict !== 'protected') return clusterProtection
@@ -184,15 +195,16 @@ function judgeService(entry: Entry, clusterProtection: Protection, lrm: LrmVerdi
   return { verdict: state === 'queued' ? 'pending' : 'protected' }
 }
 
-const isManaged = ({ type, state, requestState }: Entry): boolean =>
+const isManaged = ({ type, state, requestState }: HaStatusEntry): boolean =>
   type === 'service' && requestState !== 'ignored' && state !== 'deleting'
 
 const unprotected = (gap: HaGap): Protection => ({ verdict: 'unprotected', gap })
 
-/** Reads `active` from `pve1 (active, Sun Nov 22 21:18:12 2026)`. */
-const readWord = ({ status = '' }: Entry): string => /\(([^,)]*)/.exec(status)?.[1] ?? status
+/** Extracts the status from an entry's text, such as `active` from `pve1 (active, Sun Nov 22 21:18:12 2026)`. */
+const parseStatus = ({ status = '' }: HaStatusEntry): string => /\(([^,)]*)/.exec(status)?.[1] ?? status
 
-function unknownWord(word: string): Unknown {
-  const isComplaint = word === 'detected time drift!' || word === 'unable to read lrm status'
-  return { verdict: 'unknown', reason: unobserved(isComplaint ? 'error' : 'unfamiliar', word).reason }
+/** Returns the `unknown` verdict for a status that is either one of Proxmox's error messages or unfamiliar to us. */
+function toUnknownVerdict(status: string): UnknownVerdict {
+  const isErrorMessage = status === 'detected time drift!' || status === 'unable to read lrm status'
+  return { verdict: 'unknown', reason: unobserved(isErrorMessage ? 'error' : 'unfamiliar', status).reason }
 }
