@@ -1,17 +1,19 @@
 /**
- * Sends the requests by which a job changes Proxmox ("effects"), and keeps a crash from making a change twice.
- * Workers call `startTaskOnce` and `applyOnce` through their context (run.ts).
+ * Sends the requests with which a job changes Proxmox ("effects"), and makes sure that a crash doesn't cause a change
+ * to be made twice. Workers call `startTaskOnce` and `applyOnce` through their context (see run.ts).
  *
- * Proxmox cannot recognize a repeated request, and a process can die between sending one and storing the answer. So an
- * intent, a note that the request is about to be sent, is stored first. A later run that finds an intent without a
- * result searches the cluster: for the task (its id is a UPID), or for the changed state if the request starts no task.
+ * Proxmox can't detect duplicate requests, and a process can die between sending a request and storing the response. So
+ * we first store an intent: a record that the request is about to be sent. If a later run finds an intent without a
+ * result, it searches the cluster for the task, or for the changed state if the request doesn't start a task.
  *
- * If the search finds nothing for as long as Proxmox could still be working on the request, the intent's state decides.
- * After `sent` (a crash) or `failed` (an error), the request is sent again. After `unanswered` (its answer was lost),
- * it is never sent again: the job's remaining attempts only search, and then it fails with `outcome-unknown`.
+ * The search lasts as long as Proxmox could still be processing the request. If it finds nothing, the next action
+ * depends on the intent's state:
+ * - `sent` (we crashed) or `failed` (we got an error): send the request again.
+ * - `unanswered` (the response was lost): never resend. The job's remaining attempts only search, and then it fails
+ *   with `outcome-unknown`.
  *
- * For example, a process dies right after it has requested the start of VM 100. The next one finds the intent, finds a
- * `qmstart` task of Quorum's token for VMID 100, and returns its UPID.
+ * For example, a process dies right after requesting the start of VM 100. The next process sees the intent, finds a
+ * `qmstart` task for VMID 100 that was started with Quorum's token, and returns its UPID (task ID).
  */
 import type { AuditEntry } from '../../core/audit.ts'
 import { LostJob, Unavailable, UserError } from '../../core/errors.ts'
@@ -27,34 +29,43 @@ import type { Intent } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 
 const checkIntervalMs = 500
-/** How long Proxmox may still work on a request whose client has gone. Resending earlier could start a second task. */
+/**
+ * How long Proxmox may keep processing a request after its client has gone. Resending sooner could start a second task.
+ */
 const requestLifetimeMs = 30_000
-/** How long a change without a task may take to show: Proxmox waits this long for its own locks. */
+/** How long a change without a task can take to become visible. Proxmox waits this long for its own locks. */
 const appearTimeoutMs = 10_000
-/** A process owns a job by a lease. With a smaller share of it left, another could take over before Proxmox has the request. */
+/**
+ * The fraction of the job's BullMQ lease that must remain for us to send a request. With less, another process could
+ * take over before the request reaches Proxmox.
+ */
 const minLeaseShare = 0.3
-/** How often, as a share of the lease, an effect that is still reading confirms that this process owns the job. */
+/** How often to reconfirm that we own the job while an effect is still reading, as a fraction of the lease. */
 const renewalShare = 0.2
 
 interface Request<T> {
-  /** A cancelled job makes no `change`, but may still `tidy-up` after an earlier one, and `stop` its tasks. */
+  /** A cancelled job may not make a new `change`, but may still `tidy-up` after an earlier one and `stop` its tasks. */
   purpose: 'change' | 'tidy-up' | 'stop'
   auditEntry: Partial<AuditEntry> & { effect: { step: string } }
   send(): Promise<T>
 }
 
 interface Change<T> extends Request<T> {
-  /** What the card of a failed job names as changed, such as a VMID. */
+  /** What the request changes, such as a VMID. Shown on the card if the job fails. */
   subject: string | undefined
+  /** Returns whether the change may have taken effect even though `send` threw this error. */
   mayHaveAppliedDespite?(error: unknown): Promise<boolean>
 }
 
 type Delivery<T> = { kind: 'answered'; answer: T } | { kind: 'answer-lost'; cause: unknown }
 
-/** Thrown instead of sending anything for a job that has ended before. job-runner.ts then ends it the same way again. */
+/**
+ * Thrown instead of sending a change for a job that has already finished. job-runner.ts then finishes the job again
+ * with the same result.
+ */
 export class AlreadyEnded extends Error {
   override readonly name = 'AlreadyEnded'
-  /** How it ended: `ok`, `cancelled` or the code of an error. */
+  /** How the job finished: `ok`, `cancelled` or an error code. */
   readonly as: string
 
   constructor(as: string) {
@@ -71,8 +82,9 @@ export class Effects {
   }
 
   /**
-   * Starts one Proxmox task, or finds the one that an earlier run has started (`adopted`).
-   * @throws Unavailable `outcome-unknown` when the request was sent and no task can be found
+   * Starts a Proxmox task and returns its UPID. If the search finds a task that an earlier run started, returns that
+   * task instead, with `adopted` set.
+   * @throws Unavailable `outcome-unknown` if the request was sent but no task can be found
    */
   async startTaskOnce(step: string, effect: TaskEffect): Promise<{ upid: string; adopted: boolean }> {
     const { cancellation, ports, record, stored, token } = this.#run
@@ -86,9 +98,9 @@ export class Effects {
 
     const upid = earlierUpid ?? (await this.#startTask(step, effect))
 
-    // An adopted task counts as sent too, so that a cancel follows it to its end.
+    // Record an adopted task as sent too, so that a cancelled job still waits for the task to finish.
     cancellation.noteSent(step)
-    // Without the claim, another job on the same guest could adopt this task as its own.
+    // Claim the task, so that another job on the same guest can't adopt it.
     await ports.runs.claimTask(record.cluster, upid, record.id)
     const auditing = this.audit('upid', { upids: [upid], effect: describeTask(step, effect) })
     await Promise.all([ports.runs.write(record.id, token, `upid:${step}`, upid), auditing])
@@ -96,13 +108,15 @@ export class Effects {
   }
 
   /**
-   * Makes a change that has no task (`made`), unless the cluster is already as wanted (`there`).
-   * @throws Unavailable `outcome-unknown` when the request was sent and its change does not show
+   * Makes a change that doesn't start a task. Returns `made`, or `there` if the cluster is already in the desired
+   * state.
+   * @throws Unavailable `outcome-unknown` if the request was sent but the change doesn't become visible
    */
   async applyOnce(step: string, effect: ChangeEffect): Promise<'made' | 'there'> {
     const { ports, record, stored } = this.#run
     if (await effect.isDone()) return 'there'
 
+    // An earlier run may have sent the request already, so give the change time to appear before sending it again.
     const intent = stored.read<Intent>(`intent:${step}`)
     if (intent && (await this.#waitForChange(effect, remainingRequestMs(intent, ports.now())))) return 'there'
     if (await this.findAfterLoss(() => findChange(effect), effect.appearTimeoutMs)) return 'there'
@@ -119,7 +133,7 @@ export class Effects {
     throw this.#outcomeUnknown(delivery.cause)
   }
 
-  /** Records in the journal that a person is about to be asked to make a change, such as by pasting a command. */
+  /** Records in the journal that we're about to ask the user to make a change by hand, such as pasting a command. */
   async recordManualChange(step: string, label: string): Promise<void> {
     const { cancellation, ports, record, token } = this.#run
     cancellation.throwIfRequested()
@@ -127,7 +141,7 @@ export class Effects {
     await ports.runs.write(record.id, token, `noted:${step}`, intent)
   }
 
-  /** Asks Proxmox to stop a task. Stopping twice does no harm, so this stores no intent. */
+  /** Asks Proxmox to stop a task. No intent is stored, because stopping a task twice is harmless. */
   async stop(upid: string): Promise<void> {
     const { ports, record, token, proxmox } = this.#run
     const [, node = ''] = upid.split(':')
@@ -136,13 +150,17 @@ export class Effects {
     await this.#sendAsOwner({ purpose: 'stop', auditEntry, send: () => proxmox().stopTask(upid) }, { confirmLease })
   }
 
-  /** Writes an entry about this job into the audit trail. */
-  audit(kind: AuditEntry['kind'], more: Partial<AuditEntry> = {}): Promise<void> {
+  /** Writes an entry about this job to the audit trail. */
+  audit(kind: AuditEntry['kind'], details: Partial<AuditEntry> = {}): Promise<void> {
     const { id, cluster, requester, path } = this.#run.record
-    return this.#run.ports.audit({ kind, who: requester, cluster, path, job: id, ...more })
+    return this.#run.ports.audit({ kind, who: requester, cluster, path, job: id, ...details })
   }
 
-  /** If Redis has lost data, an intent may be gone. So this searches until a request from before the loss must have shown. */
+  /**
+   * Searches for the result of a request whose intent Redis may have lost. Polls `find` until a request sent before the
+   * data loss would have become visible. Returns `undefined` if nothing is found or no data was lost.
+   * @param takesMs how long the change can take to appear, if that is longer than `requestLifetimeMs`
+   */
   async findAfterLoss<T>(find: () => Promise<T | undefined>, takesMs = 0): Promise<T | undefined> {
     const { ports, stored } = this.#run
     if (stored.lossAt === undefined) return undefined
@@ -151,11 +169,13 @@ export class Effects {
     return this.#poll(find, Math.max(requestLifetimeMs, takesMs) - sinceLossMs)
   }
 
+  /** Returns the UPID of a task that an earlier run started for this effect, if there is one. */
   async #findEarlierTask(effect: TaskEffect, intent: Intent | undefined): Promise<string | undefined> {
     const { hasBegun, ports, record } = this.#run
     if (intent) return this.#poll(() => findOwnTask(effect, this.#run), remainingRequestMs(intent, ports.now()))
 
-    // A person's retry lacks the intents of the failed job. Only the very first run can safely skip the search.
+    // Search once even without an intent, because a manual retry doesn't have the failed job's intents. Only the very
+    // first run can safely skip the search.
     const isRetry = Boolean(record.run)
     return hasBegun || isRetry ? findOwnTask(effect, this.#run) : undefined
   }
@@ -169,27 +189,34 @@ export class Effects {
     })
     if (delivery.kind === 'answered') return delivery.answer
 
-    // The search goes on through an outage and after a cancel, because a task that is not found cannot be stopped.
+    // The response was lost, so look for the task. Keep searching during an outage and after a cancellation, because we
+    // can't stop a task that we haven't found.
     const find = () => bestEffort(findOwnTask(effect, this.#run), 'without a task the outcome is reported as unknown')
     const upid = await this.#poll(find, requestLifetimeMs)
     if (upid === undefined) throw this.#outcomeUnknown(delivery.cause)
     return upid
   }
 
-  /** Stores the intent and sends the change. A failure is stored too, and then thrown, unless only the answer was lost. */
+  /**
+   * Stores the intent and sends the change. If that fails, records the failure in the intent and throws, unless only
+   * the response was lost, in which case it returns `answer-lost`.
+   */
   async #sendWithIntent<T>(step: string, change: Change<T>): Promise<Delivery<T>> {
     const { card, ports, record, stored, token } = this.#run
     const { purpose, subject, mayHaveAppliedDespite = async () => false } = change
     this.#requireAllowed(purpose)
 
-    // This intent overwrites that of an earlier run, whose changes must stay in the journal.
+    // The new intent overwrites that of an earlier run. Carry this flag over so that the earlier changes stay in the
+    // journal.
     const mayBePartlyDone = mayHaveChanged(stored.read<Intent>(`intent:${step}`))
     const intent: Intent = { sentAt: ports.now(), state: 'sent', label: card.labelOf(step), subject, mayBePartlyDone }
-    const store = (state: Intent['state']) => ports.runs.write(record.id, token, `intent:${step}`, { ...intent, state })
-    // Redis accepts the intent only from the job's owner. A later run counts the request's lifetime from `sentAt`.
+    const storeIntent = (state: Intent['state']) =>
+      ports.runs.write(record.id, token, `intent:${step}`, { ...intent, state })
+    // Storing the intent also confirms the lease, because Redis only accepts it from the job's owner. Update `sentAt`
+    // each time, since a later run measures the request's lifetime from it.
     const confirmLease = (): Promise<number> => {
       intent.sentAt = ports.now()
-      return store('sent')
+      return storeIntent('sent')
     }
 
     let writeCount = 0
@@ -197,10 +224,10 @@ export class Effects {
       const answer = await this.#sendAsOwner(change, { confirmLease, onWrite: () => writeCount++ })
       return { kind: 'answered', answer }
     } catch (error) {
-      // Without this flag, the card of the failed job would leave the step out of what may have changed.
+      // Flag a change that may have been applied despite the error, so that the failed job's card lists this step.
       intent.mayBePartlyDone ||= hasUnrefusedWrite(writeCount, error) || (await mayHaveAppliedDespite(error))
       const isAnswerLost = ports.isOutcomeUnknown(error)
-      await store(isAnswerLost ? 'unanswered' : 'failed')
+      await storeIntent(isAnswerLost ? 'unanswered' : 'failed')
 
       if (isAnswerLost) return { kind: 'answer-lost', cause: error }
       throw ports.explain(error) ?? error
@@ -208,23 +235,26 @@ export class Effects {
   }
 
   /**
-   * Sends a request only while this process holds the job's lease. A process can freeze at any line, and wake up after
-   * the next owner has sent the same request. So the lease is checked once more right before each write's first byte.
-   * @param confirmLease resolves with the milliseconds that are left of the lease, or throws `LostJob`
+   * Sends a request, but only while this process holds the job's lease. A process can freeze at any point and wake up
+   * after the next owner has sent the same request, so we check the lease again right before the first byte of each
+   * write.
+   * @param confirmLease returns the milliseconds left on the lease, or throws `LostJob`
+   * @param onWrite called right before each write request goes to Proxmox
    */
   async #sendAsOwner<T>(
     { purpose, auditEntry, send }: Request<T>,
     { confirmLease, onWrite }: { confirmLease(): Promise<number>; onWrite?(): void },
   ): Promise<T> {
     const { cancellation, ports, record } = this.#run
-    // Nothing is sent unrecorded. `actedJobs` is kept on this host, so it survives a loss of data in Redis.
+    // Record the request before sending it. `actedJobs` is stored on this host, so it survives data loss in Redis.
     await Promise.all([this.audit('effect', auditEntry), ports.actedJobs?.add(record.id, 'acted')])
     const auditUnsent = () => this.audit('unsent', auditEntry).catch(() => {})
 
     const leaseMs = ports.takeoverMs ?? takeover.lockDuration
     let ownedUntilMs = 0
     const confirmOwner = async (): Promise<void> => {
-      // Counting from Redis's answer instead would overestimate the lease after a freeze.
+      // Measure from before the call. If we measured from Redis's response, a freeze would make us overestimate the
+      // lease.
       const askedAtMs = performance.now()
       ownedUntilMs = askedAtMs + (await confirmLease())
     }
@@ -233,14 +263,14 @@ export class Effects {
       await confirmOwner()
       const isLeaseEnding = ownedUntilMs - performance.now() < minLeaseShare * leaseMs
       if (isLeaseEnding) throw new LostJob(`job ${record.id} may be lost any moment`)
-      // A cancel may have arrived during the writes above.
+      // Check again, because the job may have been cancelled during the writes above.
       this.#requireAllowed(purpose)
     } catch (error) {
       await auditUnsent()
       throw error
     }
 
-    // An effect may read before it writes, and a slow read can outlast the confirmed lease.
+    // Keep confirming the lease until the first write. An effect may read first, and a slow read can outlast the lease.
     const renew = () => bestEffort(confirmOwner(), 'without a confirmation the time runs out, and nothing is sent')
     const renewal = setInterval(renew, renewalShare * leaseMs)
     const beforeWrite = (): void => {
@@ -250,7 +280,7 @@ export class Effects {
     }
 
     try {
-      // From here on, a cancel lets the worker read back its result, unless the worker is `interruptible`.
+      // From here on, a cancellation lets the worker read back its result, unless the worker is `interruptible`.
       cancellation.noteSent(auditEntry.effect.step)
       return await withSendCheck(beforeWrite, send)
     } catch (error) {
@@ -261,14 +291,18 @@ export class Effects {
     }
   }
 
-  /** @throws LostJob, Cancelled, AlreadyEnded */
+  /**
+   * Throws if the job may no longer send a request with this purpose. Stopping a task is always allowed.
+   * @throws LostJob, Cancelled, AlreadyEnded
+   */
   #requireAllowed(purpose: Request<unknown>['purpose']): void {
     const { cancellation, endedInAudit, signal } = this.#run
     if (purpose === 'stop') return
 
     signal.throwIfAborted()
     if (purpose === 'change') cancellation.throwIfRequested()
-    // The audit trail says `cancelled` as soon as somebody asks, when the job may still have to tidy up.
+    // Ignore `cancelled` here. The audit trail records it as soon as a user asks, when the job may still have to tidy
+    // up.
     if (endedInAudit !== undefined && endedInAudit !== 'cancelled') throw new AlreadyEnded(endedInAudit)
   }
 
@@ -276,7 +310,7 @@ export class Effects {
     return this.#poll(() => findChange(effect), Math.max(atLeastMs, effect.appearTimeoutMs ?? appearTimeoutMs))
   }
 
-  /** Calls `find` at least once, and then until it finds something or the time is up. */
+  /** Calls `find` at least once, and repeats until it returns a result. Returns `undefined` on timeout. */
   #poll<T>(find: () => Promise<T | undefined>, timeoutMs: number): Promise<T | undefined> {
     const { signal, ports } = this.#run
     const { steadyNow: now, tempo = 1 } = ports
@@ -288,19 +322,28 @@ export class Effects {
   }
 }
 
-/** An effect can fail after Proxmox has accepted one of its writes, as when apt fails in a terminal that was opened. */
+/**
+ * Returns whether a failed effect sent a write that Proxmox didn't reject. A `PveError` counts as one rejection. For
+ * example, Proxmox may open a terminal successfully, and `apt` then fails inside it.
+ */
 function hasUnrefusedWrite(writeCount: number, error: unknown): boolean {
   const refusedCount = error instanceof PveError ? 1 : 0
   return writeCount > refusedCount
 }
 
-/** Writes to a power device bypass the Proxmox client. The device's error, which a UserError may wrap, says whether one arrived. */
+/**
+ * Returns whether a failed command may have reached a power device. These commands bypass the Proxmox client, so we
+ * rely on a flag in the device's error, which may be wrapped in a `UserError`.
+ */
 function mayHaveReachedDevice(error: unknown): boolean {
   const original = error instanceof UserError ? error.cause : error
   return original instanceof Error && 'mayHaveTakenEffect' in original && original.mayHaveTakenEffect === true
 }
 
-/** Proxmox answers 500 wherever its code dies, which can be after it has saved the change. */
+/**
+ * Returns whether a write that failed with status 500 may have been saved anyway. Proxmox responds with 500 wherever
+ * its code dies, which can be after saving, so check the actual state. If that check fails too, assume it was saved.
+ */
 async function mayHaveSavedBeforeFailing(error: unknown, effect: ChangeEffect): Promise<boolean> {
   const isServerError = error instanceof PveError && error.method !== 'GET' && error.status === 500
   if (!isServerError) return false
@@ -308,7 +351,7 @@ async function mayHaveSavedBeforeFailing(error: unknown, effect: ChangeEffect): 
   return (await bestEffort(effect.isDone(), 'an unread change counts as perhaps made')) ?? true
 }
 
-/** A read that fails counts as a change that does not show yet. */
+/** Returns `shown` if the change is visible in the cluster, or `undefined` if it isn't yet or the check fails. */
 async function findChange(effect: ChangeEffect): Promise<'shown' | undefined> {
   const isDone = await bestEffort(effect.isDone(), 'the intent stays in the journal as perhaps done')
   return isDone ? 'shown' : undefined
@@ -316,11 +359,11 @@ async function findChange(effect: ChangeEffect): Promise<'shown' | undefined> {
 
 const describeTask = (step: string, { node, types, id }: TaskEffect) => ({ step, node, types, id })
 
-/** For how many milliseconds Proxmox may still work on a request. */
+/** Returns how many more milliseconds Proxmox may be processing the intent's request. */
 function remainingRequestMs({ sentAt, state }: Intent, nowMs: number): number {
   if (state === 'failed') return 0
 
-  // `sentAt` may come from another host, whose clock can be behind or ahead of ours.
+  // Add some slack, because `sentAt` may come from another host whose clock differs from ours.
   const remainingMs = sentAt + requestLifetimeMs + hostSlackSeconds * 1000 - nowMs
   return Math.min(requestLifetimeMs, Math.max(0, remainingMs))
 }

@@ -1,13 +1,13 @@
 /**
- * Takes jobs from the BullMQ queue and runs them. What each kind of job does is in workers/.
+ * Takes jobs from the BullMQ queue and runs them. The code for each kind of job (its worker) is in `workers/`.
  *
- * For each job, the runner verifies its signature, acquires its locks, plans it again and calls its worker.
- * `transition` turns the result into the next state. A job that has to wait goes back to the queue with a delay. The
- * diagram is in docs/develop/architecture.md, "The life of a job".
+ * For each job, the runner verifies the signature, acquires the locks, plans the job again against the current cluster
+ * and calls the worker. `transition` maps the result to the job's next state. A job that has to wait goes back into the
+ * queue with a delay. See the diagram in docs/develop/architecture.md, "The life of a job".
  *
- * BullMQ gives a job to one process at a time, and to another one if the first stops renewing its lease. The first may
- * only have been frozen, so any write can throw `LostJob`. That is no failure: this process drops the job, and the next
- * owner continues from the stored steps.
+ * BullMQ leases a job to one process at a time, and hands it to another process if the lease isn't renewed. The first
+ * process may only have been frozen, so any write can throw `LostJob`. We don't treat that as a failure: this process
+ * drops the job, and the new owner continues from the stored steps.
  */
 import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
 import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
@@ -42,37 +42,42 @@ import type { RedisTaskBoard } from './task-board.ts'
 
 export interface JobRunnerOptions extends Planning {
   redis: Redis
-  /** A connection of its own, on which requests to cancel arrive. */
+  /** A dedicated Redis connection that receives cancellation requests. */
   subscriber: Redis
   prefix: string
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
-  /** Lets a job wait for an earlier one on the same node or guest, even if they share no lock. */
+  /** Looks up earlier jobs on the same node or guest, so that a job can wait for them even without a shared lock. */
   work?: OwnWork
-  /** @throws UserError `unknown-cluster` */
+  /**
+   * Returns the Proxmox client for a cluster.
+   * @throws UserError `unknown-cluster`
+   */
   proxmox(cluster: string): ProxmoxWriterPort
+  /** Returns the cluster's task board, the shared list of Proxmox tasks that jobs are waiting for. */
   board(cluster: string): RedisTaskBoard
-  /** Undefined if the requester may still run this job. */
+  /** Returns why the requester may no longer run this job, or `undefined` if they still may. */
   whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
-  /** Logs a bug and returns the id under which the log has it. */
+  /** Logs an unexpected error and returns an ID by which it can be found in the log. */
   report(error: unknown, about: Record<string, unknown>): string
   log: Pick<Log, 'info' | 'error'>
-  /** Ended jobs according to the audit trail (all hosts). Without it only jobs that ended on this host are known. */
+  /** Finished jobs of all hosts, from the audit trail. If omitted, we only know those that finished on this host. */
   auditedEnds?: Pick<AuditedJobEnds, 'of' | 'catchUp'>
-  /** Jobs that have ended on this host. Without it, anyone who can write to Redis can run a job twice. */
+  /** Jobs that have finished on this host. If omitted, anyone who can write to Redis can make a job run twice. */
   endedJobs?: EndedJobs
 }
 
-/** How soon a job that waits for a lock or for another worker process is looked at again. */
+/** How long to wait before checking again on a job that is waiting for a lock or for another worker process. */
 const recheckDelayMs = 1000
-/** How many jobs this process runs at the same time. They mostly wait for Proxmox. */
+/** How many jobs this process runs at the same time. The limit is high because jobs mostly wait for Proxmox. */
 const concurrency = 400
 
+/** The result of loading a job. `forged` means that the queue entry has no correctly signed record. */
 type OpenedJob = { kind: 'ready'; run: Run } | { kind: 'not-yet'; delayMs: number } | { kind: 'ended' | 'forged' }
 
 export class JobRunner {
-  /** BullMQ's own worker, which hands the jobs to this process. */
+  /** The BullMQ worker that delivers jobs to this process. Not to be confused with the workers in `workers/`. */
   readonly bull: Worker
   readonly #options: JobRunnerOptions
   readonly #running: RunningJobs
@@ -86,12 +91,12 @@ export class JobRunner {
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),
     })
 
-    // A Redis that restarts may lose a job's result and still store the job as completed. Such a job is queued again.
+    // When Redis restarts, it can lose a job's result but still mark the job as completed. Queue such jobs again.
     repeatAfterReconnect(this.bull, options.redis)
     this.#running = new RunningJobs(this.bull, options)
   }
 
-  /** Running jobs go back to the queue, and the next process continues them. */
+  /** Stops the runner. Running jobs are returned to the queue, and the next process continues them. */
   async close(): Promise<void> {
     this.#running.close()
     await this.bull.close()
@@ -102,9 +107,10 @@ export class JobRunner {
   }
 
   /**
-   * BullMQ calls this with each job. Returning completes the job. BullMQ learns anything else from a thrown error:
-   * `postpone` and `#returnToQueue` always throw, `UnrecoverableError` drops the job, and any other error causes a retry.
-   * @param token proves that this process owns the job
+   * Handles one job from BullMQ. Returning marks the job as completed, and every other result is signalled by throwing:
+   * `postpone` and `#returnToQueue` always throw, `UnrecoverableError` drops the job, and any other error causes a
+   * retry.
+   * @param token BullMQ's proof that this process owns the job
    */
   async #process(job: Job, token: string): Promise<void> {
     const opened = await this.#open(job.id!, token)
@@ -117,6 +123,7 @@ export class JobRunner {
     throw new UnrecoverableError('not signed by this installation')
   }
 
+  /** Runs the job unless it is blocked, then postpones, retries or finishes it according to its new state. */
   async #advance(run: Run, job: Job, token: string): Promise<void> {
     try {
       const attempt = job.attemptsMade + 1
@@ -135,13 +142,13 @@ export class JobRunner {
           return await postpone(job, token, recheckDelayMs)
         case 'retrying':
           await showState(state, run, this.#options)
-          // BullMQ runs the job again after `backoffMs`.
+          // Throwing makes BullMQ retry the job after `backoffMs`.
           throw state.error
         default:
           await endJob(state, run, this.#options)
       }
     } catch (error) {
-      // This process is stopping, or another one has taken over the job.
+      // `LostJob` means that this process is shutting down, or that another process has taken over the job.
       if (error instanceof LostJob) return await this.#returnToQueue(job, token)
       throw error
     } finally {
@@ -150,36 +157,37 @@ export class JobRunner {
     }
   }
 
-  /** Reads what is stored of a job, and creates its run if this process can take it now. */
+  /** Loads the job's stored state, and creates a `Run` for it if this process can work on the job now. */
   async #open(id: string, token: string): Promise<OpenedJob> {
     const { auditedEnds, catalogue, log, ports } = this.#options
-    const [read] = await Promise.allSettled([Promise.all([ports.runs.open(id), auditedEnds?.catchUp()])])
-    if (read.status === 'rejected') {
-      // Redis did not answer. That is no failure of the job, so it must not use up an attempt.
-      log.error({ job: id, error: String(read.reason) }, 'a job could not be read; it is tried again')
+    const [loaded] = await Promise.allSettled([Promise.all([ports.runs.open(id), auditedEnds?.catchUp()])])
+    if (loaded.status === 'rejected') {
+      // Redis didn't respond. Postpone instead of throwing, because this shouldn't use up one of the job's attempts.
+      log.error({ job: id, error: String(loaded.reason) }, 'a job could not be read; it is tried again')
       return { kind: 'not-yet', delayMs: recheckDelayMs }
     }
 
-    const [stored] = read.value
+    const [stored] = loaded.value
     const { record } = stored
-    // A record with a wrong signature reads as absent.
+    // `record` is also undefined if its signature is invalid.
     if (!record) return { kind: 'forged' }
     if (stored.hasEnded) return { kind: 'ended' }
 
-    // A scheduled job that was woken before its time goes on waiting, unless it was woken to be cancelled.
+    // If a scheduled job was woken up early, keep it waiting, unless it was woken up to be cancelled.
     const isEarly = isBeforeDue(record, ports.now()) && (await ports.runs.read(id, 'cancel')) === undefined
     if (isEarly) return { kind: 'not-yet', delayMs: readyAtOf(record) - ports.now() }
-    // A job that is due moves from the list of scheduled jobs to the ordinary one.
+    // If the job was scheduled and is now due, move it from the list of scheduled jobs to the regular list.
     await ports.runs.unschedule(record, ports.now())
 
     const worker = catalogue.worker(record.worker)
     if (!worker) {
-      // During an upgrade, an old process can get a kind of job that only the new ones know.
+      // During an upgrade, an old process can receive a kind of job that only newer processes know.
       await ports.outbox.put(buildWaitingForVersionCard(record, ports.strings[record.language]))
       return { kind: 'not-yet', delayMs: recheckDelayMs }
     }
 
-    // The job may have ended on another host, or here just before a crash. Its run then shows stored results and sends nothing.
+    // The job may already have finished on another host, or on this one just before a crash. In that case the run only
+    // shows the stored results and sends no changes to Proxmox.
     const endedInAudit = await auditedEnds?.of(id)
     const proxmox = () => this.#options.proxmox(record.cluster)
     const board = this.#options.board(record.cluster)
@@ -191,17 +199,17 @@ export class JobRunner {
     return { kind: 'ready', run }
   }
 
-  /** Finds out whether a job can run now, and acquires its locks. */
+  /** Checks whether the job can run now and acquires its locks. Returns the result as an event for `transition`. */
   async #prepare(run: Run): Promise<JobEvent> {
     const { hasBegun, locks, record, worker } = run.scope
     const { endedJobs, jobs, ports } = this.#options
 
-    // Anyone who can write to Redis can queue an ended job again, but not change this host's file.
+    // Skip finished jobs. Anyone with write access to Redis can requeue one, but can't change this host's file.
     const endedOnThisHost = await endedJobs?.of(record.id)
     if (endedOnThisHost !== undefined) return { type: 'ended-before', as: endedOnThisHost }
 
     if (isForRoot({ worker, payload: record.payload }) && !ports.root) {
-      // A process with root's password may never come, so the job must not block others while it waits for one.
+      // Release the locks while waiting for a process with the root password, since there may never be one.
       await jobs.releaseLocks(record)
       return { type: 'needs-root' }
     }
@@ -212,66 +220,79 @@ export class JobRunner {
       return this.#handleBlocked(run, heldLock)
     }
 
-    // A colleague's earlier job on the same node or guest goes first, unless this job is already half done.
+    // Let a colleague's earlier job on the same node or guest go first, unless this job has already begun its work.
     const earlierJob = hasBegun ? undefined : await findEarlierJob(record, this.#options)
     if (!earlierJob) return { type: 'locks-acquired' }
 
-    // The earlier job may need one of these locks, and the two would deadlock.
+    // Release our locks while we wait. The earlier job may need one of them, which would be a deadlock.
     await jobs.releaseLocks(record)
     return this.#handleBlocked(run, earlierJob)
   }
 
   /**
-   * A drain keeps the lock of HA while it takes the lock of one guest after the other. So a job that waits for HA must
-   * not keep a guest meanwhile, or each would wait for the other.
+   * Returns whether the job could deadlock with the lock's holder if it kept its guest locks while waiting.
+   *
+   * For example, a node drain holds the HA lock while it locks one guest after another. If a job held a guest lock
+   * while waiting for the HA lock, each would wait for the other.
    */
   async #mayDeadlock(run: Run, blocker: { lock: string; holder: string }): Promise<boolean> {
     const needsGuests = [...run.scope.locks.needed].some(isGuestLock)
     if (!needsGuests || isGuestLock(blocker.lock)) return false
 
+    // `guestProgress` is set if the holder is working through a list of guests, as a drain does.
     const { guestProgress } = await this.#options.ports.runs.summary(blocker.holder)
     return guestProgress !== undefined
   }
 
-  /** A blocked job waits, except in two cases in which it runs without its locks. */
+  /**
+   * Decides what happens to a job that is blocked by another job. It normally waits, but runs without its locks if it
+   * must undo its change, or if it was cancelled after sending a change.
+   */
   async #handleBlocked(run: Run, blocker: { lock: string; holder: string }): Promise<JobEvent> {
     if (await run.mustRestore()) {
-      // Say a drill's locks have expired while no worker process ran. The node that it has switched off cannot wait.
+      // Run the job so that it can restore immediately. For example, a drill's locks may have expired while no worker
+      // process was running, and the node that it powered off can't wait.
       run.askToStop('lock-lost')
       return { type: 'locks-acquired' }
     }
 
-    // A cancelled job only follows what it has already sent. If it has sent nothing, it ends here.
+    // A cancelled job only needs to follow up on the changes that it has already sent. If there are none, it ends here.
     const cancelledBy = await this.#options.ports.runs.read(run.record.id, 'cancel')
     if (cancelledBy) return { type: run.cancellation.hasSent(wholeJob) ? 'locks-acquired' : 'cancelled' }
 
-    // A forced stop cancels the shutdown that holds its guest's lock.
+    // If this job is a forced stop and a shutdown job holds the guest's lock, cancel the shutdown.
     await cancelIfOverruled(run.record, blocker.holder, this.#options)
     return { type: 'lock-held', ...blocker }
   }
 
-  /** Any error but `LostJob` becomes an event. Only `Unavailable` is retried; a refusal or a bug fails the job at once. */
+  /**
+   * Runs the final checks and then the worker, and returns the result as an event. Errors become events too, except
+   * `LostJob`, which is rethrown. Only `Unavailable` leads to a retry; a user error or a bug fails the job immediately.
+   */
   async #runWorker(run: Run, attempt: number): Promise<JobEvent> {
     const { record } = run
     try {
-      // This throws if the job was cancelled, is too old or keeps crashing, or if its requester has lost their role.
+      // Throws if the job was cancelled, is too old or keeps crashing, or if its requester has lost their role.
       await checkStart(run, { ...this.#options.ports, whyNotAllowed: this.#options.whyNotAllowed })
       requireReadablePayload(run)
 
-      // The cluster may have changed during the wait. The job ends here if its plan is replaced or nothing is left to do.
+      // Plan again, because the cluster may have changed while the job was queued. The job ends here if its plan has
+      // been replaced or there is nothing left to do.
       const planned = await planAgain(run, this.#options)
       if (planned.type !== 'may-run') return planned
 
       await run.effects.audit('started')
       await announceDueStart(record, this.#options.ports.outbox)
-      // A forced stop that runs beside a shutdown first stops that task, which holds Proxmox's own lock of the guest.
+      // If this is a forced stop running alongside a shutdown, stop the shutdown task first, because that task holds
+      // Proxmox's own lock on the guest.
       await stopOverruledTasks(run, this.#options)
       const outcome = await run.work(attempt)
-      // If this process was frozen meanwhile, its result is stale, and must not overwrite that of the new owner.
+      // Check that we still own the job. If this process was frozen in the meantime, its result is stale and must not
+      // overwrite the new owner's.
       await run.requireOwner()
       return { type: 'finished', outcome }
     } catch (thrown) {
-      // An aborted run can fail with any error; why it was aborted is what counts.
+      // An aborted run can fail with any error, so prefer the abort reason.
       const error: unknown = run.signal.reason ?? thrown
       if (error instanceof LostJob) throw error
 
@@ -280,6 +301,7 @@ export class JobRunner {
     }
   }
 
+  /** Converts an error to an event. An unrecognized error is logged as a bug and shown to the user as `internal`. */
   #explainFailure(error: unknown, record: JobRecord): JobEvent {
     if (error instanceof Cancelled) return { type: 'cancelled' }
     if (error instanceof AlreadyEnded) return { type: 'ended-before', as: error.as }
@@ -293,32 +315,34 @@ export class JobRunner {
   }
 
   /**
-   * Puts a job back at the front of the queue because this process stops or has lost it. Neither an attempt nor a start
-   * is counted, as nothing is wrong with the job.
+   * Puts the job back at the front of the queue because this process is shutting down or has lost it. Nothing is wrong
+   * with the job, so this counts neither as an attempt nor towards the limit on repeated starts.
    */
   async #returnToQueue(job: Job, token: string): Promise<never> {
-    const isOurs = await job.moveToWait(token).then(
+    const wasReturned = await job.moveToWait(token).then(
       () => true,
       () => false,
     )
-    if (isOurs) await this.#options.ports.runs.resetStarts(job.id!)
+    if (wasReturned) await this.#options.ports.runs.resetStarts(job.id!)
 
-    // If Redis is away, BullMQ returns the job to the queue when its lease has expired.
-    this.#options.log.info({ job: job.id }, isOurs ? 'returned to the queue' : 'no longer the job of this process')
+    // If Redis is unreachable, BullMQ requeues the job itself once the lease has expired.
+    this.#options.log.info({ job: job.id }, wasReturned ? 'returned to the queue' : 'no longer the job of this process')
     throw new WaitingError()
   }
 }
 
-/** An older release may have queued the job with data that today's worker would misread. */
+/** Throws `decide-again` if an older release queued the job with data that the current worker would misread. */
 function requireReadablePayload({ record, scope }: Run): void {
   const isReadable = scope.worker.payload.safeParse(record.payload).success
   if (record.askedAt === undefined || !isReadable) throw new UserError('decide-again', { line: record.line })
 }
 
-/** Locks expire after 30 s, and nobody extends them while a job waits for its retry. */
+/**
+ * The longest delay before a retry. Locks expire after 30 s, and nothing extends them while a job waits to be retried.
+ */
 const maxBackoffMs = 20_000
 
-/** 2, 4, 8, 16 s, or what the service has asked for. */
+/** Returns the retry delay: the one that the service asked for, or else 2, 4, 8, 16 s. Capped at `maxBackoffMs`. */
 function backoffMs(attemptsMade: number, error: Error | undefined): number {
   const requestedMs = error instanceof Unavailable ? error.retryAfterMs : undefined
   return Math.min(requestedMs ?? 1000 * 2 ** attemptsMade, maxBackoffMs)

@@ -1,12 +1,14 @@
 /**
- * One run of a job in this process. job-runner.ts calls `work`, which gives the worker its context and runs it.
+ * A `Run` is one execution of a job in this process. job-runner.ts calls `work`, which builds the worker's context and
+ * runs the worker.
  *
- * A job can have several runs: after a crash or a temporary failure, its worker starts again from the top. `runStep`
- * then returns the stored result of each finished step, and runs an unfinished one again. Changes to Proxmox go through
- * `Effects`, which finds an earlier request instead of repeating it. See docs/develop/architecture.md, "Replay".
+ * A job can have several runs, because its worker starts again from the top after a crash or a temporary failure.
+ * `runStep` then returns the stored result of each finished step and reruns an unfinished one. Changes to Proxmox go
+ * through `Effects`, which looks for an earlier request instead of repeating it. See docs/develop/architecture.md,
+ * "Replay".
  *
- * A run is aborted when another process takes its job over. The worker notices that at its next step, which throws.
- * `Cancellation` decides how far a cancelled run goes on.
+ * If another process takes over the job, the run is aborted and the worker's next step throws. If a user cancels the
+ * job, `Cancellation` decides how much of the work continues.
  */
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
@@ -48,7 +50,7 @@ import { waitFor } from './wait-for.ts'
 
 const cleanUpTimeoutMs = 120_000
 const maxSavedLogLines = 1000
-/** A first run has just been planned again, so for this long its changes skip the check for a reused VMID. */
+/** How long a first run trusts its fresh plan. During this time, changes skip the check for a reused VMID. */
 const planFreshMs = 30_000
 
 type Context = RunContext<unknown, WorkerStrings>
@@ -63,11 +65,14 @@ export class Run {
   readonly #strings: WorkerStrings
   readonly #abort = new AbortController()
   readonly signal = this.#abort.signal
-  /** Retries a request that has timed out on one of Proxmox's own locks. */
+  /** Retries requests that timed out waiting for one of Proxmox's own locks. */
   readonly #retries: LockRetries
   readonly #openedAtMs = performance.now()
-  /** Why parts (child jobs) could not read their result back. One such part leaves the whole job unverified. */
+  /**
+   * One entry for each part (child job) that couldn't read back its result. Any entry makes the whole job unverified.
+   */
   readonly #unverifiedParts: Unobserved[] = []
+  /** The error code passed to `askToStop`, if it has been called. */
   #stopCode: string | undefined
   #currentStep: string | undefined
 
@@ -84,10 +89,14 @@ export class Run {
     this.#retries = new LockRetries(this.scope)
   }
 
-  /** Runs the worker, and adds the warnings of its tasks to its outcome. @param attempt counts from 1 */
+  /**
+   * Runs the worker and returns its outcome, with the warnings from its Proxmox tasks added.
+   * @param attempt the attempt number, starting at 1
+   */
   async work(attempt: number): Promise<Outcome> {
     const context = this.#createContext(attempt, this.#request)
-    // An interrupted worker may throw any error, or swallow it and return. Neither must hide the interruption.
+    // An interrupted worker may throw an unrelated error, or swallow the error and return. Report the interruption in
+    // both cases.
     const throwIfInterrupted = (): void => {
       context.signal.throwIfAborted()
       if (this.cancellation.hasCutShort) throw new Cancelled(this.record.id)
@@ -95,7 +104,8 @@ export class Run {
 
     const outcome = await this.scope.worker.run(context).catch((error: unknown) => {
       throwIfInterrupted()
-      // This rethrows, unless a change was sent and only the final check keeps failing to read. That ends as a warning.
+      // Rethrow the error, unless a change was sent and only the final check keeps failing to read the result. In that
+      // case the job finishes with a warning.
       return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.scope)
     })
     throwIfInterrupted()
@@ -111,17 +121,19 @@ export class Run {
     )
   }
 
-  /** Ends the run before its next step. Only the first reason counts. */
+  /** Aborts the run, so that its next step throws `reason`. If called more than once, the first reason is used. */
   abort(reason: Cancelled | LostJob): void {
     this.#abort.abort(reason)
   }
 
-  /** Acts on a person's request to cancel, and says on the card what follows from it. */
+  /** Handles a user's request to cancel the job, and shows on the card what will happen next. */
   async cancel(by: Identity): Promise<void> {
     const { runs, strings, nameOf } = this.scope.ports
-    // A job that must restore something polls `readStopRequest` instead, since a cancelled job may change nothing.
+    // Don't cancel a job that must restore something, because a cancelled job may make no more changes. Such a job
+    // polls `readStopRequest` instead.
     if (!(await this.mustRestore())) this.cancellation.request()
-    // `predictCourse` hands the payload to the worker, which could throw on that of an older release.
+    // Skip the card update if the payload is from an older release. `predictCourse` passes it to the worker, which
+    // could throw.
     if (!this.scope.worker.payload.safeParse(this.record.payload).success) return
 
     const texts = strings[this.record.language].common.cancelling
@@ -129,45 +141,55 @@ export class Run {
     this.card.showCancel(`${interpolate(texts.asked, { who: nameOf(by) })} ${texts[course]}`)
   }
 
-  /** Whether the job must undo its change before it ends, like a drill that has switched off a node. */
+  /** Returns whether the job must undo its change before it finishes, like a drill that has powered off a node. */
   async mustRestore(): Promise<boolean> {
     return mustRestore(this.#request) && (await this.scope.ports.runs.hasBegun(this.record.id))
   }
 
-  /** Asks a job that must restore to do that now. @param code why, as the code of a refusal */
+  /**
+   * Asks a job that must undo its change (see `mustRestore`) to do so now.
+   * @param code the reason as an error code, such as `lock-lost`
+   */
   askToStop(code: string): void {
     this.#stopCode = code
   }
 
-  /** @throws LostJob unless this process still owns the job: only the owner may say how it ended */
+  /**
+   * Checks that this process still owns the job. Only the owner may record the job's result.
+   * @throws LostJob
+   */
   async requireOwner(): Promise<void> {
     await this.scope.ports.runs.requireOwner(this.record.id, this.scope.token)
   }
 
-  /** Ends `expectChanges`, which keeps the events that this job causes from raising alerts. */
+  /** Ends the period started by `expectChanges`, during which events caused by this job don't raise alerts. */
   async endExpectation(how: { succeeded: boolean }): Promise<void> {
     await this.scope.ports.expectations.end(this.record.cluster, this.record.id, how)
   }
 
-  /** After a failure or a cancel, lets the worker remove what it has made for temporary use. If that fails, the job still ends. */
+  /**
+   * Lets the worker remove the temporary things it created, after the job has failed or been cancelled. The job
+   * finishes even if the cleanup fails.
+   */
   async cleanUp(failure?: MessageError): Promise<void> {
     const { worker, ports, record } = this.scope
     if (!worker.cleanUp) return
 
-    // A cancelled or ended run cannot send requests, so the clean-up gets a new run, which shows no progress.
-    const run = new Run({ ...this.scope, endedInAudit: undefined })
-    run.card.end()
+    // Use a new run, because a cancelled or finished run can't send requests. End its card so that it shows no
+    // progress.
+    const cleanUpRun = new Run({ ...this.scope, endedInAudit: undefined })
+    cleanUpRun.card.end()
 
-    const timer = setTimeout(() => run.abort(new Cancelled(record.id)), cleanUpTimeoutMs)
+    const timer = setTimeout(() => cleanUpRun.abort(new Cancelled(record.id)), cleanUpTimeoutMs)
     try {
-      const context = run.#createContext(1, this.#request)
+      const context = cleanUpRun.#createContext(1, this.#request)
       await worker.cleanUp(context, await ports.runs.upids(record.id), await ports.runs.results(record.id), failure)
     } finally {
       clearTimeout(timer)
     }
   }
 
-  /** Says what exists on the cluster because of this job. */
+  /** Returns a description of what this job has left behind on the cluster. */
   leftovers(): Promise<string> {
     return describeLeftovers({
       ...this.scope,
@@ -179,10 +201,11 @@ export class Run {
     })
   }
 
-  /** What a worker knows of its job. Hooks such as `leftovers` belong to no attempt. */
+  /** Builds the worker's `context.job`. `attempt` is 0 for hooks such as `leftovers`, which run outside any attempt. */
   describeJob(attempt = 0): Context['job'] {
     const { id, cluster, requester, language, tz, card, target, node, since, run: retryCount = 0 } = this.record
-    // After a crash, a person's retry or a loss of data in Redis, a worker must look for its VM before it creates one.
+    // This flag tells a worker to look for its VM before creating one: after a crash, a manual retry or data loss in
+    // Redis.
     const mayHaveActed = this.scope.hasBegun || retryCount > 0 || this.scope.stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
@@ -191,7 +214,9 @@ export class Run {
     return { worker: this.scope.worker, payload: this.record.payload }
   }
 
-  /** Builds the context of the job's worker, or of one of its parts. `RunContext` documents each member. */
+  /**
+   * Builds the context for the job's worker, or for one of its parts (child jobs). See `RunContext` for each member.
+   */
   #createContext(attempt: number, request: JobRequest, part: number = wholeJob): Context {
     const signal = AbortSignal.any([this.signal, this.cancellation.createInterruption(part, request.worker)])
     const { ports, proxmox, record, stored } = this.scope
@@ -203,15 +228,15 @@ export class Run {
       card: this.card,
       ports,
       unverifiedParts: this.#unverifiedParts,
-      takeTaskWarnings: (n: number) => this.tasks.takeWarnings(`${n}/`),
-      contextFor: (job: JobRequest, n?: number) => this.#createContext(attempt, job, n),
+      takeTaskWarnings: (partNumber: number) => this.tasks.takeWarnings(`${partNumber}/`),
+      contextFor: (job: JobRequest, partNumber?: number) => this.#createContext(attempt, job, partNumber),
     }
 
     return {
       payload: request.payload,
       job: this.describeJob(attempt),
       proxmox: proxmox(),
-      // Any use of these two throws, unless the worker declares that it needs them.
+      // Using `root` or `access` throws unless the worker has declared that it needs them.
       root: grantRoot(request, { ...this.scope, ports: clusterPorts }),
       access: grantAccess(request, this.scope),
       runStep: (step, work, iteration) =>
@@ -228,14 +253,16 @@ export class Run {
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
       readStopRequest: () => this.#readStopRequest(),
-      // A name such as `vmid:105` is reserved under the first job's id, so that a person's retry may use it too.
+      // Reserve a name such as `vmid:105` under the original job's ID, so that a manual retry of the job can use it
+      // too.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
       inStorageTurn: (turn, work) => inStorageTurn(this.scope, turn, work),
       pollUntil: (read, { intervalMs, timeoutMs, outlastsCancel }) => {
-        const times = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
-        // A cancelled job gives up after two minutes of failed reads, so that a dead node does not keep its locks held.
+        const timing = { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }
+        // If the job is cancelled, give up after two minutes of failed reads, so that it doesn't hold its locks while
+        // waiting for a dead node.
         const limitedRead = this.cancellation.limitSilence(read, ports.steadyNow)
-        return waitFor(limitedRead, times, { signal: outlastsCancel ? this.signal : signal, now: ports.steadyNow })
+        return waitFor(limitedRead, timing, { signal: outlastsCancel ? this.signal : signal, now: ports.steadyNow })
       },
       waitForTask: (name, upid) => this.#waitForTask(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
@@ -243,12 +270,14 @@ export class Run {
       runChildren: ({ name }, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       forEachGuest: (vmids, work) => forEachGuest(this.scope, part, vmids, work),
       beginRound: (round) => {
-        // A part counts as one unit of its job, and a single round shows more by its steps.
+        // Only show rounds for the top-level job, where a part counts as one unit of progress. If there is just one
+        // round, its steps are more informative.
         if (part === wholeJob && round.of > 1) this.card.round = round
       },
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: async (name, message, options) => {
-        // The person may paste the command even if the job then fails, so the journal must list it before they see it.
+        // If the message asks the user to paste a command, add it to the journal before posting. The user may run the
+        // command even if the job then fails.
         const asksToPaste = message.state === 'waiting' && message.log !== undefined
         if (asksToPaste) await this.effects.recordManualChange(name, ports.strings[record.language].common.pasteStep)
         await this.card.postInThread(name, message, options)
@@ -267,16 +296,18 @@ export class Run {
     this.card.showStep(step)
   }
 
+  /** Runs `work` and stores its result, or returns the stored result if an earlier run has finished this step. */
   async #runStep<T>(name: string, work: () => Promise<T>, iteration?: number, signal = this.signal): Promise<T> {
     this.#beginStep(name)
     const field = `step:${toStepId(name, iteration)}` as const
     const stored = this.scope.stored.read<{ result: T }>(field)
     if (stored) return stored.result
 
-    // A cancelled worker that has already sent a change goes on, to read back what came of it.
+    // Stop here if the job was cancelled, unless the worker has already sent a change and needs to read back the
+    // result.
     if (!this.cancellation.hasSent(parseStep(name).part)) this.cancellation.throwIfRequested()
     const result = await work()
-    // Interrupted work may return an incomplete result. If that were stored, every later run would trust it.
+    // Don't store the result of interrupted work. It may be incomplete, and every later run would trust it.
     signal.throwIfAborted()
     await this.scope.ports.runs.write(this.record.id, this.scope.token, field, { result })
     return result
@@ -297,15 +328,19 @@ export class Run {
     return this.#runStep(name, () => this.#retries.sendCall(step, apply), iteration)
   }
 
-  /** Proxmox reuses VMIDs. If guest 100 was deleted and recreated since the plan, `send` throws instead of changing it. */
+  /**
+   * Wraps an effect so that its `send` first checks that the guest is still the one in the plan. Proxmox reuses VMIDs,
+   * so if guest 100 has been deleted and recreated since then, `send` throws instead of changing the new guest.
+   */
   #withGuestCheck<E extends TaskEffect | ChangeEffect>(effect: E): E {
     const isPlanFresh = !this.scope.hasBegun && performance.now() - this.#openedAtMs < planFreshMs
     if (isPlanFresh) return effect
 
-    const seen = guestsOfJob(this.record, this.scope.worker)
-    const vmids = seen.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
+    const plannedGuests = guestsOfJob(this.record, this.scope.worker)
+    // Only check the guest that this effect targets. Its ID can be a plain VMID or have a prefix, as in `vm:100`.
+    const vmids = plannedGuests.vmids.filter((vmid) => String(vmid) === effect.id?.replace(/^(?:vm|ct):/, ''))
     const send = async (): Promise<unknown> => {
-      await requireSameGuests(this.scope.proxmox(), { ...seen, vmids })
+      await requireSameGuests(this.scope.proxmox(), { ...plannedGuests, vmids })
       return effect.send()
     }
     return { ...effect, send }
@@ -327,12 +362,14 @@ export class Run {
     await this.scope.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
   }
 
+  /** Returns the code from `askToStop` or the user who cancelled, or `undefined` if no stop was requested. */
   async #readStopRequest(): Promise<StopRequest | undefined> {
     if (this.#stopCode !== undefined) return { code: this.#stopCode }
     const by = await this.scope.ports.runs.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }
   }
 
+  /** Returns the warning for a job that completed although a user had asked to cancel it. */
   async #describeLateCancel(): Promise<string> {
     const { runs, strings, nameOf } = this.scope.ports
     const { common } = strings[this.record.language]

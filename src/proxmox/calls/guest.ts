@@ -1,13 +1,15 @@
 /**
- * The Proxmox client's methods for guests: VMs (`qemu` in Proxmox's paths) and containers (`lxc`). Commands get only
- * `guestReads`; workers get `guestWrites` too. Each method makes one call, and hides where the two kinds differ.
+ * The Proxmox client's methods for guests: VMs (`qemu` in API paths) and containers (`lxc`). Commands only get
+ * `guestReads`, while workers also get `guestWrites`. Each method makes one API call and hides the differences between
+ * VMs and containers.
  *
- * Properties spell the path: `guestAt(api(), guest).snapshot.$(name).$delete()` sends
- * `DELETE /nodes/NODE/KIND/VMID/snapshot/NAME`. The helper around a call says what comes back:
- * - `read` and `parseWritten`: the answer, validated by a schema. An invalid answer to a write throws `OutcomeUnknown`,
- *   since the change may have been made and must not be sent again blindly.
- * - `send`: nothing, as Proxmox has made the change at once.
- * - `startTask`: the id (UPID) of a task that can still fail. Starting a running VM is accepted, and its task fails.
+ * The chain of properties forms the API path. For example, `guestAt(api(), guest).snapshot.$(name).$delete()` sends
+ * `DELETE /nodes/NODE/KIND/VMID/snapshot/NAME`. The helper that wraps a call determines what it returns:
+ * - `read` and `parseWritten` return the response, validated against a schema. An invalid response to a write throws
+ *   `OutcomeUnknown`, because the change may have been made and must not be resent blindly.
+ * - `send` returns nothing. Proxmox has made the change by the time it responds.
+ * - `startTask` returns the ID (UPID) of a task, which can still fail. For example, Proxmox accepts a request to start
+ *   a running VM, and the task then fails.
  */
 import { z } from 'zod'
 import { PveError } from '../errors/errors.ts'
@@ -30,48 +32,53 @@ import { type Api, type Client, guestAt, parseWritten, send, startTask } from '.
 
 const AgentInfoReply = z.object({ result: z.object({}) })
 
-/** `guestAt` has the type of a VM's paths, which lacks those that only containers have. */
+/** Like `guestAt`, but for the container-only paths, which are missing from the VM types that `guestAt` uses. */
 const containerAt = (api: Api, { node, vmid }: GuestRef) => api.nodes.$(node).lxc.$(vmid)
 
 export const guestReads = ({ api, read }: Client) => ({
-  /** The VMs or containers of one node. A new guest has its name here at once, while the cluster's list lags. */
+  /** Lists a node's VMs or containers. A new guest's name appears here immediately, unlike in the cluster-wide list. */
   nodeGuests: (node: string, kind: GuestRef['kind'], options?: CallOptions) =>
     read(NodeGuestsReply, api(options).nodes.$(node)[kind].$get()),
-  /** Like `nodeGuests`, plus QEMU's state, such as `paused`. With `full` the node asks each VM, waiting up to 3 s. */
+  /** Like `nodeGuests`, plus each VM's QEMU state, such as `paused`. The node queries each VM, waiting up to 3 s. */
   nodeVmStates: (node: string, options?: CallOptions) =>
     read(NodeVmStatesReply, api(options).nodes.$(node).qemu.$get({ full: true })),
   guestConfig: (guest: GuestRef, options?: CallOptions) =>
     read(GuestConfigReply, guestAt(api(options), guest).config.$get()),
   guestState: (guest: GuestRef, options?: CallOptions) =>
     read(GuestStateReply, guestAt(api(options), guest).status.current.$get()),
-  /** The settings that take effect with the next start. */
+  /** Returns the configuration changes that only take effect on the guest's next start. */
   pendingChanges: (guest: GuestRef, options?: CallOptions) =>
     read(PendingReply, guestAt(api(options), guest).pending.$get()),
-  /** Oldest first. */
+  /** Lists the guest's snapshots, oldest first. */
   snapshots: (guest: GuestRef, options?: CallOptions) =>
     read(SnapshotsReply, guestAt(api(options), guest).snapshot.$get()),
   snapshotConfig: (guest: GuestRef, name: string, options?: CallOptions) =>
     read(GuestConfigReply, guestAt(api(options), guest).snapshot.$(name).config.$get()),
-  /** Whether the storages of all its disks support snapshots. */
+  /** Returns whether all of the guest's disks are on storages that support snapshots. */
   canSnapshot: (guest: GuestRef, options?: CallOptions) =>
     read(FeatureReply, guestAt(api(options), guest).feature.$get({ feature: 'snapshot' })),
-  /** A VM is asked through its guest agent. If the agent is not running, Proxmox refuses after 3 s. */
+  /** Returns the guest's IP addresses. For a VM this needs a running guest agent, and otherwise fails after 3 s. */
   guestAddresses: (guest: GuestRef, options?: CallOptions) =>
     guest.kind === 'lxc'
       ? read(ContainerAddressesReply, containerAt(api(options), guest).interfaces.$get())
       : read(AgentAddressesReply, guestAt(api(options), guest).agent['network-get-interfaces'].$get()),
   /**
-   * Lets the watcher check that the guest agent of a VM answers, and otherwise fails after 3 s. It asks for `info`, because
-   * `ping` is a POST and would count as a change. Before Proxmox VE 9 this needs `VM.Monitor`.
+   * Checks that a VM's guest agent responds, and fails after 3 s if it doesn't. Used by the cluster watcher. We request
+   * `info` because `ping` is a POST and would count as a write. Before Proxmox VE 9, this needs the `VM.Monitor`
+   * privilege.
    */
   pingAgent: (guest: GuestRef, options?: CallOptions) =>
     read(AgentInfoReply, guestAt(api(options), guest).agent.info.$get()),
-  /** The lowest free VMID, or whether the given one is free. Proxmox reserves nothing, so two callers can get the same. */
+  /**
+   * Returns the lowest free VMID or, if `vmid` is given, whether that one is free. Proxmox doesn't reserve the VMID, so
+   * two callers can get the same one.
+   */
   async nextId(vmid?: number, options?: CallOptions): Promise<{ vmid: number; free: boolean }> {
     try {
       return { vmid: await read(NextIdReply, api(options).cluster.nextid.$get({ vmid })), free: true }
     } catch (error) {
-      // Proxmox reports a VMID that is in use as an invalid parameter. Any other failure says nothing about the VMID.
+      // Proxmox reports a VMID that is in use as an invalid parameter. Rethrow other errors, which say nothing about
+      // the VMID.
       const isTaken = error instanceof PveError && /already exists/.test(error.fields.vmid ?? '')
       if (vmid !== undefined && isTaken) return { vmid, free: false }
       throw error
@@ -92,7 +99,7 @@ export const guestWrites = ({ api }: Client) => ({
     startTask(guestAt(api(options), guest).migrate.$post(params)),
   updateGuest: (guest: GuestRef, params: Params, options?: CallOptions) =>
     send(guestAt(api(options), guest).config.$put(params)),
-  /** Returns a UPID, or null for a VM before Proxmox VE 8, which resizes without a task. */
+  /** Returns the resize task's UPID, or `null` for a VM before Proxmox VE 8, which resizes without a task. */
   resizeDisk: (guest: GuestRef, params: Params, options?: CallOptions) =>
     parseWritten(UpidReply.nullish(), guestAt(api(options), guest).resize.$put(params)),
   moveDisk: (guest: GuestRef, disk: string, params: Params, options?: CallOptions) =>
@@ -101,12 +108,12 @@ export const guestWrites = ({ api }: Client) => ({
         ? containerAt(api(options), guest).move_volume.$post({ volume: disk, ...params })
         : guestAt(api(options), guest).move_disk.$post({ disk, ...params }),
     ),
-  /** Returns a UPID, or null for a container: Proxmox starts a task for it too, but does not return the id. */
+  /** Returns the task's UPID, or `null` for a container, where Proxmox starts a task but doesn't return its ID. */
   convertToTemplate: (guest: GuestRef, options?: CallOptions) =>
     parseWritten(UpidReply.nullish(), guestAt(api(options), guest).template.$post()),
   createSnapshot: (guest: GuestRef, params: Params, options?: CallOptions) =>
     startTask(guestAt(api(options), guest).snapshot.$post(params)),
-  /** Replaces the whole description, in which Quorum keeps the expiry date of a temporary snapshot. */
+  /** Replaces the snapshot's entire description, which is where Quorum stores a temporary snapshot's expiry date. */
   describeSnapshot: (guest: GuestRef, name: string, description: string, options?: CallOptions) =>
     send(guestAt(api(options), guest).snapshot.$(name).config.$put({ description })),
   rollBack: (guest: GuestRef, name: string, params: Params, options?: CallOptions) =>

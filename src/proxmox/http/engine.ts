@@ -1,12 +1,14 @@
 /**
- * The HTTP layer of the Proxmox client, behind the typed proxy of the package proxmox-api. That package's own engine
- * retries writes, cannot verify private certificates, and has no failover and no timeout for the body.
+ * The HTTP layer of the Proxmox client, used by the typed proxy of the `proxmox-api` package. It replaces that
+ * package's default engine, which retries writes, can't verify private certificates, and has no failover and no timeout
+ * for the response body.
  *
- * A call is encoded, gets a deadline and a session (a token or a login ticket), goes to transport.ts, which chooses
- * the node, and has its response parsed. A heavy read, which can block an API worker of its node, is queued first.
+ * For each call, we encode the parameters, start a deadline, get a session (an API token or a login ticket), send the
+ * request through transport.ts, which picks the node, and parse the response. A "heavy read", which can block one of
+ * the node's API workers, goes through a queue first.
  *
- * A write must never take effect twice, so a call is retried at most once, and only if the response proves that nothing
- * happened: 401 for a ticket that has become invalid, or 596 from a node that could not forward the call.
+ * A write must never take effect twice. So we retry a call at most once, and only if the response proves that nothing
+ * happened: 401 for a ticket that is no longer valid, or 596 from a node that couldn't forward the call.
  */
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
@@ -28,7 +30,10 @@ import { createTransport, type OutgoingRequest, type Transport } from './transpo
 export interface EngineOptions {
   cluster: string
   endpoints: Endpoints
-  /** The read-only client sets `running`: it has no write of its own to see, so it may join any heavy read under way. */
+  /**
+   * Overrides when callers may share one heavy read. The read-only client sets `running`, which joins a read that is
+   * already in flight. That is safe because it has no writes of its own that the response must reflect.
+   */
   sharing?: Sharing | undefined
   auth: Auth
   tls: TlsTrust
@@ -42,14 +47,17 @@ export type RequestOptions = CallOptions & Preference
 
 interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'isHeavy' | 'repeatable'> {
   call: Call
-  /** The escaped path, with /api2/json. */
+  /** The escaped path, including the `/api2/json` prefix. */
   url: string
   /** The URL-encoded parameters. */
   form: string
 }
 
 const apiPath = '/api2/json'
-/** For a moment after a join, other nodes do not trust the new node's certificate, and cannot forward calls to it. */
+/**
+ * How long to wait before retrying a call that a node couldn't forward. This happens briefly after a node joins the
+ * cluster, until the other nodes trust its certificate.
+ */
 const forwardRetryMs = 1_000
 
 export class Engine {
@@ -67,14 +75,14 @@ export class Engine {
     return this.#credentials.identity
   }
 
-  /** The engine for one call of `proxmoxApi()`. Its promises resolve to `ApiReply` instead of the data alone. */
+  /** Returns an engine for `proxmoxApi()` that uses `options`. Calls resolve to an `ApiReply`, not just its data. */
   with(options: RequestOptions = {}): ApiRequestable {
     return {
       doRequest: async (method, path, template, params) => this.#request(method, { path, template }, params, options),
     }
   }
 
-  /** Opens the WebSocket of a node's terminal. */
+  /** Opens a WebSocket to a node's terminal. */
   async openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket> {
     const session = await this.#credentials.session()
     return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'), signal)
@@ -84,7 +92,10 @@ export class Engine {
     return this.#transport.close()
   }
 
-  /** @param template the path with placeholders for its ids, by which time-limits.ts lists the slow calls */
+  /**
+   * Encodes a call, picks its timeout, and sends it either directly or through the queue for heavy reads.
+   * @param template the path with placeholders instead of IDs, used to look up slow calls in time-limits.ts
+   */
   async #request(
     method: string,
     { path, template }: { path: string; template: string },
@@ -98,10 +109,11 @@ export class Engine {
       call,
       url: escapePath(path, template),
       form: encodeParams(params),
-      // The transport gives a slow call's whole time to one node, and does not count a timeout against that node.
+      // For a slow call, the transport gives one node the whole timeout, and doesn't treat a timeout as a failure of
+      // that node.
       isSlow: slowCall !== undefined,
       isHeavy: slowCall?.sharing !== undefined,
-      // The transport may resend a repeatable call to another node when its answer is lost.
+      // The transport may resend a repeatable call to another node if the response is lost.
       repeatable: call.method === 'GET',
     }
 
@@ -112,7 +124,10 @@ export class Engine {
     return this.#sendWithin(limitMs, encodedCall, options)
   }
 
-  /** Several callers may share one read, so a caller's signal and timeout end only its own wait, never the request. */
+  /**
+   * Sends a heavy read through its node's queue. Several callers may share one request, so a caller's signal and
+   * timeout only end that caller's wait and never abort the request.
+   */
   async #queueHeavyRead(
     encodedCall: EncodedCall,
     limitMs: number,
@@ -121,6 +136,7 @@ export class Engine {
   ): Promise<ApiReply> {
     const { cluster, endpoints } = this.#options
     const { call, url, form } = encodedCall
+    // The path has the form `/nodes/NODE/…`.
     const [, , node = ''] = call.path.split('/')
     const send = (): Promise<ApiReply> => this.#sendWithin(Math.max(limitMs, timeoutMs ?? 0), encodedCall, preference)
     const read = { client: this, url: `${url}?${form}`, send }
@@ -139,14 +155,15 @@ export class Engine {
     }
   }
 
-  /** One deadline covers the login, the request and its retry. */
+  /** Sends a call and parses the response. A single deadline covers the login, the request and its retry. */
   async #sendWithin(limitMs: number, encodedCall: EncodedCall, options: RequestOptions): Promise<ApiReply> {
     const { call } = encodedCall
     const deadline = this.#startDeadline(limitMs, call, options)
     const send = async (session: Session): Promise<HttpResponse> => {
       const request = buildRequest(encodedCall, session.headers(call.method))
       const response = await this.#transport.send(request, deadline, options)
-      // quorum-check.ts needs to know who answered, because a node without quorum has a stale view of the cluster.
+      // Report which endpoint responded. quorum-check.ts needs this, because a node without quorum has a stale view of
+      // the cluster.
       options.onAnswer?.(response.endpoint)
       return response
     }
@@ -155,7 +172,8 @@ export class Engine {
       const session = await this.#awaitSession(call, deadline)
       let response = await send(session)
 
-      // Tickets become invalid when the cluster's key changes. `discard` is true only if a new login could help.
+      // Log in again after a 401, since tickets become invalid when the cluster's key changes. `discard` only returns
+      // true if a new login could help.
       if (response.status === 401 && this.#credentials.discard(session)) {
         response = await send(await this.#awaitSession(call, deadline))
       } else if (wasNotForwarded(call, response) && deadline.remainingMs() > forwardRetryMs) {
@@ -172,13 +190,13 @@ export class Engine {
     try {
       return readAnswer(call, response, (text) => this.#credentials.redact(text))
     } catch (error) {
-      // A write with status 200 and an unreadable body may have taken effect, so its job must not send it again.
+      // A write that returned 200 with an unreadable body may have taken effect, so tell the job not to resend it.
       if (call.method !== 'GET' && error instanceof BadReply) throw new OutcomeUnknown(call, response.endpoint, error)
       throw error
     }
   }
 
-  /** A caller's own `timeoutMs` is exact. Any other limit grows while the cluster answers slowly. */
+  /** Starts a call's deadline. An explicit `timeoutMs` is exact, while `limitMs` is extended if the cluster is slow. */
   #startDeadline(limitMs: number, { path }: Call, options: RequestOptions = {}): Deadline {
     if (options.timeoutMs !== undefined) return startDeadline(options.timeoutMs, options.signal)
 
@@ -186,7 +204,7 @@ export class Engine {
     return startDeadline(limitMs, options.signal, endpoints.pace.stretch('call', endpoints.subjectOf(path, options)))
   }
 
-  /** Calls share one login, so a call's deadline ends only that call's wait, and the login goes on. */
+  /** Waits for a session. Calls share one login, so the login continues even if this call's deadline expires. */
   async #awaitSession(call: Call, deadline: Deadline): Promise<Session> {
     try {
       return await deadline.race(this.#credentials.session())
@@ -204,27 +222,31 @@ export class Engine {
       form: encodeParams(params),
       isSlow: false,
       isHeavy: false,
-      // A login changes nothing, although it is a POST.
+      // A login is a POST, but it changes nothing and is safe to resend.
       repeatable: true,
     }
 
     const deadline = this.#startDeadline(this.#options.readTimeoutMs, call)
     try {
-      const answer = await this.#transport.send(buildRequest(encodedCall, {}), deadline)
-      return readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
+      const response = await this.#transport.send(buildRequest(encodedCall, {}), deadline)
+      return readAnswer(call, response, (text) => removeSecrets(text, [params.password]))
     } finally {
       deadline.end()
     }
   }
 }
 
-/** The signal also aborts when the caller cancels, which must not be reported as an unreachable cluster. */
+/**
+ * Returns whether the deadline expired. Its signal also aborts when the caller cancels, which must not be reported as
+ * an unreachable cluster.
+ */
 const hasTimedOut = (deadline: Deadline): boolean => deadline.signal.aborted && !deadline.isCancelled
 
 function buildRequest({ call, form, ...encoded }: EncodedCall, authHeaders: Record<string, string>): OutgoingRequest {
   const request: OutgoingRequest = { ...call, ...encoded, headers: { accept: 'application/json', ...authHeaders } }
 
-  // Proxmox refuses a body with DELETE (501) and chunked bodies. For a string, undici sends a Content-Length.
+  // Only POST and PUT get a body, because Proxmox rejects a DELETE with a body (501). It also rejects chunked bodies,
+  // so we pass a string, for which undici sends a `Content-Length`.
   const takesBody = call.method === 'POST' || call.method === 'PUT'
   if (takesBody) {
     request.headers['content-type'] = 'application/x-www-form-urlencoded'

@@ -1,15 +1,16 @@
 /**
  * Polls Proxmox for the state of the tasks that jobs are waiting for.
  *
- * A long operation, such as a migration, runs as a task with an id (UPID), and Proxmox must be asked whether it has
- * ended. If each job asked for itself, a hundred jobs would send a hundred requests a second. Instead jobs put their
- * UPIDs on a shared `TaskBoard`, and one process, which holds a lease, polls for all of them and publishes the states.
+ * The only way to learn that a task such as a migration has finished is to poll. If each job did that itself, a hundred
+ * jobs would send a hundred requests per second. Instead, jobs add their task IDs (UPIDs) to a shared `TaskBoard`, and
+ * the one process that holds the lease polls for all of them and publishes the states.
  *
- * A round begins each second. It reads the board, the task list of each node with running tasks, then one task's own
- * status and two logs, taking turns. So Proxmox gets at most nodes + 3 requests a second, however many tasks there are.
+ * A polling round starts every second. It reads the board and the task list of each node with running tasks, then the
+ * status of one task and the logs of two, rotating through the tasks. So Proxmox gets at most (nodes + 3) requests per
+ * second, however many tasks there are.
  *
- * The poller only reads and keeps nothing durable. If its process dies, another one takes the lease within about 5 s
- * and rebuilds the states from the board and from Proxmox.
+ * The poller only reads from Proxmox and keeps no durable state of its own. If its process dies, another process
+ * acquires the lease within about 5 s and rebuilds the states from the board and from Proxmox.
  */
 import { maxHistoryTasks } from '../calls/recent-tasks.ts'
 import { PveError } from '../errors/errors.ts'
@@ -22,58 +23,71 @@ export type { TaskState }
 
 export interface TrackedTask {
   upid: Upid
-  /** Its card shows log and progress, so these must be read. */
+  /** Whether to fetch the task's log, because the job's card shows its log and progress. */
   wantsLog: boolean
 }
 
-/** The tasks that jobs in all processes wait for, and their states. One process at a time polls them for all. */
+/** The tasks that jobs in any process are waiting for, with their states. One process at a time polls them all. */
 export interface TaskBoard {
-  /** Acquires or renews the right to poll. False if another process has it. */
+  /** Acquires or renews the exclusive right to poll. Returns `false` if another process holds it. */
   acquireLease(ttlMs: number): Promise<boolean>
   tracked(): Promise<TrackedTask[]>
-  /** Called after every change of a task, and every few seconds in case the stored state was lost. */
+  /**
+   * Publishes a task's state. Called after every change, and again every few seconds in case the stored state was lost.
+   */
   publish(upid: Upid, state: TaskState): Promise<void>
-  /** Calls back soon after any process added a task. Returns the function that unsubscribes. */
+  /** Registers a callback that runs shortly after any process adds a task. Returns a function that unsubscribes. */
   onTracked(callback: () => void): () => void
 }
 
 export interface PollerClock {
-  /** Milliseconds. */
+  /** Returns the current time in milliseconds. */
   now(): number
-  /** Resolves early, without an error, when the signal aborts. */
+  /** Waits for `ms`. If the signal aborts, resolves early instead of throwing. */
   wait(ms: number, signal: AbortSignal): Promise<void>
 }
 
 export interface TaskPollerOptions {
-  /** Wraps each round, to report rounds that keep failing or hang. By default, failures are ignored. */
+  /** Wraps each round, so that rounds that keep failing or hang can be reported. By default, failures are ignored. */
   supervise?(round: () => Promise<void>): Promise<unknown>
   proxmox: Pick<Proxmox, 'tasks' | 'task' | 'taskLog'>
   board: TaskBoard
   clock: PollerClock
-  /** For tests on a fast simulator: rounds per second. Time limits stay. @default 1 */
+  /** Rounds per second, for tests against a fast simulator. Doesn't affect timeouts. Defaults to 1. */
   tempo?: number | undefined
-  /** A further pause after a round without any task, set by a worker process that is alone. A new task ends it. @default 0 */
+  /**
+   * An extra pause after a round with no tasks, set if this is the only worker process. A new task ends the pause
+   * early. Defaults to 0.
+   */
   restMs?: number | undefined
 }
 
 const roundMs = 1_000
 const logsPerRound = 2
-/** A node's list may show an ended task as running for some seconds. The task's own status is never stale. */
+/**
+ * How many tasks have their status fetched individually in each round. A node's task list can show a finished task as
+ * running for several seconds, whereas the individual status is never stale.
+ */
 const statusesPerRound = 1
 const logPageLines = 500
-/** After a crash, another process starts to poll after this time. */
+/** How long the lease lasts without renewal. After a crash, another process takes over after this time. */
 const leaseMs = 5 * roundMs
-/** An unchanged state is published again only after this time. */
+/** How long to wait before publishing an unchanged state again. */
 const republishAfterMs = 3_000
+/** Matches Proxmox's errors for a UPID that the node doesn't know or can't parse. */
 const noSuchTask = /no such task|unable to parse/
-/** A node lists running tasks first, then the last ended ones. Tasks that nobody waits for are in the list too. */
+/**
+ * How many rows to request beyond the number of our tasks. A node lists running tasks first, then the most recently
+ * finished ones, and includes tasks that no job is waiting for.
+ */
 const extraListRows = 50
 
 export class TaskPoller {
   readonly #options: TaskPollerOptions
   readonly #tasks = new Map<Upid, FollowedTask>()
+  /** The last published state of each task as JSON, and when it was published. */
   readonly #published = new Map<Upid, { text: string; atMs: number }>()
-  /** Nodes whose list has not arrived yet. They are skipped, so that requests do not pile up on a hung node. */
+  /** Nodes with a task list request in flight. We skip them so that requests don't pile up on a hung node. */
   readonly #busyNodes = new Set<string>()
   readonly #statusTurns = new Turns<FollowedTask>()
   readonly #logTurns = new Turns<FollowedTask>()
@@ -90,7 +104,7 @@ export class TaskPoller {
     this.#running = { stop, ended: this.#runRounds(stop.signal) }
   }
 
-  /** Begins no further round. Answers that are still under way are published. */
+  /** Stops starting new rounds. Responses to requests that are still in flight are still published. */
   async stop(): Promise<void> {
     const running = this.#running
     this.#running = undefined
@@ -102,7 +116,10 @@ export class TaskPoller {
     while (!stop.aborted) await this.#startRoundAndPause(stop)
   }
 
-  /** Resolves when the next round is due, even if this one is unfinished: a slow node must not delay the others. */
+  /**
+   * Starts a round and resolves when the next one is due. It doesn't wait for the round to finish, because a slow node
+   * must not delay polling the others.
+   */
   async #startRoundAndPause(stop: AbortSignal): Promise<void> {
     const { board, clock, tempo = 1, restMs = 0, supervise = (round) => round().catch(() => {}) } = this.#options
     const pause = new AbortController()
@@ -117,7 +134,8 @@ export class TaskPoller {
     const interval = clock.wait(roundMs / tempo, pause.signal)
     const outcome = await Promise.race([round, interval.then(() => 'unfinished' as const)])
 
-    // After a round without requests, a new task can be polled at once without exceeding the rate limit.
+    // If the round sent no requests, let a new task end the pause. We can poll it immediately without exceeding the
+    // rate limit.
     if (outcome === 'idle') unsubscribers.push(board.onTracked(endPause))
     await interval
 
@@ -128,26 +146,33 @@ export class TaskPoller {
     for (const unsubscribe of unsubscribers) unsubscribe()
   }
 
-  /** Polls once and publishes the answers. `waitHalfRound` spreads the requests, so that they come in no burst. */
+  /**
+   * Polls once and publishes the results. Returns `idle` if no request was sent to Proxmox.
+   * @param waitHalfRound awaited between the two halves of the round, so that the requests don't all go out in one
+   *   burst
+   */
   async round(waitHalfRound = async (): Promise<void> => {}): Promise<'idle' | 'polled'> {
-    // While Redis is down, rounds would pile up and then all send their requests at once.
+    // Skip the round if an earlier one is still waiting for Redis. During an outage, rounds would otherwise pile up and
+    // then all send their requests at the same time.
     if (this.#isReadingBoard) return 'idle'
     await this.#readBoard()
     if (this.#tasks.size === 0) return 'idle'
 
-    // An ended task is published again, since its job would wait forever if Redis had lost the state.
-    const ended = this.#filterTasks((task) => !task.isRunning).map((task) => this.#publish(task))
-    const lists = this.#readLists()
-    const firstHalf = Promise.all([...ended, ...lists])
-    firstHalf.catch(() => {}) // It is awaited below. Until then a failure would be an unhandled rejection.
+    // Republish finished tasks, because a job would wait forever if Redis had lost its task's final state.
+    const republished = this.#filterTasks((task) => !task.isRunning).map((task) => this.#publish(task))
+    const listReads = this.#readLists()
+    const firstHalf = Promise.all([...republished, ...listReads])
+    firstHalf.catch(() => {}) // Prevents an unhandled rejection until this is awaited below.
 
     await waitHalfRound()
     const secondHalf = [...this.#readStatuses(), ...this.#readLogs()]
     await Promise.all([firstHalf, ...secondHalf])
-    return lists.length + secondHalf.length === 0 ? 'idle' : 'polled'
+    return listReads.length + secondHalf.length === 0 ? 'idle' : 'polled'
   }
 
-  /** Updates the tasks to follow: none if another process polls. */
+  /**
+   * Acquires or renews the lease and syncs our tasks with the board. Clears them if another process holds the lease.
+   */
   async #readBoard(): Promise<void> {
     const { board } = this.#options
     this.#isReadingBoard = true
@@ -160,6 +185,7 @@ export class TaskPoller {
     }
   }
 
+  /** Adds the board's new tasks and drops those it no longer lists, unless their final log is still unread. */
   #syncTracked(tracked: readonly TrackedTask[]): void {
     const trackedUpids = new Set(tracked.map(({ upid }) => upid))
     for (const [upid, task] of this.#tasks) {
@@ -169,7 +195,7 @@ export class TaskPoller {
       this.#published.delete(upid)
     }
     for (const { upid, wantsLog } of tracked) {
-      // A malformed id in Redis would throw below, and so stop the polling of all tasks.
+      // Skip malformed IDs from Redis. They would throw below and stop the polling of all tasks.
       if (!isUpid(upid)) continue
       const task = this.#tasks.get(upid) ?? new FollowedTask(upid)
       task.wantsLog = wantsLog
@@ -183,12 +209,13 @@ export class TaskPoller {
   }
 
   async #readList(node: string): Promise<void> {
-    // Only the list has the end time of a task that was seen to end by its own status.
+    // Include finished tasks that have no end time yet. The individual status doesn't have it, only the task list does.
     const tasks = this.#filterTasks((task) => task.parsed.node === node && (task.isRunning || !task.hasEndtime))
     const since = Math.min(...tasks.map((task) => task.parsed.starttime))
     this.#busyNodes.add(node)
     try {
-      // Many short tasks, such as consoles, can push an ended one off the first page.
+      // Request a longer list if a task was missing last time. Many short tasks, such as consoles, can push a finished
+      // task off the first page.
       const limit = tasks.some((task) => task.isUnlisted) ? maxHistoryTasks : tasks.length + extraListRows
       const filter = { source: 'all', since, limit } as const
       const list = await this.#options.proxmox.tasks(node, filter, { wait: 'routine' })
@@ -199,7 +226,8 @@ export class TaskPoller {
         else task.isUnlisted = true
       }
     } catch {
-      // The jobs go on waiting. Until the node's list answers again, their tasks get no turn for a status or a log.
+      // The jobs keep waiting. We skip the status and log requests for these tasks until the node's list responds
+      // again.
       for (const task of tasks) task.markUnreachable(this.#options.clock.now())
     } finally {
       this.#busyNodes.delete(node)
@@ -218,7 +246,8 @@ export class TaskPoller {
     try {
       task.update(await this.#options.proxmox.task(task.state.upid, { wait: 'routine' }))
     } catch (error) {
-      // A vanished task ends its job's wait with the error `task-vanished`. If it counted as unreachable, the wait would go on.
+      // If the node doesn't know the task, mark it as vanished, which fails the job's wait with `task-vanished`.
+      // Marking it as unreachable would leave the job waiting.
       if (error instanceof PveError && noSuchTask.test(error.fields.upid ?? '')) task.markVanished()
       else task.markUnreachable(this.#options.clock.now())
     }
@@ -232,25 +261,27 @@ export class TaskPoller {
   }
 
   async #readLog(task: FollowedTask): Promise<void> {
-    // The task may end during the request. The page then lacks the last lines, and the log must be read once more.
+    // Remember whether the task was running before the request. If it finishes in the meantime, the page may be missing
+    // the last lines, and we have to fetch the log once more.
     const wasRunning = task.isRunning
     const start = task.nextLogStart
     try {
       const page = { start, limit: logPageLines }
       task.addLog(await this.#options.proxmox.taskLog(task.state.upid, page, { wait: 'routine' }), start, wasRunning)
     } catch {
-      // A missing log fails no job. It is read again only while its task runs.
+      // Don't fail the job over an unreadable log. We only try again while the task is running.
       task.skipLog()
     }
     await this.#publish(task)
   }
 
+  /** Publishes the task's state, unless we no longer follow the task or published the same state recently. */
   async #publish(task: FollowedTask): Promise<void> {
     const { state } = task
     const text = JSON.stringify(state)
     const atMs = this.#options.clock.now()
     const last = this.#published.get(state.upid)
-    // During the request, the job may have stopped waiting, or another process may have taken the lease.
+    // While our request was in flight, the job may have stopped waiting or another process may have acquired the lease.
     const isDropped = this.#tasks.get(state.upid) !== task
     const isDuplicate = last?.text === text && atMs - last.atMs < republishAfterMs
     if (isDropped || isDuplicate) return
@@ -259,7 +290,7 @@ export class TaskPoller {
     try {
       await this.#options.board.publish(state.upid, state)
     } catch (error) {
-      this.#published.delete(state.upid) // The next round must not skip this state as a duplicate.
+      this.#published.delete(state.upid) // So that the next round doesn't skip this state as a duplicate.
       throw error
     }
   }

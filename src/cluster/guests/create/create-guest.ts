@@ -1,12 +1,12 @@
 /**
- * Creates or restores a guest exactly once, for the workers of `vm create`, `ct create` and `backup restore`.
+ * Creates or restores a guest exactly once. Used by the workers for `vm create`, `ct create` and `backup restore`.
  *
- * 1. `choose` picks a free VMID. Proxmox cannot reserve one, so jobs keep each other away by a claim in Redis.
- * 2. `create` starts the Proxmox task, waits for it, and checks that the resulting guest is this job's.
- * 3. If another client, such as the web interface, took the VMID first, both steps run again: `choose#2`, `create#2`.
+ * 1. The `choose` step picks a free VMID. Proxmox can't reserve VMIDs, so our jobs claim them in Redis.
+ * 2. The `create` step starts the Proxmox task, waits for it, and checks that the resulting guest belongs to this job.
+ * 3. If another client, such as the web interface, took the VMID first, both steps repeat as `choose#2` and `create#2`.
  *
- * After a crash the job keeps its stored VMID and finds its task again. If Redis has lost the steps too, `choose` finds
- * the guest by the job's id in its description (own-guest.ts), so that no second guest is created.
+ * After a crash, the job reuses its stored VMID and finds its task again. If Redis has lost the steps too, `choose`
+ * finds the guest by the job ID in its description (see own-guest.ts), so that we don't create a second guest.
  */
 import { UserError } from '../../../core/errors.ts'
 import { defineStep, type StoredSteps } from '../../../core/steps.ts'
@@ -21,9 +21,13 @@ export type ChosenGuest = Pick<GuestRef, 'vmid' | 'node'>
 type ChooseContext = WithSteps<'choose', NewGuestPayload>
 
 const chooseGuest = defineStep('choose').returning<ChosenGuest>()
+/** How many VMIDs a job tries before it gives up. */
 const maxAttempts = 20
 
-/** @throws UserError `vmid-taken`, or why Proxmox could not create the guest */
+/**
+ * Creates a guest, or restores one from a backup, under the requested VMID or a free one.
+ * @throws UserError `vmid-taken`, or the reason why Proxmox couldn't create the guest
+ */
 export function createGuest(
   context: WithSteps<'choose' | 'create', NewGuestPayload>,
   { kind, action, params }: { kind: GuestRef['kind']; action: 'create' | 'restore'; params: Params },
@@ -38,7 +42,7 @@ export function createGuest(
       node,
       types: [type],
       id: String(vmid),
-      // After a crash, a task with this type and VMID may be another job's, and must not be adopted.
+      // After a crash, only resume a matching task if it can be ours. Another job may have used the same type and VMID.
       isOurs: (task: { running: boolean }) => mayBeOwnTask(context, guest, task),
       send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
     }
@@ -47,7 +51,8 @@ export function createGuest(
     return guest
   }
 
-  // Only a few jobs may use a storage at once. The limit depends on whether a job copies data or only allocates disks.
+  // Wait for a turn, because only a few jobs may use a storage at the same time. The limit depends on whether the job
+  // copies data or only allocates empty disks.
   const hasEmptyDisks = type === 'qmcreate' && !String(params.scsi0).includes('import-from=')
   return context.inStorageTurn({ step: 'create', load: hasEmptyDisks ? 'allocates' : 'copies' }, () =>
     retryTakenVmid(context, () => findCreatedGuest(context, type), create),
@@ -55,8 +60,9 @@ export function createGuest(
 }
 
 /**
- * Calls `create` with a free VMID, and again with another each time that a client wins the race. Cloning uses this too.
- * @param findExisting finds the guest that this job began before Redis lost its steps
+ * Chooses a VMID and calls `create` with it. If another client takes the VMID first, retries with a different one,
+ * unless the user asked for that specific VMID. Also used for cloning.
+ * @param findExisting looks for a guest that this job started to create before Redis lost its steps
  */
 export async function retryTakenVmid(
   context: ChooseContext,
@@ -66,19 +72,22 @@ export async function retryTakenVmid(
   const { payload, proxmox, job, runStep, hasFinishedStep, addCardFields } = context
 
   for (let attempt = 1; ; attempt++) {
-    // Skip an attempt that was given up before a crash. Its VMID may be free again, and would get a second guest.
+    // Skip an attempt that was abandoned before a crash. Its VMID may be free again, and we would create a second
+    // guest.
     if (job.mayHaveActed && hasFinishedStep('choose', attempt + 1)) continue
 
     const choose = async () => (await findExisting()) ?? { vmid: await claimVmid(context, attempt), node: payload.node }
     const chosen = await runStep(chooseGuest.forIteration(attempt), choose)
     try {
       const guest = await create(chosen, attempt)
-      // Shown any earlier, the VMID could turn out to be that of somebody else's guest.
+      // Only show the VMID on the card now. Until `create` succeeds, it could turn out to belong to someone else's
+      // guest.
       await addCardFields([{ name: 'VMID', value: String(chosen.vmid) }])
       return guest
     } catch (error) {
       const failure = classifyCreateError(error, chosen.vmid)
-      // If the requester typed the VMID, "it is taken" helps more than Proxmox's message about a lock.
+      // If the user specified the VMID and it is taken, report that instead of Proxmox's less helpful message about a
+      // lock.
       if (failure === 'vmid-contested') await refuseTakenVmid(proxmox, payload.vmid)
 
       const mayChooseAgain = payload.vmid === undefined && attempt < maxAttempts
@@ -87,22 +96,34 @@ export async function retryTakenVmid(
   }
 }
 
+/**
+ * Returns whether creating a guest failed because of its VMID:
+ * - `vmid-taken`: another guest has the VMID.
+ * - `vmid-contested`: Proxmox's message suggests that another client is using the VMID (see `isLostRace`).
+ * - `unrelated`: any other failure, for which a different VMID wouldn't help.
+ */
 export function classifyCreateError(error: unknown, vmid: number): 'vmid-taken' | 'vmid-contested' | 'unrelated' {
   if (!(error instanceof UserError)) return 'unrelated'
-  // A restore task begins only after Proxmox has given it the VMID, so it cannot have lost the race.
+  // A restore task only starts after Proxmox has assigned it the VMID, so it can't have lost a race for it.
   if (String(error.values.type).endsWith('restore')) return 'unrelated'
   if (error.code === 'vmid-taken') return 'vmid-taken'
   return isLostRace(error.raw ?? '', vmid) ? 'vmid-contested' : 'unrelated'
 }
 
-/** Whether this message of Proxmox says that another client has the VMID, or holds its lock while creating a guest. */
+/**
+ * Returns whether a Proxmox error message says that another client has the VMID, or holds its lock while creating a
+ * guest. An example is `unable to create VM 100 - VM is locked`.
+ */
 export function isLostRace(message: string, vmid: number): boolean {
   const { code, values } = explainLine(message) ?? {}
   if (code === 'guest-busy') return Number(values?.vmid) === vmid
   return code === 'vmid-taken' || /unable to (?:create|restore) \w+ \d+ - \w+ is locked/.test(message)
 }
 
-/** Claims the typed VMID, or else a free one. @throws UserError `vmid-taken` if a guest or job has the typed one */
+/**
+ * Claims the VMID that the user specified, or else a free one, and returns it.
+ * @throws UserError `vmid-taken` if the specified VMID belongs to an existing guest or another job
+ */
 async function claimVmid({ payload, proxmox, job, claim }: ChooseContext, attempt: number): Promise<number> {
   if (payload.vmid !== undefined) {
     await refuseTakenVmid(proxmox, payload.vmid)
@@ -112,31 +133,41 @@ async function claimVmid({ payload, proxmox, job, claim }: ChooseContext, attemp
 
   const { vmid: lowestFree } = await proxmox.nextId()
   for (let candidate = lowestFree + computeJitter(job.id, attempt); ; candidate++) {
-    // Proxmox lists a VMID as free until its guest exists, so only the claim keeps two simultaneous jobs apart.
+    // Proxmox reports a VMID as free until its guest exists, so only the claim stops two concurrent jobs from picking
+    // it.
     if (!(await claim(`vmid:${candidate}`))) continue
-    // Only the lowest VMID is known to be free. A higher one may belong to an existing guest.
+    // We only know that the lowest VMID is free. Check any higher one, because it may belong to an existing guest.
     if (candidate === lowestFree || (await proxmox.nextId(candidate)).free) return candidate
   }
 }
 
-/** Other clients take the lowest free VMID. So after a lost race a job searches higher up, each at its own offset. */
+/**
+ * Returns how far above the lowest free VMID to start searching. Other clients take the lowest one, so after losing a
+ * race each job starts at an offset derived from its ID. The range grows with each attempt.
+ */
 function computeJitter(jobId: string, attempt: number): number {
   if (attempt === 1) return 0
   const hash = [...jobId].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, attempt)
   return hash % (attempt * 8)
 }
 
-/** Does nothing if no VMID was typed. @throws UserError `vmid-taken` */
+/**
+ * Checks that the VMID that the user specified is free. Does nothing if `vmid` is undefined.
+ * @throws UserError `vmid-taken`
+ */
 export async function refuseTakenVmid(proxmox: Proxmox, vmid: number | undefined, signal?: AbortSignal): Promise<void> {
   if (vmid === undefined) return
   const { free } = await proxmox.nextId(vmid, signal ? { signal } : {})
   if (!free) throw new UserError('vmid-taken', { vmid })
 }
 
-/** Stands for the lowest free VMID in the shell commands that `--explain` shows. */
+/** A shell expression for the lowest free VMID, used in the equivalent commands that `--explain` shows. */
 export const shellNextVmid = '$(pvesh get /cluster/nextid)'
 
-/** The guest of a job's last attempt, for its leftovers. The VMIDs of earlier attempts belong to somebody else. */
+/**
+ * Returns the guest chosen in the job's last attempt, or `undefined` if there is none. Used to report leftovers. The
+ * VMIDs of earlier attempts are ignored because they belong to someone else.
+ */
 export function findChosenGuest(results: StoredSteps): ChosenGuest | undefined {
   const attempts = results.listIterations('choose')
   return attempts.flatMap((attempt) => results.get(chooseGuest.forIteration(attempt)) ?? []).at(-1)
