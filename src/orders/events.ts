@@ -1,4 +1,7 @@
-/** The events that arrive from a chat (typed lines and clicks), and the services that are needed to answer them. */
+/**
+ * Types for the events that arrive from a chat platform (typed messages and clicks), and for the services that the
+ * dispatcher needs to handle them.
+ */
 
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
 import type { Card, Outbox } from '../core/cards/outbox.ts'
@@ -14,65 +17,76 @@ import type { Services } from '../core/services.ts'
 import type { OwnErrors } from '../syntax/error-message.ts'
 import type { Alerts } from './alerts.ts'
 
-/** Something a person typed. */
+/** A chat message or slash command that a user typed. */
 export interface TypedLine {
-  /** The chat platform's id of the event. An event that is delivered again has the same one, so nothing is done twice. */
+  /** The chat platform's ID for the event. A redelivered event has the same ID, which lets us avoid acting twice. */
   event: string
-  /** When it arrived, in milliseconds. Absent: now. */
+  /** When the message arrived, in milliseconds since the epoch. Defaults to now. */
   at?: number
   identity: Identity
   target: Target
-  /** The card in whose thread it was typed. */
+  /** The key of the card in whose thread the message was typed. */
   thread?: string
-  /** Set by earlier releases for a direct message in Discord, whose target did not show that. */
+  /** Marks a Discord direct message. Only set by earlier releases, whose `target` didn't identify one. */
   isDirect?: boolean
   text: string
-  /** The events of the lines before it in a pasted block. */
+  /** If the user pasted several commands at once, the event IDs of the lines before this one. */
   follows?: readonly string[] | undefined
-  /** See `Order`. */
+  /** If the user pasted several commands at once, the text of the lines after this one. See `Order.laterLines`. */
   laterLines?: readonly string[]
-  /** Language tags of this person on the platform (`es-EC`), the preferred one first. */
+  /** The user's language tags on the platform, such as `es-EC`, in order of preference. */
   locales: string[]
 }
 
-/** A click on a button, or a form that was sent. */
+/**
+ * A button click or form submission. Quorum also sends itself synthetic clicks, which have `countdown`, `soloFrom` or
+ * `endsWait` set.
+ */
 export interface Click {
   event: string
-  /** When it arrived, in milliseconds. Absent: now. */
+  /** When the click arrived, in milliseconds since the epoch. Defaults to now. */
   at?: number
   identity: Identity
   target: Target
   card: string
   action: ActionId
-  /** The `plan` of the button. */
+  /** The hash of the plan that the button was shown for. */
   plan?: string
+  /** The submitted form values, by field name. */
   values?: Record<string, string>
-  /** Nobody has clicked: the countdown of the question with this version has ended. */
+  /** Signals that the countdown has expired for the pending confirmation with this version. */
   countdown?: { version: number }
-  /** Nobody has clicked: the wait of a requester who decides alone has ended, at this time. See solo-wait.ts. */
+  /**
+   * Signals that a requester who has no possible approver may now confirm a second time. The value is the time at which
+   * the waiting period ended. See solo-wait.ts.
+   */
   soloFrom?: number
-  /** Nobody has clicked: the work that this card's order waits for has ended. See wait.ts. */
+  /** Signals that the work for which this card's order was waiting has finished. See waiting/wait.ts. */
   endsWait?: true
   locales: string[]
 }
 
-/** What a click on a card does. */
+/** The handler for a single click on a card. */
 export interface CardClick {
-  /** The command that would do the same, for the answer when it is refused. */
+  /** The equivalent command line, which the error message quotes if the click is rejected. */
   line: string
-  /** The language of the answer, if the card decides that. */
+  /** The language of the reply, if the card determines it. */
   language?: Locale['language']
-  /** It only reads, or orders a job, which runs once anyway. */
+  /**
+   * Set if `take` is safe to run twice, for example because it only reads, or queues a job, which runs only once
+   * anyway.
+   */
   isRepeatable?: boolean
+  /** Performs the click's action. */
   take(): Promise<void>
 }
 
-/** Finds what a click does, if the card belongs to the feature that provides this function. */
+/** A feature's click router. Returns the handler for a click, or `undefined` if the card isn't one of the feature's. */
 export type CardClicks = (clicked: Click, caller: Locale, services: DispatchServices) => Promise<CardClick | undefined>
 
 type Refusal = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>
 
-/** Gives a card the button for what its site still lacks, where that fits. Neither function fails. */
+/** Adds a button for the next missing setup step to a card, where appropriate. Neither method throws. */
 export interface NextSteps {
   addToResult(card: Message, order: Order, services: DispatchServices): Promise<Message>
   addToRefusal(
@@ -82,22 +96,22 @@ export interface NextSteps {
   ): Promise<Refusal>
 }
 
-/** What `Dispatch` needs: the services of commands, and the stores for cards, jobs and decisions. */
+/** The services that `Dispatch` needs: those available to commands, plus the stores for cards, jobs and decisions. */
 export interface DispatchServices extends Services {
   clusters: { names: readonly string[]; get(name: string): ProxmoxPort }
-  /** The clients that remember their answers, while `readingOnce` runs. */
+  /** Proxmox clients that cache their responses. Only defined while `readingOnce` is running. */
   planReaders?: { beganAtMs: number; get(cluster: string): ProxmoxPort }
   channels: {
     clusterOf(target: Target): string | undefined
     languageOf(target: Target): Language | undefined
-    /** The channels that take commands, if the configuration limits them. */
+    /** Returns the channels in which commands are accepted, or `undefined` if the configuration doesn't limit them. */
     taken(): readonly Target[] | undefined
-    /** The channels for messages about this cluster. */
+    /** Returns the channels to which messages about this cluster are posted. */
     posts(cluster: string): readonly Target[]
   }
-  /** Absent for the simulated cluster of a student, which has no other clusters and no channels. */
+  /** Undefined for a student's simulated cluster, which has no other clusters and no channels. */
   alerts?: Alerts
-  /** Asked in this order; the first that knows the card takes the click. */
+  /** The click routers, which are tried in order. The first that returns a handler wins. */
   cardClicks: readonly CardClicks[]
   nextSteps: NextSteps
   enqueue: Enqueue
@@ -105,37 +119,56 @@ export interface DispatchServices extends Services {
   outbox: Outbox & { find(key: string): Promise<(Card & { version?: number }) | undefined> }
   pendingOrders: PendingOrders
   conversations: Conversations
-  /** What `thread` is in a line that is typed below this card, where the chat has its own ids for threads. */
+  /**
+   * Returns the value that `TypedLine.thread` has for replies to this card, on platforms that use their own thread IDs.
+   */
   threadBelow?(card: string): Promise<string | undefined>
   /**
-   * Makes a change that is no job, once for this card: not again after a crash, nor when somebody puts a handled event back
-   * into Redis.
-   * @param about the change, for the audit trail
+   * Runs a change that isn't a job, and records it as done for this card. Once recorded, the change isn't repeated
+   * after a crash, or if someone puts an already handled event back into Redis.
+   * @param about describes the change for the audit trail
    */
   once(about: Omit<AuditEntry, 'kind'> & { card: string }, change: () => Promise<void>): Promise<void>
-  /** Adds to the plan of each change. The lab of a student names what it costs in the exam. */
+  /**
+   * A hook that can extend the plan of every change. A student's lab uses it to show what the change costs in the exam.
+   */
   amendPlan?(plan: ChangePlan, order: Order, command: Command): ChangePlan
-  /** Called for each change once it is agreed, before it is queued or made. The lab of a student keeps them for the course. */
+  /**
+   * A hook that is called once a change has been agreed to, before it is queued or made. A student's lab uses it to
+   * record changes for the course.
+   */
   observeChange?(order: Order, plan: ChangePlan): Promise<void>
-  /** How many other people must approve a command of this class. */
+  /** Returns how many other users must approve a command of this class. */
   approvals(approvalClass: ApprovalClass): number
-  /** The commands whose confirmation is a countdown. Only the teachers of a class have any, so no real cluster changes by silence. */
+  /**
+   * The commands that show a countdown and run when it expires, instead of waiting for a confirmation. Only set for the
+   * teachers of a class, so a real cluster never changes just because nobody responded.
+   */
   countdowns?: { paths: readonly string[]; clickLater(click: Click, delayMs: number): Promise<void> }
-  /** A requester whom nobody could approve may confirm again after this time. Absent: never. */
+  /**
+   * How long a requester who has no possible approver must wait before confirming a second time instead. If undefined,
+   * that isn't allowed.
+   */
   soloMs?: number | undefined
-  /** Such a requester types the name of the target instead, and does not wait. */
+  /** If set, a requester who has no possible approver types the target's name instead of waiting for `soloMs`. */
   isSoloByName?: boolean | undefined
-  /** Puts an event into the inbox for later. Only the bot has it, because no other process takes clicks. */
+  /**
+   * Puts a click into the inbox, to be handled after a delay. Only defined in the bot, because no other process handles
+   * clicks.
+   */
   clickLater?(click: Click, delayMs: number): Promise<void>
-  /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */
+  /**
+   * Converts an error from a client, such as the Proxmox client, into one that can be shown to users. Returns
+   * `undefined` for an unrecognized error, which indicates a bug in Quorum.
+   */
   explain(error: unknown): UserError | Unavailable | undefined
-  /** Other words for the error, if its cluster does not answer because it was shut down. */
+  /** Returns replacement texts for the error if its cluster is unreachable because it was shut down on purpose. */
   explainOutage(error: UserError | Unavailable, locale: Locale): Promise<OwnErrors>
-  /** Logs a bug and returns the id to find it in the log. */
+  /** Logs an unexpected error and returns an ID by which it can be found in the log. */
   report(error: unknown, about: Record<string, unknown>): string
   hash(value: unknown): string
   now(): number
   defaultTz: string
-  /** Milliseconds that a confirmation or approval stays open. */
+  /** How long a request for confirmation or approval stays open. */
   decisionTimeoutMs: number
 }

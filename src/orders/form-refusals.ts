@@ -1,8 +1,9 @@
 /**
- * Shows why a form that was sent cannot go on. A wrong value stands at its field, and the form can be sent again. Any other
- * refusal closes the form.
+ * Shows the user why a submitted form was rejected. Invalid values are reported next to their fields, and the form can
+ * be submitted again. Any other error closes the form.
  *
- * The caller throws the refusal afterwards, so that the dispatcher audits it and answers the click.
+ * The caller throws the error afterwards, so that the dispatcher records it in the audit trail and replies to the
+ * click.
  */
 
 import { replyCardKey } from '../core/cards/card-keys.ts'
@@ -24,20 +25,21 @@ const texts = defineTexts({
   es: { refused: 'No se cambió nada.', edit: 'Editar' },
 })
 
+/** Updates a form's card after a rejected submission, by either marking the invalid fields or closing the form. */
 export async function showFormRefusal(
   refusal: UserError,
   click: Click,
   pending: PendingOrder,
   services: DispatchServices,
 ): Promise<void> {
-  // Another click, or an earlier delivery of this one, may have got further.
+  // Leave the card alone if another click, or an earlier delivery of this click, has already moved past the form.
   const card = await services.outbox.find(pending.order.card)
   const stored = await services.pendingOrders.find(pending.order.card)
   if (stored?.kind !== 'form' || (card && card.order >= CardStage.decided)) return
 
   const filled = fillForm(pending.order, click.values, services)
-  const faults = [refusal, ...refusal.others].map((fault) => withField(fault, filled))
-  // Only a program can send a field that the form lacks, and it may try again.
+  const faults = [refusal, ...refusal.others].map((fault) => linkErrorToField(fault, filled))
+  // Only a script can submit a field that the form doesn't have. Leave the form unchanged so that it can try again.
   if (faults.some(({ code }) => code.startsWith('unknown-argument'))) return
 
   const isAboutFields = faults.every(({ values }) => values.arg !== undefined)
@@ -46,10 +48,10 @@ export async function showFormRefusal(
   await keepValidValues(filled, faults, stored, services)
   const form = await formCard(filled, services, { faults })
   await showOnCard(filled, form, CardStage.waiting, services)
-  await answerProgramsOnly(form.error!, click, filled, services)
+  await postHiddenReply(form.error!, click, filled, services)
 }
 
-/** Shows a wrong name at the field of the confirmation that asks for it. */
+/** Shows an error on a confirmation that asks the user to type the target's name, if the name they entered is wrong. */
 export async function showNameFault(
   fault: UserError,
   click: Click,
@@ -57,22 +59,28 @@ export async function showNameFault(
   services: DispatchServices,
 ): Promise<void> {
   const card = await services.outbox.find(order.card)
-  // A name that was typed as a line is answered below that line.
+  // If the name was typed as a chat message, the error is posted as a reply to that message instead.
   if (!card?.message.form || 'text' in click) return
 
   const error = describeFaults([fault], order, services)!
   await services.outbox.put({ ...card, message: { ...card.message, error } })
-  await answerProgramsOnly(error, click, order, services)
+  await postHiddenReply(error, click, order, services)
 }
 
-/** A plan that does not find something, such as a guest, quotes it as `given`, which shows the field. */
-function withField(fault: UserError, { values }: Order): UserError {
-  const [arg, other] = Object.keys(values).filter((name) => values[name]!.trim() === fault.values.given)
-  if (arg === undefined || other !== undefined) return fault
+/**
+ * Links an error to the form field that caused it. When a plan can't find something, such as a guest, its error quotes
+ * the input as `given`. If exactly one field has that value, we add the field's name as `arg`.
+ */
+function linkErrorToField(fault: UserError, { values }: Order): UserError {
+  const [arg, secondMatch] = Object.keys(values).filter((name) => values[name]!.trim() === fault.values.given)
+  if (arg === undefined || secondMatch !== undefined) return fault
   return UserError.unchecked(fault.code, { arg, ...fault.values })
 }
 
-/** A dialog of Discord holds five fields, so the next submission may lack some values. A cleared one must stay cleared too. */
+/**
+ * Saves the valid values of a rejected submission, because a Discord dialog only holds five fields, so the next
+ * submission may not repeat them all. Invalid fields keep their previous value, and cleared fields stay cleared.
+ */
 async function keepValidValues(
   filled: Order,
   faults: readonly UserError[],
@@ -80,28 +88,35 @@ async function keepValidValues(
   services: DispatchServices,
 ): Promise<void> {
   const isFaulty = (name: string): boolean => faults.some(({ values }) => values.arg === name)
-  const kept = [
+  const keptEntries = [
     ...Object.entries(filled.values).filter(([name]) => !isFaulty(name)),
     ...Object.entries(pending.order.values).filter(([name]) => isFaulty(name) && name in filled.values),
   ]
 
-  const order = { ...pending.order, values: Object.fromEntries(kept) }
+  const order = { ...pending.order, values: Object.fromEntries(keptEntries) }
   await services.pendingOrders.save({ ...pending, order, version: pending.version + 1 })
 }
 
-/** Edit opens a new form with the same values, so that nobody has to enter them again. */
+/**
+ * Closes the form and adds an Edit button, which opens a new form with the same values so that the user doesn't have to
+ * enter them again.
+ */
 async function closeForm(filled: Order, pending: PendingOrder, services: DispatchServices): Promise<void> {
   if (!(await services.pendingOrders.remove(pending))) return
 
   const { refused, edit } = texts[filled.language]
   const line = formatFormLine(filled) + (filled.explain ? ' --explain' : '')
   const closed: Message = { title: formTitle(filled, services), state: 'refused', text: refused }
+  // The button contains the command line, so omit it if the line includes a secret.
   if (redact(line) === line) closed.actions = [formButton(line, edit)]
   await showOnCard(filled, closed, CardStage.decided, services)
 }
 
-/** Programs wait for an answer to their click. Its later stage keeps the dispatcher's own answer, which people would see, away. */
-async function answerProgramsOnly(
+/**
+ * Replies to the click with a card that is hidden from users, for scripts that wait for a reply to every click. Its
+ * later stage also keeps the dispatcher's own error reply, which users would see, from being shown.
+ */
+async function postHiddenReply(
   fault: MessageError,
   { event, identity, target }: Click,
   order: Order,
@@ -118,6 +133,6 @@ async function answerProgramsOnly(
     actions,
     replacedBy: order.card,
   }
-  const place = { card: replyCardKey(services.hash(event)), thread: order.card, target, onlyTo: identity }
-  await showOnCard({ ...order, ...place }, answer, CardStage.decided, services)
+  const destination = { card: replyCardKey(services.hash(event)), thread: order.card, target, onlyTo: identity }
+  await showOnCard({ ...order, ...destination }, answer, CardStage.decided, services)
 }

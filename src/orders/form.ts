@@ -1,9 +1,9 @@
 /**
- * Builds the form that asks for a command's missing arguments, as when somebody types only `vm create`.
+ * Builds the form that asks for a command's missing arguments, for example when a user types just `vm create`.
  *
- * Each argument of the command becomes a field. Where the cluster can list its values, such as nodes, storages or ISO
- * images, the field is a selection; if that read fails, it is a text field instead. What was typed already is filled
- * in, and wrong values are shown at their fields.
+ * Each argument becomes a field. If the cluster can list the possible values, such as nodes, storages or ISO images,
+ * the field is a select menu. If that request fails, it falls back to a text field. Values that the user already typed
+ * are prefilled, and errors are shown next to their fields.
  */
 
 import type { z } from 'zod'
@@ -38,8 +38,9 @@ const texts = defineTexts({
 })
 
 /**
- * Whether a `formButton` on this card has anything to ask. With all its values it leads to the confirmation, if the command always
- * has one. On an offer or a refusal it is there to edit those values.
+ * Returns whether clicking a `formButton` on this card should open the form. We skip the form if all arguments are
+ * present and the command always asks for confirmation anyway. On an offer or an error card the button is meant for
+ * editing the values, so it always opens the form.
  */
 export function needsForm(order: Order, { state }: Message, { catalogue }: DispatchServices): boolean {
   const command = catalogue.commandAt(order.path)
@@ -47,7 +48,7 @@ export function needsForm(order: Order, { state }: Message, { catalogue }: Dispa
   return state === 'refused' || !isComplete || approvalClasses(command).length === 0
 }
 
-/** The order with the values of its form. An empty value clears what was typed. */
+/** Returns the order with the submitted values merged in. An empty value clears the argument. */
 export function fillForm(order: Order, submitted: Click['values'], { catalogue }: DispatchServices): Order {
   const { args } = catalogue.commandAt(order.path)
   const filled = Object.entries({ ...order.values, ...submitted })
@@ -59,11 +60,14 @@ export function fillForm(order: Order, submitted: Click['values'], { catalogue }
   return { ...order, values: Object.fromEntries(filled) }
 }
 
-/** Shows the form of an order on its card, filled with what was typed and the defaults. */
+/**
+ * Shows an order's form on its card, prefilled with the typed values and the defaults.
+ * @param before the pending order that the form replaces, if any
+ */
 export async function showForm(order: Order, services: DispatchServices, before?: PendingOrder): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
 
-  // What is missing was not asked for yet, so it is no fault.
+  // Don't report missing arguments as errors, since the form is about to ask for them.
   const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
 
   await askOnCard(
@@ -73,12 +77,16 @@ export async function showForm(order: Order, services: DispatchServices, before?
   )
 }
 
-/** Puts an order's form on a question, whose card must have the order's key. Programs still find the question's own buttons. */
+/**
+ * Adds an order's form to a card that asks the user a question. The card must have the order's key. Users see only the
+ * form's buttons, but the question's buttons are kept for scripts.
+ */
 export async function withForm(question: Message, order: Order, services: DispatchServices): Promise<Message> {
   const { title, form, actions = [] } = await formCard(order, services, { faults: [] })
   await savePending(createPendingOrder('form', order, services), services)
 
-  // The title of an offer only names the act. That of any other question says what is unclear.
+  // The form's title replaces the question's. An offer's title only names the action and can be dropped, but any other
+  // title explains what is unclear, so move it into the text.
   const lines = question.error?.code === offerCode ? [question.text] : [question.title, question.text]
   const text = lines.filter(Boolean).join('\n')
   return {
@@ -94,12 +102,13 @@ export async function withForm(question: Message, order: Order, services: Dispat
 export const formTitle = ({ path, language }: Order, { catalogue }: DispatchServices): string =>
   titleAct(catalogue.get(path)!, language)
 
-/** The sentence above a form. It says what the command does, unless the title says just that. */
+/** Returns the sentence shown above a form: the command's summary, or a generic note if that would repeat the title. */
 export function introduceForm(order: Order, services: DispatchServices): string {
   const { summary } = services.catalogue.commandAt(order.path).text[order.language]
   return summary === formTitle(order, services) ? texts[order.language].fillIn : summary
 }
 
+/** Returns a sentence that lists the missing arguments by their field labels. */
 export function describeMissing(
   { path, language }: Order,
   names: readonly string[],
@@ -109,7 +118,7 @@ export function describeMissing(
   return interpolate(services.strings[language].common.formText, { missing })
 }
 
-/** The card with the form of an order's command; each fault is shown at its field. */
+/** Builds the card with the form for an order's command. Each error in `faults` is shown next to its field. */
 export async function formCard(
   order: Order,
   services: DispatchServices,
@@ -140,7 +149,10 @@ export async function formCard(
   return card
 }
 
-/** Words the faults of a form. They name a field by its label, since a form does not show the names of arguments. */
+/**
+ * Combines a form's errors into one message, or returns `undefined` if there are none. Fields are referred to by their
+ * labels, because a form doesn't show argument names.
+ */
 export function describeFaults(
   faults: readonly UserError[],
   order: Order,
@@ -161,31 +173,33 @@ export function describeFaults(
   return { ...error, hint: repairHint(error, toRefusedLine(order, catalogue), catalogue).error.hint }
 }
 
-/** Slack refuses a longer option in a selection list. */
+/** Slack rejects longer options in a select menu. */
 const maxOptionLength = 75
 
-/** A list of this length is typed with completion, not scrolled through. */
+/** With this many choices or more, typing with autocompletion is easier than scrolling, so we don't offer a menu. */
 const longListLength = 100
 
-/** A dialog of Discord holds this many fields. A form begins with more only if they are required or were typed. */
+/** How many fields fit in a Discord dialog. A form initially shows more only if they are required or were typed. */
 const mainFieldCount = 5
 
 /**
- * The fields for a command's arguments, with live lists where the cluster answers and defaults filled in. Required ones come
- * first, advanced ones last.
+ * Builds the form fields for a command's arguments, with defaults filled in and with options fetched from the cluster
+ * where possible. Required fields come first and advanced fields last.
+ * @param ownNames supplies the names that Quorum itself stores, such as those of known hosts
  */
 export async function buildFormFields(
   entry: Entry,
   typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
-  own?: OwnNames,
+  ownNames?: OwnNames,
 ): Promise<FormField[]> {
   const { command } = entry
-  // A name completes the line of a new VM, but its form must still offer a template.
-  const { name: _name, ...deciding } = typedValues
-  const dependent = command.dependentArguments?.(deciding)
-  // A value that is in the way must have a field, or nobody could clear it.
+  // Ignore `name` when deciding which fields to hide. `vm create` hides `template` once a name makes the command
+  // complete, but its form must still offer a template.
+  const { name: _name, ...valuesWithoutName } = typedValues
+  const dependent = command.dependentArguments?.(valuesWithoutName)
+  // Always show an argument that has a value. Otherwise the user couldn't clear a value that conflicts with others.
   const visibleArguments = Object.entries(command.args.shape).filter(
     ([name]) => name in typedValues || !dependent?.hidden.includes(name),
   )
@@ -197,8 +211,8 @@ export async function buildFormFields(
         typedValues.guest ?? typedValues.source,
         proxmox,
       )
-      const listed = await listOptions(entry, facts, language, proxmox, own)
-      // A selection would take no address, so the known hosts are only named in the hint.
+      const listed = await listOptions(entry, facts, language, proxmox, ownNames)
+      // A select menu wouldn't let the user enter an address, so only list the known hosts in the hint.
       const offered = facts.names === 'host' ? [] : listed
       if (name === 'group' && offered.length > 0)
         offered.push({ value: 'none', label: labelOption(entry, 'none', language) })
@@ -216,19 +230,26 @@ export async function buildFormFields(
       const initialValue = spellAsOption(typedValues[name] ?? facts.default, schema as z.ZodType)
       const filled = initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
       if (!facts.lists || !proxmox) return filled
-      return withListOptions(filled, facts.lists, language, { proxmox, own, groupName: typedValues.name })
+      return withListOptions(filled, facts.lists, language, { proxmox, own: ownNames, groupName: typedValues.name })
     }),
   )
 
   return arrangeFields(fields, command, typedValues)
 }
 
-function withHostNames(rule: string, hosts: readonly Choice[], language: Language): string {
-  const hint = interpolate(texts[language].orHost, { rule, hosts: hosts.map(({ value }) => value).join(', ') })
-  return hosts.length > 0 && hint.length <= maxHintLength ? hint : rule
+/** Appends the known host names to a field's hint, unless there are none or the hint would become too long. */
+function withHostNames(baseHint: string, hosts: readonly Choice[], language: Language): string {
+  const hint = interpolate(texts[language].orHost, {
+    rule: baseHint,
+    hosts: hosts.map(({ value }) => value).join(', '),
+  })
+  return hosts.length > 0 && hint.length <= maxHintLength ? hint : baseHint
 }
 
-/** A chat selects only an option's own spelling. With `lose:yes` its box would look empty, and still send the yes. */
+/**
+ * Normalizes a typed value to the spelling of the matching option, because chat platforms only preselect an exact
+ * match. With `lose:yes`, for example, the checkbox would look empty but still submit "yes".
+ */
 function spellAsOption(typed: string | undefined, schema: z.ZodType): string | undefined {
   if (typed === undefined) return undefined
 
@@ -236,7 +257,10 @@ function spellAsOption(typed: string | undefined, schema: z.ZodType): string | u
   return describeArg(schema).options?.find((option) => option === String(data)) ?? typed
 }
 
-/** What was typed stays selected, also if the cluster lists it under another name or not at all. */
+/**
+ * Sets a field's initial value. A typed value stays selected even if the cluster lists it under another name, or
+ * doesn't list it at all, in which case it is added as an option.
+ */
 function withValue(field: FormField, initialValue: string, offered: readonly Choice[], facts: ArgFacts): FormField {
   const value = offered.find(({ typed }) => typed === initialValue)?.value ?? initialValue
   if (!field.options) return { ...field, value }
@@ -248,7 +272,11 @@ function withValue(field: FormField, initialValue: string, offered: readonly Cho
   return { ...field, options: [{ value, label: value }, ...field.options], value }
 }
 
-/** A field with a fault is required or has a typed value, so it is never advanced. */
+/**
+ * Sorts the fields and marks those that aren't shown initially as `isAdvanced`. The main fields are the required and
+ * user-chosen ones, followed by the command's preferred arguments while there is room. A field with an error is
+ * required or has a typed value, so it is never advanced.
+ */
 function arrangeFields(
   fields: readonly FormField[],
   command: Command,
@@ -262,21 +290,26 @@ function arrangeFields(
   const ordered = fields.toSorted((a, b) => rankField(a) - rankField(b))
 
   const needed = ordered.filter((field) => field.required || isChosen(field, command, typedValues))
-  const named = ordered.filter((field) => preferred.includes(field.name) && !needed.includes(field))
-  const main = [...needed, ...named].slice(0, Math.max(needed.length, mainFieldCount))
+  const preferredFields = ordered.filter((field) => preferred.includes(field.name) && !needed.includes(field))
+  const main = [...needed, ...preferredFields].slice(0, Math.max(needed.length, mainFieldCount))
 
   const isMain = (field: FormField): boolean => main.includes(field)
   const advanced = ordered.filter((field) => !isMain(field))
   return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
 }
 
-/** A chat also sends the defaults back, which nobody has chosen. */
+/**
+ * Returns whether the user chose this field's value. Chat platforms also submit untouched defaults, which don't count.
+ */
 function isChosen({ name, value }: FormField, { args }: Command, typedValues: Record<string, string>): boolean {
   const schema = findArg(args, name)!
   return Object.hasOwn(typedValues, name) && value !== spellAsOption(describeArg(schema).default, schema)
 }
 
-/** Once the guest is known, a storage for its disks must take those of a VM, or those of a container. */
+/**
+ * Narrows a storage argument that allows both VM disks (`images`) and container disks (`rootdir`) to the kind that the
+ * specified guest needs.
+ */
 async function narrowToGuest(
   facts: ArgFacts,
   typedGuest: string | undefined,
@@ -289,7 +322,7 @@ async function narrowToGuest(
     const { kind } = findGuest((await proxmox.resources()).guests, typedGuest, proxmox.cluster)
     return { ...facts, content: [kind === 'qemu' ? 'images' : 'rootdir'] }
   } catch {
-    // The plan will say what is wrong with the guest or the cluster.
+    // Keep both kinds. Planning will report what is wrong with the guest or the cluster.
     return facts
   }
 }
@@ -300,18 +333,18 @@ function chooseFieldType({ kind }: ArgFacts, offered: readonly Choice[]): FormFi
   return kind === 'integer' ? 'number' : 'text'
 }
 
-/** Lists the options of a selection field. A field without any is typed. */
+/** Returns the options for a select menu. An empty list means that the user has to type the value. */
 async function listOptions(
   entry: Entry,
   facts: ArgFacts,
   language: Language,
   proxmox: ProxmoxPort | undefined,
-  own: OwnNames | undefined,
+  ownNames: OwnNames | undefined,
 ): Promise<Choice[]> {
   const fixed = facts.options?.map((value) => ({ value, label: labelOption(entry, value, language) }))
   if (fixed && facts.names === undefined) return fixed
 
-  const offered = await bestEffort(choices(facts, proxmox, own), 'the value can still be typed', [])
+  const offered = await bestEffort(choices(facts, proxmox, ownNames), 'the value can still be typed', [])
   if (offered.length >= longListLength) return []
   return offered.map((choice) => fixed?.find(({ value }) => value === choice.value) ?? choice)
 }

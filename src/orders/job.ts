@@ -1,8 +1,8 @@
 /**
- * Finds jobs for the people who may see them, and takes the clicks on a job's card: Cancel, Retry, Log.
+ * Looks up jobs on behalf of a user, and handles the Cancel, Retry and Log buttons on a job's card.
  *
- * Roles are given per cluster and resource pool, and one list holds the jobs of all clusters. So each job is checked by
- * itself, and `findJob` reports one that a person may not see as unknown.
+ * Roles are granted per cluster and resource pool, but the jobs of all clusters are in a single list. So we check
+ * access for each job separately, and `findJob` reports a job that the user may not see as unknown.
  */
 
 import { replyCardKey } from '../core/cards/card-keys.ts'
@@ -18,28 +18,34 @@ import type { JobView } from '../core/worker.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
 import { requireRole, toRoleScope } from './rights.ts'
 
+/** Who is looking for a job, and from which channel. Both determine the role that applies. */
 interface Lookup {
   services: Services
   caller: Caller
   channel: Target
 }
 
-/** The jobs that the caller may look at: a role is held per cluster and pool, and jobs run in several. */
+/** Returns the jobs for whose cluster and pools the caller has at least the viewer role. */
 export async function visibleJobs({ services, caller, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
   const roles = await Promise.all(jobs.map((job) => services.access.roleOf(caller.identity, toRoleScope(job, channel))))
   return jobs.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
 }
 
-/** All of them, soonest first: people who may see only some must find theirs. */
+/**
+ * Lists all scheduled jobs, soonest first. There is no limit, because users who may only see some of the jobs must
+ * still find theirs.
+ */
 export const listScheduledJobs = (jobs: Services['jobs']): Promise<JobView[]> =>
   jobs.list({ scheduled: true, limit: Number.POSITIVE_INFINITY })
 
 const maxSearchedJobs = 100
+/** How many matching IDs the `ambiguous-id` error lists. */
 const maxNamedIds = 5
 const maxLogLines = 200
 
 /**
- * Finds a job by its id, in full or as cards show it, or by the beginning of its id; without any, the newest.
+ * Finds a job by its full ID, the short ID shown on cards, or an ID prefix. If `given` is undefined, returns the newest
+ * job that the caller may see.
  * @throws UserError `unknown-job`, `ambiguous-id`
  */
 export async function findJob(lookup: Lookup, given: string | undefined): Promise<JobView> {
@@ -59,7 +65,10 @@ export async function findJob(lookup: Lookup, given: string | undefined): Promis
   return job
 }
 
-/** A job that has run for long or waits for its time is found, however many came after it. */
+/**
+ * Lists the recent jobs plus the unfinished and scheduled ones, without duplicates. This way a long-running or
+ * scheduled job is still found after many newer jobs.
+ */
 async function listRecentAndOpen(jobs: Services['jobs']): Promise<JobView[]> {
   const lists = await Promise.all([
     jobs.list({ limit: maxSearchedJobs }),
@@ -70,9 +79,9 @@ async function listRecentAndOpen(jobs: Services['jobs']): Promise<JobView[]> {
 }
 
 /**
- * The job or drill that `given` means, if there is one.
- * @param list the command that lists them
- * @throws UserError `ambiguous-id`
+ * Returns the job or drill that the ID or ID prefix `given` refers to, or `undefined` if none matches.
+ * @param list the command that lists the candidates, which the error suggests
+ * @throws UserError `ambiguous-id` if several match
  */
 export function chooseById<T extends { id: string }>(
   candidates: readonly T[],
@@ -85,7 +94,7 @@ export function chooseById<T extends { id: string }>(
   throw new UserError('ambiguous-id', { given, ids: ids.join(', '), list })
 }
 
-/** @throws UserError `not-allowed` unless the caller is an operator where the job runs */
+/** Throws a `not-allowed` user error unless the caller is at least an operator for the job's cluster and pools. */
 export async function requireJobOperator(
   { services, caller, channel }: Lookup,
   job: JobView,
@@ -97,12 +106,17 @@ export async function requireJobOperator(
   requireRole(role, { command, needs: 'operator', identity, place, language }, services)
 }
 
-/** The buttons of a job's card, and the role that each needs. */
-const buttons: Partial<Record<Click['action'], Role>> = { cancel: 'operator', retry: 'operator', log: 'viewer' }
+/** The role required for each button on a job's card. */
+const requiredRoleByButton: Partial<Record<Click['action'], Role>> = {
+  cancel: 'operator',
+  retry: 'operator',
+  log: 'viewer',
+}
 
+/** Returns the handler for a click on a job's card, or `undefined` if the click isn't on one of its buttons. */
 export const jobClicks: CardClicks = async (clicked, { language }, services) => {
   const { action, card, identity, target } = clicked
-  const needs = buttons[action]
+  const needs = requiredRoleByButton[action]
   if (card === '' || needs === undefined) return undefined
 
   const job = await services.jobs.ofCard(card)
@@ -130,7 +144,7 @@ async function cancelJob({ id }: JobView, { identity }: Click, { jobs }: Service
   if (result === 'ended') throw new UserError('already-ended', { job: id })
 }
 
-/** Shows the newest lines of the job's tasks in the thread of its card. */
+/** Posts the latest log lines of the job's Proxmox tasks in the thread of its card. */
 async function showLog(
   { id, title }: JobView,
   { event, card: thread, target }: Click,

@@ -1,8 +1,9 @@
 /**
- * Puts a lead at the top of a command's card: something that matters more than the answer itself, such as a power cut.
+ * Adds a command's lead to its card. The lead is a notice that is more urgent than the command's result, such as a
+ * power outage.
  *
- * A lead does not come from Proxmox. So it is also on the card that waits for a slow cluster, on the one that says that
- * the cluster does not answer, and on the question which of several clusters is meant.
+ * Leads don't depend on Proxmox, so we also show them while waiting for a slow cluster, on the error for an unreachable
+ * cluster, and on the question of which cluster the user meant.
  */
 import type { Card } from '../core/cards/outbox.ts'
 import { UserError } from '../core/errors.ts'
@@ -15,12 +16,16 @@ import { readOrder } from './read-order.ts'
 
 type Answer = Pick<Card, 'message' | 'cluster'>
 
+/** Returns the message with the command's lead added, or unchanged if the command defines no `lead`. */
 export async function withLead(message: Message, order: Order, services: DispatchServices): Promise<Message> {
   const { lead } = services.catalogue.commandAt(order.path)
   return lead ? lead(message, { cluster: order.cluster, locale: order, services }) : message
 }
 
-/** Adds to the answer about an error the lead of each cluster that the line may mean, and that the person may ask about. */
+/**
+ * Adds leads to an error reply. If the user didn't specify which cluster they meant, adds the lead of every cluster on
+ * which they may run the command.
+ */
 export async function withLeadsOnError(
   answer: Answer,
   { typed, locale, error }: { typed: TypedLine; locale: Locale; error: Error },
@@ -44,7 +49,10 @@ export async function withLeadsOnError(
   return { message }
 }
 
-/** The card belongs to no cluster, so a click adds none to its line. */
+/**
+ * Appends the cluster to the command line and label of each button that wasn't in `before`. The card doesn't belong to
+ * any cluster, so a click wouldn't supply one.
+ */
 function nameClusterOnNewButtons(message: Message, before: Message, cluster: string): Message {
   if (!message.actions) return message
 

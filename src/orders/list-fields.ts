@@ -1,8 +1,8 @@
 /**
- * Lets a form offer the items of an argument that is typed as a list, such as `nodes:pve1:2,pve2`, to be ticked.
+ * Turns the form field of a list argument, such as `nodes:pve1:2,pve2`, into a multi-select menu.
  *
- * What was typed stays chosen, with its priority, also if the cluster does not list it. So a form that is sent
- * untouched means what its line meant.
+ * Items that the user typed stay selected, with their priority, even if the cluster doesn't list them. Submitting the
+ * form unchanged therefore means the same as the typed command.
  */
 
 import { listHaGroups, type OwnNames } from '../core/cards/choices.ts'
@@ -16,7 +16,7 @@ import type { Choice } from '../syntax/complete.ts'
 type Guest = Awaited<ReturnType<ProxmoxPort['resources']>>['guests'][number]
 type List = NonNullable<ArgFacts['lists']>
 
-/** The descriptions of the arguments explain a syntax that these fields do not need, so they have their own hints. */
+/** Hints and option labels. The arguments' usual descriptions explain a list syntax that a menu doesn't need. */
 const texts = defineTexts({
   en: {
     rankedNodes: 'Guests run on the node with the highest priority',
@@ -34,18 +34,22 @@ const texts = defineTexts({
   },
 })
 
-/** Slack shows no longer list, and no longer option. */
+/** Slack's limits for the number of options in a menu and for the length of each option. */
 const maxOptions = 100
 const maxOptionLength = 75
 
 interface ListSource {
   proxmox: ProxmoxPort
+  /** The names that Quorum itself stores. Undefined for a user whose role is limited to pools. */
   own: OwnNames | undefined
-  /** The HA group that the form changes, if it has been named. */
+  /** The HA group that the form edits, if the user has specified one. */
   groupName: string | undefined
 }
 
-/** The field with its items to tick. It stays as it is if the items are unread or too many. */
+/**
+ * Returns the field as a multi-select menu. Returns it unchanged if the items can't be fetched, if there are none, or
+ * if they exceed Slack's limits.
+ */
 export async function withListOptions(
   field: FormField,
   list: List,
@@ -56,24 +60,26 @@ export async function withListOptions(
   if (!resources) return field
 
   let text = field.value ?? ''
-  const keepsPresentNodes = text === '' && list === 'rankedNodes' && !field.required
-  if (keepsPresentNodes) {
+  // Leaving an optional node list empty keeps the HA group's current nodes, so preselect those.
+  const keepsCurrentNodes = text === '' && list === 'rankedNodes' && !field.required
+  if (keepsCurrentNodes) {
     text = await bestEffort(readGroupNodes(source), 'the list can still be typed', '')
-    // Ticking a node would look like adding it, but would replace those that are not shown.
+    // If we don't know the current nodes, keep the text field. Selecting a node would look like adding it, but would
+    // actually replace the nodes that aren't shown.
     if (text === '') return field
   }
 
-  const typed = text.split(/[\s,;]+/).filter(Boolean)
+  const typedItems = text.split(/[\s,;]+/).filter(Boolean)
   const offered =
     list === 'rankedNodes'
       ? offerNodes(
           resources.nodes.map(({ name }) => name),
-          typed,
+          typedItems,
           language,
         )
       : offerGuests(resources.guests, list)
 
-  const chosen = typed.map((item) => findValue(item, offered))
+  const chosen = typedItems.map((item) => findValue(item, offered))
   const options = offered.map(({ value, label }) => ({ value, label }))
   for (const value of chosen) {
     if (!options.some((option) => option.value === value)) options.push({ value, label: value })
@@ -81,23 +87,30 @@ export async function withListOptions(
   const isTooLong = options.length > maxOptions || options.some(({ value }) => value.length > maxOptionLength)
   if (options.length === 0 || isTooLong) return field
 
-  const listed: FormField = { ...field, hint: texts[language][list], type: 'select', isMultiple: true, options }
-  if (chosen.length > 0) listed.value = chosen.join(',')
-  return listed
+  const selectField: FormField = { ...field, hint: texts[language][list], type: 'select', isMultiple: true, options }
+  if (chosen.length > 0) selectField.value = chosen.join(',')
+  return selectField
 }
 
+/** Returns the HA group's current nodes in argument syntax, such as `pve1:2,pve2`, or `''` if the group isn't found. */
 async function readGroupNodes({ proxmox, own, groupName }: ListSource): Promise<string> {
   const found = own && (await listHaGroups(proxmox, own)).find(({ name }) => name === groupName)
   return (found?.nodes ?? []).map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`)).join(',')
 }
 
-/** A name that several guests share is left for the plan to refuse. */
+/**
+ * Returns the option value for a typed item. For a guest that is its VMID, whether it was typed as `web1` or `vm:100`.
+ * A name that several guests share is left as it is, for the plan to reject.
+ */
 function findValue(item: string, offered: readonly Choice[]): string {
-  const [match, other] = offered.filter(({ typed }) => typed === item)
-  return match && !other ? match.value : item.replace(/^(?:vm|ct):(?=\d{3})/i, '')
+  const [match, secondMatch] = offered.filter(({ typed }) => typed === item)
+  return match && !secondMatch ? match.value : item.replace(/^(?:vm|ct):(?=\d{3})/i, '')
 }
 
-/** Each node is offered with its present priority, and with one above all others. */
+/**
+ * Returns two options per node: one with its current priority, and a "Prefer" option that outranks all current
+ * priorities.
+ */
 function offerNodes(nodes: readonly string[], typed: readonly string[], language: Language): Choice[] {
   const readPriority = (item: string): number => Number(item.split(':')[1]) || 0
   const highest = Math.max(0, ...typed.map(readPriority))
@@ -112,6 +125,7 @@ function offerNodes(nodes: readonly string[], typed: readonly string[], language
   })
 }
 
+/** Returns an option for each guest that isn't a template. For `guestsWithoutHa`, omits the guests that HA manages. */
 const offerGuests = (guests: readonly Guest[], list: List): Choice[] =>
   guests
     .filter(({ template }) => !template)

@@ -1,5 +1,6 @@
 /**
- * Adds the cluster's name to plans and alerts when there are several, since clusters often share node names and VMIDs.
+ * Adds the cluster's name to plans and alerts if several clusters are configured, because different clusters often use
+ * the same node names and VMIDs.
  */
 import type { Field } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
@@ -11,16 +12,17 @@ type Naming = Pick<Services, 'clusterNames' | 'strings'>
 const needsName = (cluster: string, clusterNames: readonly string[]): boolean =>
   cluster !== '' && clusterNames.length > 1
 
-/** A phone shows only the title of a notification: `test: Node pve3 offline`. */
+/** Prefixes a title with the cluster, as in `test: Node pve3 offline`. Phone notifications only show the title. */
 export const nameClusterInTitle = (title: string, cluster: string, clusterNames: readonly string[]): string =>
   needsName(cluster, clusterNames) ? `${cluster}: ${title}` : title
 
+/** Prepends a "Cluster" field if there are several clusters and the field isn't already present. */
 export function nameClusterInFields(
   fields: readonly Field[],
   { cluster, language }: Subject,
   { clusterNames, strings }: Naming,
 ): Field[] {
   const field = { name: strings[language].labels.cluster, value: cluster }
-  const isNamed = fields.some(({ name, value }) => name === field.name && value === cluster)
-  return needsName(cluster, clusterNames) && !isNamed ? [field, ...fields] : [...fields]
+  const hasClusterField = fields.some(({ name, value }) => name === field.name && value === cluster)
+  return needsName(cluster, clusterNames) && !hasClusterField ? [field, ...fields] : [...fields]
 }

@@ -1,8 +1,9 @@
 /**
- * Mentions the people who must notice something: approvers of a request, and the requester of a job that has ended.
+ * Notifies users by mentioning them, for example when a request needs their approval or their job has finished.
  *
- * Chat platforms notify nobody when a card is edited, so each notification is a new message in the card's
- * thread. Its key is made of the card and the reason, so repeating a call after a crash notifies nobody twice.
+ * Chat platforms don't notify anyone when a message is edited, so each notification is a new message in the card's
+ * thread. Its key is derived from the card and the reason, so repeating a call after a crash doesn't notify anyone
+ * twice.
  */
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'
 import { defineTexts, interpolate } from '../core/language.ts'
@@ -31,20 +32,23 @@ const texts = defineTexts({
   },
 })
 
-/** `slack:*` and `discord:*` stand for everybody, who is never mentioned. The web chat has no notifications. */
+/**
+ * Returns whether the account can be mentioned in this channel, which must be on the same platform. We never mention
+ * the wildcards `slack:*` and `discord:*`, which mean everyone, and the web chat has no notifications.
+ */
 export function canMention(identity: Identity, target: Target): boolean {
   const [platform] = target.split(':')
   return platform !== 'web' && identity.startsWith(`${platform}:`) && !identity.endsWith('*')
 }
 
 interface Notification {
-  /** What people are notified of. The same reason on the same card is one message, also after a crash. */
+  /** Identifies what the notification is about. Each card gets one message per reason, even after a crash. */
   reason: string
   people: readonly Identity[]
   message: Message
 }
 
-/** Mentions people in a new message below the card of an order, because an edit of the card notifies nobody. */
+/** Posts a message that mentions the users in the thread of an order's card. Does nothing if none can be mentioned. */
 async function notify(order: Order, { reason, people, message }: Notification, outbox: Outbox): Promise<void> {
   const { card, target, thread = card, language } = order
   const mentions = people.filter((identity) => canMention(identity, target))
@@ -54,22 +58,23 @@ async function notify(order: Order, { reason, people, message }: Notification, o
   await outbox.put({ key, target, thread, language, mentions, message: { ...message, thread }, order: CardStage.final })
 }
 
-/** A card that asks for an approval: that of the requester, or its copy in another channel. */
+/** A card that asks for approval: either the requester's card or a copy of it in another channel. */
 export interface ApprovalCard {
   order: Order
   title: string
 }
 
 /**
- * Notifies each person who could approve once, below the first card that they may approve on.
- * @param planHash a changed plan needs new approvals, so people are notified again
+ * Notifies each possible approver once, below the first card on which they may approve.
+ * @param planHash is part of the notification's key, because a changed plan needs new approvals and a new notification
  */
 export async function notifyApprovers(
   cards: readonly ApprovalCard[],
   planHash: string,
   { access, catalogue, channels, clusterNames, outbox }: DispatchServices,
 ): Promise<void> {
-  // The requester may have asked in a direct message, which no approver sees, so configured channels come first.
+  // Try the cluster's configured channels first. The requester may have used a direct message, which approvers can't
+  // see.
   const isConfigured = ({ order }: ApprovalCard): boolean => channels.posts(order.cluster).includes(order.target)
   const ranked = cards.toSorted((a, b) => Number(isConfigured(b)) - Number(isConfigured(a)))
   const notified: Identity[] = []
@@ -84,35 +89,40 @@ export async function notifyApprovers(
       people.push(account)
     }
 
-    const caller = describeRequest(order).by
-    const request = interpolate(texts[order.language].approve, { asker: caller, title })
+    const requesterName = describeRequest(order).by
+    const request = interpolate(texts[order.language].approve, { asker: requesterName, title })
     const message: Message = { title: nameClusterInTitle(request, order.cluster, clusterNames), state: 'info' }
     await notify(order, { reason: `approve-${planHash}`, people, message }, outbox)
   }
 }
 
-/** Notifies the requester that their job has not begun, since its plan is no longer the one that they confirmed. */
+/** Notifies the requester that their job hasn't started, because its plan differs from the one they confirmed. */
 export function notifyOfChangedPlan(order: Order, title: string, outbox: Outbox): Promise<void> {
   const message: Message = { title: interpolate(texts[order.language].confirmAgain, { title }), state: 'info' }
   return notify(order, { reason: `changed-${order.run}`, people: [order.requester], message }, outbox)
 }
 
-/** After this time the requester has probably stopped looking at the card. */
+/** How long until we assume that the requester is no longer watching the card. */
 export const unwatchedAfterMs = 60_000
 
-/** Notifies the requester if an order that has long waited for other work now asks a question, or has not run. */
+/**
+ * Notifies the requester if an order that was waiting for other work now needs their answer or has failed to run. Does
+ * nothing if the order is so recent that they are probably still watching.
+ */
 export async function notifyAfterWait(order: Order, { outbox, now }: DispatchServices): Promise<void> {
-  const shown = now() - order.askedAt < unwatchedAfterMs ? undefined : (await outbox.find(order.card))?.message
-  // People see one card for all dropped lines of a block, so the hidden cards notify nobody.
-  if (!shown || shown.replacedBy !== undefined || (shown.state !== 'waiting' && !shown.error)) return
+  const cardMessage = now() - order.askedAt < unwatchedAfterMs ? undefined : (await outbox.find(order.card))?.message
+  // Skip hidden cards. When several pasted commands are dropped, users see a single card for all of them.
+  if (!cardMessage || cardMessage.replacedBy !== undefined || (cardMessage.state !== 'waiting' && !cardMessage.error))
+    return
 
-  const question = interpolate(texts[order.language].answer, { title: shown.title })
-  const message: Message = shown.error
-    ? { title: shown.title, state: 'warning', text: shown.error.says }
+  const question = interpolate(texts[order.language].answer, { title: cardMessage.title })
+  const message: Message = cardMessage.error
+    ? { title: cardMessage.title, state: 'warning', text: cardMessage.error.says }
     : { title: question, state: 'info' }
   await notify(order, { reason: 'waited', people: [order.requester], message }, outbox)
 }
 
+/** Notifies the requester that their scheduled job didn't start and needs a new confirmation. */
 export function notifyOfDueQuestion(order: Order, title: string, outbox: Outbox): Promise<void> {
   const message: Message = {
     title: interpolate(scheduleTexts[order.language].needsConfirmation, { title }),
@@ -123,7 +133,10 @@ export function notifyOfDueQuestion(order: Order, title: string, outbox: Outbox)
 
 const getDueNoteKey = ({ card }: Order): string => `n-${card}.due`
 
-/** The card of a scheduled job may be days old and far up in the channel, so a new message says what has become of it. */
+/**
+ * Posts or updates a separate message with the status of a scheduled job, because the job's own card may be days old
+ * and far up in the channel. Does nothing for a job that wasn't scheduled.
+ */
 async function showDueNote(job: OrderedJob, message: Message, stage: number, outbox: Outbox): Promise<void> {
   const { id, target, thread, language, dueAtMs } = job
   if (dueAtMs === undefined) return
@@ -145,12 +158,13 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
   await outbox.put(card)
 }
 
-/** Says that a scheduled job has started. It does nothing for any other. */
+/** Announces that a scheduled job has started. Does nothing for other jobs. */
 export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void> {
   const title = interpolate(scheduleTexts[job.language].startedTitle, { title: job.title })
   return showDueNote(job, { title, state: 'info' }, CardStage.running, outbox)
 }
 
+/** Notifies the requester of a job's result. For a scheduled job, also shows the result in its status message. */
 export async function notifyOfResult(job: OrderedJob, result: Message, outbox: Outbox): Promise<void> {
   const { title, state, error } = result
   const message: Message = { title, state }

@@ -1,9 +1,10 @@
 /**
- * Shows an order on its card.
+ * Helpers for showing the state of an order (a user's request) on its chat card, and for storing orders that wait for a
+ * click.
  *
- * A line can be handled again after a crash, when people have already answered its question. So every state has a
- * stage, and an earlier stage never replaces a later one. The result `outdated` tells the caller that this has
- * happened.
+ * After a crash, a message can be handled again even though users have already answered its question. Every card state
+ * therefore has a stage, and an earlier stage never overwrites a later one. The result `outdated` tells the caller that
+ * its update was dropped.
  */
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
@@ -19,8 +20,8 @@ import { describeRequest } from './request.ts'
 import { dueFields } from './schedule.ts'
 
 /**
- * Shows a message as the newest state of the order's card, unless the card has reached a later state already.
- * @param stage one of `CardStage`
+ * Updates the order's card with `message`, unless the card has already reached a later stage.
+ * @param stage a `CardStage` value
  */
 export async function showOnCard(
   order: Order & Pick<Card, 'onlyTo' | 'block'>,
@@ -52,31 +53,31 @@ export async function showOnCard(
   return isStored ? 'shown' : 'outdated'
 }
 
-/** Like `showOnCard`, for the card of a change: it names the person and the line. */
+/** Like `showOnCard`, but also shows the requester and their command line. Used for commands that change something. */
 export const showChange: typeof showOnCard = (order, message, stage, services) =>
   showOnCard(order, { ...message, request: describeRequest(order) }, stage, services)
 
 export const isInDirectMessage = ({ requester: identity, target }: Order) => isDirectMessage({ identity, target })
 
-/** Makes the order's card ephemeral, unless it is in a direct message anyway. */
+/** Makes the order's card visible only to the requester, unless it is in a direct message anyway. */
 export const toRequesterOnly = (order: Order): Order & Pick<Card, 'onlyTo'> =>
   isInDirectMessage(order) ? order : { ...order, onlyTo: order.requester }
 
 const maxTitleLength = 150
 
-/** Turns a typed line into a title of one line and limited length. */
+/** Collapses a typed message to a single line and truncates it for use as a title. */
 export const shortTitle = (text: string): string => {
   const line = text.replace(/\s+/g, ' ').trim()
   return line.length > maxTitleLength ? `${line.slice(0, maxTitleLength - 1)}…` : line
 }
 
-/** The plan's values, then its warnings. */
+/** Returns the plan's fields, followed by one field per warning. */
 export const planFields = ({ fields, warnings }: ChangePlan, { common }: Strings): Field[] => [
   ...fields,
   ...warnings.map((value): Field => ({ name: common.warning, value, tone: 'warning' })),
 ]
 
-/** The card for `--explain`: the plan, and how to do the same by hand. */
+/** Builds the card for `--explain`, which shows the plan and how to do the same in a shell or the Proxmox web UI. */
 export function explainedCard(order: Order, plan: ChangePlan, strings: Strings): Message {
   const { common } = strings
   const byHand = [
@@ -92,11 +93,11 @@ export function explainedCard(order: Order, plan: ChangePlan, strings: Strings):
 }
 
 export interface Agreement extends Approved {
-  /** How the requester confirmed, since nobody else could approve. */
+  /** Set if nobody else could approve, so the requester either confirmed twice or typed the target's name. */
   alone?: 'twice' | 'by-name'
 }
 
-/** Who confirmed or approved, for a card whose buttons are gone. */
+/** Builds the field that says who confirmed or approved, for a card whose buttons have been removed. */
 export function agreementField(
   { approvedBy, alone }: Agreement,
   { requester, language }: { requester: string; language: Language },
@@ -112,7 +113,10 @@ export function agreementField(
   return { name: common.decision, value: interpolate(text, { who: access.nameOf(requester) }) }
 }
 
-/** An order that now waits for a click. `before`: the question that this one replaces. */
+/**
+ * Creates the record of an order that waits for a click.
+ * @param before the pending order that this one replaces, if any
+ */
 export const createPendingOrder = (
   kind: PendingOrder['kind'],
   order: Order,
@@ -126,7 +130,10 @@ export const createPendingOrder = (
   version: (before?.version ?? 0) + 1,
 })
 
-/** Stores an order that waits. A line that is delivered again finds it stored, unless a click has changed it since. */
+/**
+ * Stores a pending order. If a redelivered message finds the same version already stored, that also counts as `stored`.
+ * Returns `outdated` if a click has changed the order in the meantime.
+ */
 export async function savePending(
   pending: PendingOrder,
   { pendingOrders }: Pick<DispatchServices, 'pendingOrders'>,
@@ -138,14 +145,14 @@ export async function savePending(
   return isSameQuestion ? 'stored' : 'outdated'
 }
 
-/** Stores an order that waits and shows the question on its card. */
+/** Stores a pending order and shows its question on the order's card. */
 export async function askOnCard(pending: PendingOrder, question: Message, services: DispatchServices): Promise<void> {
   if ((await savePending(pending, services)) === 'outdated') return
 
-  // The line of a form is not complete yet, so its card does not quote it.
+  // A form's command line is still incomplete, so its card doesn't quote it.
   const show = pending.kind === 'form' ? showOnCard : showChange
   const result = await show(pending.order, question, CardStage.waiting, services)
 
-  // People had decided before this line was delivered again, so nothing waits any more.
+  // This message was redelivered after users had already decided, so remove the pending order again.
   if (result === 'outdated') await services.pendingOrders.remove(pending)
 }

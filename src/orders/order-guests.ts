@@ -1,10 +1,10 @@
 /**
- * Keeps an order on the guests and the snapshot that people meant when they saw it.
+ * Makes sure that an order still acts on the guests and the snapshot that users saw when they agreed to it.
  *
- * Proxmox reuses VMIDs and allows renames. So `vm delete web1` may wait for an approval while VM 100 is deleted and
- * another guest gets its number or name. The order therefore records its VMIDs and a time (`seen`), which are checked
- * before it goes on. They are found here from the kinds of the arguments or from the job's payload, so commands need no
- * code for it.
+ * Proxmox reuses VMIDs and allows renames. While `vm delete web1` waits for approval, VM 100 could be deleted and
+ * another guest could get its VMID or name. The order therefore records its VMIDs and a timestamp in `seen`, and we
+ * check them before it continues. The VMIDs are derived from the argument kinds or the job's payload, so commands need
+ * no code for this.
  */
 import { z } from 'zod'
 import { findVmidsByName, readResources } from '../core/guests/find.ts'
@@ -15,10 +15,12 @@ import type { JobRequest, Worker } from '../core/worker.ts'
 import type { DispatchServices } from './events.ts'
 import { limitToPools, requesterRights } from './rights.ts'
 
+/** Matches the payload of a job that acts on a single guest. */
 export const GuestPayload = z.object({ vmid: z.int(), name: z.string() })
+/** Matches the payload of a job that acts on several guests. */
 const BulkPayload = z.object({ worker: z.string(), guests: z.array(GuestPayload) })
 
-/** The names of the arguments of this kind that the order has a value for. */
+/** Returns the names of the order's arguments that are of this kind and have a value. */
 function listArgumentsOfKind({ path, values }: Order, kind: string, { catalogue }: DispatchServices): string[] {
   const { shape } = catalogue.commandAt(path).args
   return Object.keys(values).filter((name) => name in shape && describeArg(shape[name] as z.ZodType).kind === kind)
@@ -26,16 +28,18 @@ function listArgumentsOfKind({ path, values }: Order, kind: string, { catalogue 
 
 const SnapshotPayload = z.object({ snapshot: z.string() })
 
-/** The snapshot that the order names, or else the one that its plan has chosen. */
+/**
+ * Returns the snapshot specified in the order's arguments, or else the one that its plan put into the job's payload.
+ */
 function findSnapshotName(order: Order, services: DispatchServices, job?: JobRequest): string | undefined {
-  // `vm snapshot` names one that does not exist yet.
+  // The argument of `vm snapshot` is the name of a new snapshot, which doesn't exist yet.
   if (order.path.endsWith(' snapshot')) return undefined
 
   const [name] = listArgumentsOfKind(order, 'snapshot', services)
   return name ? order.values[name] : SnapshotPayload.safeParse(job?.payload).data?.snapshot
 }
 
-/** The existing guests that the arguments name. */
+/** Resolves the order's guest arguments to the VMIDs of existing guests. References that match no guest are skipped. */
 export async function readNamedVmids(order: Order, services: DispatchServices): Promise<number[]> {
   const names = [...listArgumentsOfKind(order, 'guest', services), 'guests', 'vmids']
   const references = names.flatMap((name) => order.values[name]?.trim().split(/[,; ]+/) ?? [])
@@ -44,13 +48,13 @@ export async function readNamedVmids(order: Order, services: DispatchServices): 
   const { pools } = await requesterRights(order, services)
   const { guests } = await readResources(limitToPools(services.clusters.get(order.cluster), pools))
   return references.flatMap((reference) => {
-    const numbered = guests.find(({ vmid }) => String(vmid) === reference.replace(/^(?:vm|ct):/i, ''))
-    return numbered?.vmid ?? findVmidsByName(guests, reference)
+    const guestWithVmid = guests.find(({ vmid }) => String(vmid) === reference.replace(/^(?:vm|ct):/i, ''))
+    return guestWithVmid?.vmid ?? findVmidsByName(guests, reference)
   })
 }
 
 function listPayloadVmids({ worker, payload }: JobRequest): number[] {
-  // The VMID in the payload of a worker that creates a guest is that of the new one.
+  // Skip workers that create a guest, which all define `hasActed`. The VMID in their payload is that of the new guest.
   if (worker.hasActed) return []
 
   const single = GuestPayload.safeParse(payload).data
@@ -58,7 +62,7 @@ function listPayloadVmids({ worker, payload }: JobRequest): number[] {
   return BulkPayload.safeParse(payload).data?.guests.map(({ vmid }) => vmid) ?? []
 }
 
-/** The guests of a job that has just been planned. */
+/** Returns the VMIDs and the snapshot that a newly planned job acts on. */
 export async function readPlannedGuests(
   order: Order,
   job: JobRequest,
@@ -69,18 +73,27 @@ export async function readPlannedGuests(
   return { vmids, snapshot: findSnapshotName(order, services, job) }
 }
 
-/** The guests of a stored job. One that an earlier release has queued has no `seen`. */
+/**
+ * Returns the guests that a stored job acts on. Falls back to the payload for jobs queued by an earlier release, which
+ * have no `seen`.
+ */
 export const guestsOfJob = ({ seen, payload, since }: OrderedJob, worker: Worker): SeenGuests =>
   seen ?? { vmids: listPayloadVmids({ worker, payload }), atSeconds: Math.ceil(since) }
 
-/** The order with its guest named by VMID, for planning it again: the name may be another guest's by now. */
+/**
+ * Replaces the order's guest argument with the recorded VMID before replanning, because the name may belong to another
+ * guest by now. Only applies to orders for a single guest.
+ */
 export function pinGuest(order: Order, { vmids }: SeenGuests, services: DispatchServices): Order {
   const [name] = listArgumentsOfKind(order, 'guest', services)
   if (name === undefined || vmids.length !== 1) return order
   return { ...order, values: { ...order.values, [name]: String(vmids[0]) } }
 }
 
-/** Prepares an order that has waited for people for being planned again. @throws UserError as `requireSameGuests` */
+/**
+ * Prepares an order for replanning after it has waited for users, by checking its guests and pinning the VMID.
+ * @throws UserError if a guest or snapshot has been replaced (see `requireSameGuests`)
+ */
 export async function checkWaitingOrder(order: Order, services: DispatchServices): Promise<Order> {
   if (!order.seen) return order
 
@@ -89,8 +102,9 @@ export async function checkWaitingOrder(order: Order, services: DispatchServices
 }
 
 /**
- * Binds the order of a button to the guests that its card was about. A button for several guests acts on those that are left.
- * @throws UserError as `requireSameGuests`
+ * Ties the order created by a button to the guests that existed at `atSeconds`, when the button's card was shown. A
+ * button for several guests skips those that have been replaced, as long as any remain.
+ * @throws UserError if a guest or snapshot has been replaced (see `requireSameGuests`)
  */
 export async function bindToSeenGuests(order: Order, atSeconds: number, services: DispatchServices): Promise<Order> {
   const vmids = await readNamedVmids(order, services)

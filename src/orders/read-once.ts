@@ -1,11 +1,12 @@
 /**
- * Lets a plan ask Proxmox each thing once, however many of its parts need the answer.
+ * Caches Proxmox responses while a command is being planned, so that the same request isn't sent several times.
  *
- * For example, `vm migrate` needs the list of guests to find its guest, to judge the target and to check the rules of HA. On a
- * slow cluster the person would wait for each of those requests.
+ * For example, `vm migrate` needs the guest list to find its guest, to evaluate the target node and to check the HA
+ * rules. On a slow cluster, the user would have to wait for each of those requests.
  *
- * Answers are kept only while one line is planned. Each confirmation, approval and job plans from new reads, and so does the
- * change of an `act` plan, although it still holds the plan's client.
+ * The cache only lives while one command line is planned. Every confirmation, approval and job plans with fresh data.
+ * So does the `act` callback of a plan that makes its change without a job, even though it still holds the plan's
+ * client.
  */
 import { withCurrentGuests } from '../core/guests/current-guests.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
@@ -13,10 +14,10 @@ import { steadyNow } from '../core/time.ts'
 import type { DispatchServices } from './events.ts'
 
 /**
- * Callers share these answers and must not change them. Tasks, a guest's state and `nodeTime` are left out, because their
- * readers depend on the moment of the request.
+ * The client methods whose responses are cached. Callers share the responses and must not mutate them. Tasks, guest
+ * status and `nodeTime` aren't cached, because their callers depend on when the request is made.
  */
-const rememberedReads = [
+const cachedMethods = [
   'resources',
   'permissions',
   'clusterStatus',
@@ -45,59 +46,66 @@ const rememberedReads = [
   'cephMonitors',
 ] as const satisfies readonly (keyof ProxmoxPort)[]
 
-/** A plan that reads thousands of configurations must not keep them all. */
-const maxRememberedCount = 200
+/** Limits the cache size, since a plan may read thousands of guest configurations. */
+const maxCacheEntries = 200
 
 type Read = (...args: unknown[]) => Promise<unknown>
+/** The request options that control timeouts and cancellation. They aren't part of the cache key. */
 type Limits = Pick<NonNullable<Parameters<ProxmoxPort['resources']>[0]>, 'signal' | 'wait' | 'timeoutMs'>
 
-interface SentRead {
+interface CacheEntry {
   answer: Promise<unknown>
   limits: Limits
   isAnswered: boolean
 }
 
-/** Within `work`, `getPlanReader` gives one client for each cluster. An inner call shares the answers of the outer one. */
+/**
+ * Runs `work` with caching enabled, so that `getPlanReader` returns one caching client per cluster. Nested calls share
+ * the outer call's cache.
+ */
 export async function readingOnce<T>(
   services: DispatchServices,
   work: (services: DispatchServices) => Promise<T>,
 ): Promise<T> {
   if (services.planReaders) return work(services)
 
-  const memos = new Map<string, ReadMemo>()
+  const cacheByCluster = new Map<string, ResponseCache>()
   const get = (cluster: string): ProxmoxPort => {
-    const memo = memos.get(cluster) ?? new ReadMemo(getPlanReader(services, cluster))
-    memos.set(cluster, memo)
-    return memo.client
+    const cache = cacheByCluster.get(cluster) ?? new ResponseCache(getPlanReader(services, cluster))
+    cacheByCluster.set(cluster, cache)
+    return cache.client
   }
 
   let planReaders: DispatchServices['planReaders'] = { beganAtMs: steadyNow(), get }
-  const shared = new Proxy(services, {
-    get: (all, name) => (name === 'planReaders' ? planReaders : Reflect.get(all, name)),
+  // Use a proxy so that `planReaders` also disappears for callbacks that keep these services after `work` ends.
+  const cachingServices = new Proxy(services, {
+    get: (target, name) => (name === 'planReaders' ? planReaders : Reflect.get(target, name)),
   })
   try {
-    return await work(shared)
+    return await work(cachingServices)
   } finally {
     planReaders = undefined
-    for (const memo of memos.values()) memo.end()
+    for (const cache of cacheByCluster.values()) cache.end()
   }
 }
 
-/** The client with which commands plan. Its list of guests has current power states. */
+/** Returns the Proxmox client that commands use for planning. Its guest list has up-to-date power states. */
 export const getPlanReader = ({ planReaders, clusters }: DispatchServices, cluster: string): ProxmoxPort =>
   planReaders?.get(cluster) ?? withCurrentGuests(clusters.get(cluster))
 
-class ReadMemo {
+/** A response cache for one cluster. `client` wraps the Proxmox client, and stops caching once `end` is called. */
+class ResponseCache {
   readonly client: ProxmoxPort
-  readonly #sentReads = new Map<string, SentRead>()
+  readonly #sentReads = new Map<string, CacheEntry>()
   #hasEnded = false
 
   constructor(proxmox: ProxmoxPort) {
-    const reads = rememberedReads.map((name): [string, Read] => [
+    const reads = cachedMethods.map((name): [string, Read] => [
       name,
       (...args) => this.#read(name, proxmox[name] as Read, args),
     ])
     const memo: NonNullable<ProxmoxPort['memo']> = {
+      // The caller has already started these requests, so we only need to prevent unhandled rejections.
       readAhead: (...readings) => void Promise.allSettled(readings),
       forget: () => this.#sentReads.clear(),
     }
@@ -114,37 +122,44 @@ class ReadMemo {
 
   async #read(name: string, read: Read, args: unknown[]): Promise<unknown> {
     const { key, limits } = describeRead(name, args)
-    const earlier = this.#sentReads.get(key)
-    if (earlier && mayShare(earlier, limits)) return earlier.answer
-    if (earlier || this.#hasEnded || this.#sentReads.size >= maxRememberedCount) return read(...args)
+    const cached = this.#sentReads.get(key)
+    if (cached && mayShare(cached, limits)) return cached.answer
+    // Bypass the cache if the request in flight can't be shared, or if the cache is closed or full.
+    if (cached || this.#hasEnded || this.#sentReads.size >= maxCacheEntries) return read(...args)
 
-    const sent: SentRead = { answer: read(...args), limits, isAnswered: false }
-    this.#sentReads.set(key, sent)
+    const entry: CacheEntry = { answer: read(...args), limits, isAnswered: false }
+    this.#sentReads.set(key, entry)
     try {
-      const answer = await sent.answer
-      // An answer of several requests may lack the part that its signal has cut off.
-      sent.isAnswered = !limits.signal?.aborted
+      const answer = await entry.answer
+      // Don't cache the response after an abort. If it combines several requests, part of it may be missing.
+      entry.isAnswered = !limits.signal?.aborted
       return answer
     } finally {
-      if (!sent.isAnswered) this.#sentReads.delete(key)
+      if (!entry.isAnswered) this.#sentReads.delete(key)
     }
   }
 }
 
-/** Nobody waits for a request that has another time limit, or that somebody else may cancel. */
-function mayShare({ isAnswered, limits: sent }: SentRead, wanted: Limits): boolean {
+/**
+ * Returns whether a caller may reuse a cache entry. A request that is still in flight is only shared if it has the same
+ * timeout and can't be cancelled by another caller's signal.
+ */
+function mayShare({ isAnswered, limits: sent }: CacheEntry, wanted: Limits): boolean {
   if (isAnswered) return true
 
   const hasSameLimit = sent.wait === wanted.wait && sent.timeoutMs === wanted.timeoutMs
   return hasSameLimit && (sent.signal === undefined || sent.signal === wanted.signal)
 }
 
-/** The key says what is asked, and through which node. An argument is a name, a guest or the call's options. */
+/**
+ * Splits a call into its cache key and its limits. The key covers what is requested and through which node. Each
+ * argument is a name, a guest or an options object.
+ */
 function describeRead(name: string, args: readonly unknown[]): { key: string; limits: Limits } {
   const parts: unknown[] = [name]
   let limits: Limits = {}
 
-  for (const arg of args.filter((given) => given !== undefined)) {
+  for (const arg of args.filter((value) => value !== undefined)) {
     if (typeof arg !== 'object' || arg === null) {
       parts.push(arg)
     } else if ('vmid' in arg && 'node' in arg) {

@@ -1,13 +1,14 @@
 /**
- * Plans a job once more, when it holds its locks and right before its first change.
+ * Plans a job again just before its first change, once it holds its locks.
  *
- * The cluster may have changed while the job waited. For example, another job may have started the VM that this one was
- * to start; the job then ends with that answer. A changed plan that needs a confirmation is shown to people again, and
- * one that needs other locks is queued as a new job. Otherwise the job runs as it is planned now. A scheduled job
- * follows the stricter rules of due.ts, and a command with `isPlannedOnce` is not planned again.
+ * The cluster may have changed while the job was queued. For example, another job may already have started the VM that
+ * this job was going to start, in which case this job finishes with a message saying so. If the plan has changed and
+ * needs confirmation, we ask the users again. If it needs different locks, we queue a new job. Otherwise the job runs
+ * with the new plan. Scheduled jobs follow the stricter rules in due.ts, and commands with `isPlannedOnce` aren't
+ * replanned.
  *
- * This can run again after a crash, as long as the job has stored no step. The id of a replacing job follows from the
- * order, so there is still only one.
+ * Replanning can be repeated after a crash, as long as the job hasn't stored a step. The ID of a replacement job is
+ * derived from the order, so it is still only queued once.
  */
 
 import { type Answer, approvalClasses, type ChangePlan, type RunPlan } from '../core/command.ts'
@@ -35,21 +36,25 @@ import { guestsOfJob, pinGuest } from './order-guests.ts'
 import { planOrder } from './planning.ts'
 import { dueFields } from './schedule.ts'
 
-/** What a plan decides about a job. One with a time is also dated again. */
+/** The job fields that a new plan overwrites. `node` and `since` are only recalculated for scheduled jobs. */
 export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows' | 'shellLines' | 'placement'> &
   Partial<Pick<OrderedJob, 'node' | 'since'>>
 
 /**
- * `go`: the job may run, as it is planned now. `replaced`: another job runs instead, or people are asked again. `answered`: the
- * command has nothing to do any more.
+ * The result of replanning:
+ * - `go`: the job may run with the new plan.
+ * - `replaced`: another job runs instead, or the users have been asked again.
+ * - `answered`: the command has nothing left to do, and `answer` says why.
  */
 export type Replanned = { kind: 'go'; job: PlannedJob } | { kind: 'replaced' } | { kind: 'answered'; answer: Answer }
 
 /**
- * A scheduled job whose plan has changed asks even if it needed no confirmation. It also asks if it is late.
- * @param requireStillRunning throws if the job was cancelled or lost meanwhile. It is called before people are asked
- * or another job starts.
- * @throws UserError as the command does
+ * Plans a job again and decides whether it may still run. A scheduled job asks for confirmation if it is late or its
+ * plan has changed, even if it originally needed none.
+ * @param requireStillRunning throws if the job has been cancelled or lost in the meantime. It is called before we ask
+ *   users or queue another job.
+ * @param history `lossy` if Redis may have lost the record of an earlier run
+ * @throws UserError if the command now rejects the order
  */
 export async function replan(
   job: OrderedJob,
@@ -61,6 +66,7 @@ export async function replan(
   const entry = services.catalogue.get(job.path)
   if (job.plan === undefined || !entry || entry.command.isPlannedOnce) return { kind: 'go', job }
 
+  // If a scheduled job already asked for confirmation before a crash, only the user's answer may run it.
   if (hasDueTime(job) && (await hasAsked(job, services))) {
     await pointToQuestion(job, services)
     return { kind: 'replaced' }
@@ -73,22 +79,24 @@ export async function replan(
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
 
   const nextOrder = toNextOrder(job)
-  const replaceByQuestion = async (): Promise<Replanned> => {
+  const replaceWithQuestion = async (): Promise<Replanned> => {
     await requireStillRunning()
     await askAgain(nextOrder, plan, services)
     await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
     return { kind: 'replaced' }
   }
-  // The change may need no job any more: an HA group that has lost its last guest is only stored in Quorum.
-  if (plan.kind === 'act') return replaceByQuestion()
+  // The change may no longer need a job. For example, an HA group that has lost its last guest is only stored in
+  // Quorum.
+  if (plan.kind === 'act') return replaceWithQuestion()
 
   if (hasDueTime(job)) {
     const obstacle = findObstacle(job, plan, history, services)
-    if (!obstacle) return { kind: 'go', job: await dateDueJob(job, plan, services) }
+    if (!obstacle) return { kind: 'go', job: await applyPlanToDueJob(job, plan, services) }
 
+    // The plan may only have changed because it picked another node for a new guest, so try the original node.
     const onAgreedNode = obstacle === 'changed' ? await planOnAgreedNode(job, services) : undefined
     if (onAgreedNode && !findObstacle(job, onAgreedNode, history, services)) {
-      return { kind: 'go', job: await dateDueJob(job, onAgreedNode, services) }
+      return { kind: 'go', job: await applyPlanToDueJob(job, onAgreedNode, services) }
     }
 
     await requireStillRunning()
@@ -98,7 +106,7 @@ export async function replan(
 
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
   const needsConfirmation = approvalClasses(entry.command, plan).length > 0 || job.isProposed === true
-  if (hasChanged && needsConfirmation) return replaceByQuestion()
+  if (hasChanged && needsConfirmation) return replaceWithQuestion()
 
   if (!hasSameLocks(job, plan, services)) {
     await requireStillRunning()
@@ -109,52 +117,61 @@ export async function replan(
   return { kind: 'go', job: applyPlan(job, plan, services) }
 }
 
+/** Returns the job's fields for the new plan, keeping the card field that says who confirmed or approved. */
 function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): PlannedJob {
   const strings = services.strings[job.language]
   const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
   const fields = [...dueFields(job), ...planFields(plan, strings), ...decisions]
 
-  // A plan with a summary is long, and its warnings were read with the question. They would push the progress off a phone.
-  const isRead = ({ name }: Field): boolean =>
+  // Hide the warnings of a long plan (one with a summary) if the user already saw them when confirming. On a phone they
+  // would push the job's progress off the screen.
+  const isSeenWarning = ({ name }: Field): boolean =>
     job.isConfirmed === true && 'summary' in plan && name === strings.common.warning
   return {
     payload: plan.job.payload,
     title: plan.running ?? plan.title,
-    shows: fields.map((field) => (isRead(field) ? forPrograms(field) : field)),
+    shows: fields.map((field) => (isSeenWarning(field) ? forPrograms(field) : field)),
     shellLines: listRootShellLines(plan),
     placement: settlePlacement(plan.placement),
   }
 }
 
 /**
- * The node's clock may have been set since the order, so the due time is converted to it again. The earlier of the two results
- * counts, because a job that overlooks its own task would repeat it.
+ * Applies the plan to a scheduled job and recalculates `since`, its due time on the node's clock, because that clock
+ * may have been adjusted in the meantime. If the node is unchanged we use the earlier of the old and new values, since
+ * a job that overlooks its own Proxmox task would start it again.
  */
-async function dateDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
+async function applyPlanToDueJob(job: DueJob, plan: RunPlan, services: DispatchServices): Promise<PlannedJob> {
   const nodeNowSeconds = await readPlanClock(job, plan, services)
   const dueSeconds = nodeNowSeconds - (services.now() - job.dueAtMs) / 1000
   const since = plan.node === job.node ? Math.min(job.since, dueSeconds) : dueSeconds
   return { ...applyPlan(job, plan, services), node: plan.node, since }
 }
 
-/** The bot removes the question that started a job after it has queued the job, so that can happen at any moment here. */
+/**
+ * Asks the requester to confirm the changed plan. The bot removes the job's original question only after queuing the
+ * job, so that removal can race with this function.
+ */
 async function askAgain(order: Order, plan: ChangePlan, services: DispatchServices): Promise<void> {
-  const answered = await services.pendingOrders.find(order.card)
-  await askToConfirm(order, plan, services, { after: answered, isChanged: true })
-  if (answered === undefined) return
+  const originalQuestion = await services.pendingOrders.find(order.card)
+  await askToConfirm(order, plan, services, { after: originalQuestion, isChanged: true })
+  if (originalQuestion === undefined) return
 
-  // A question that was meant to replace a removed one is not stored.
+  // If the original question was removed in the meantime, saving its replacement has failed. Ask again from scratch.
   const stored = await services.pendingOrders.find(order.card)
   if (stored === undefined) await askToConfirm(order, plan, services, { isChanged: true })
 }
 
-/** Hides a job from its own plan: a drill is refused while other jobs run, and must not count itself. */
+/**
+ * Hides a job from its own plan. For example, a drill is rejected while other jobs are running, and mustn't count
+ * itself.
+ */
 const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   listUnfinished: async (...query) => (await work.listUnfinished(...query)).filter(({ id }) => id !== hiddenId),
   listRunning: async (...query) => (await work.listRunning(...query)).filter(({ id }) => id !== hiddenId),
   listOrders: async (cluster) => (await work.listOrders(cluster)).filter(({ id }) => id !== hiddenId),
   find: (id) => work.find(id),
-  // Of two jobs that choose a node at the same moment, only the later one gives way.
+  // Also hide newer jobs that place a guest, so that if two jobs choose a node at the same time, only the newer yields.
   async listCurrent(cluster) {
     const jobs = await work.listCurrent(cluster)
     const ownIndex = jobs.findIndex(({ id }) => id === hiddenId)
@@ -166,7 +183,7 @@ const withoutJob = (work: OwnWork, hiddenId: string): OwnWork => ({
   listOutages: (cluster) => work.listOutages(cluster),
 })
 
-/** The order of a job, for its next job, which does not wait for a time. */
+/** Converts a job back into an order for its replacement job, which isn't scheduled and has the next `run` number. */
 function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan, ...job }: OrderedJob): Order {
   const {
     dueAtMs: _dueAtMs,
@@ -184,7 +201,10 @@ function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan,
   return { ...order, run: (job.run ?? 0) + 1 }
 }
 
-/** A job holds the locks for the guests and nodes that it was ordered for; another choice needs others. */
+/**
+ * Returns whether the new plan uses the same worker and locks as the job. A job only holds the locks for the guests and
+ * nodes that it was originally planned for.
+ */
 function hasSameLocks({ worker, payload }: OrderedJob, { job }: RunPlan, { catalogue }: DispatchServices): boolean {
   const listLocks = (payload: unknown) => [...(catalogue.worker(worker)?.locks(payload) ?? [])].sort().join(' ')
   return catalogue.workerName(job.worker) === worker && listLocks(job.payload) === listLocks(payload)

@@ -1,4 +1,4 @@
-/** Writes the line of an order as its cards quote it: shortened, without secrets, and with the values from its form. */
+/** Formats an order's command line for display on cards: truncated, with secrets removed, and including form values. */
 import type { Requested } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
@@ -7,9 +7,9 @@ import { unwrapLine } from '../syntax/pasted.ts'
 
 const maxLineLength = 300
 
-/** Who asked for a change and with which line, as its cards show it. */
+/** Returns who requested a change and with which command line, as shown on its cards. */
 export function describeRequest({ requester, requesterName, line, formLine }: Order): Requested {
-  // Secrets are removed first, because a shortened one is no longer recognized.
+  // Redact before truncating, because a truncated secret would no longer be recognized.
   const characters = [...redact(unwrapLine(formLine ?? line)).replace(/\s+/g, ' ')]
   if (characters.length > maxLineLength) characters.splice(maxLineLength - 1, characters.length, '…')
 
@@ -18,13 +18,14 @@ export function describeRequest({ requester, requesterName, line, formLine }: Or
 
 type FormOrder = Pick<Order, 'path' | 'values'> & Partial<Pick<Order, 'dueAtMs' | 'tz'>>
 
-/** The line that orders the same as a form with these values. */
+/** Returns the command line that is equivalent to submitting a form with these values. */
 export function formatFormLine({ path, values, dueAtMs, tz = 'UTC' }: FormOrder): string {
   const pairs = Object.entries(values).map(([name, value]) => `${name}:${quoteValue(value)}`)
   if (dueAtMs !== undefined) pairs.push(`at:${quoteValue(writeDueMoment(dueAtMs, tz))}`)
   return [path, ...pairs].join(' ')
 }
 
+/** Quotes a value that contains whitespace or quotes. Uses `«…»` if the value itself contains a double quote. */
 function quoteValue(value: string): string {
   if (!/[\s"']/.test(value)) return value
   return value.includes('"') ? `«${value}»` : `"${value}"`
