@@ -1,15 +1,17 @@
 /**
- * Named locks in Redis with a fair queue. Each has two keys: a string with the id of the job that holds it, and a
- * sorted set of the jobs that wait (its "line"). Lua scripts make each check and change atomic.
+ * Implements the named Redis locks that keep two jobs from changing the same thing at the same time.
+ *
+ * Each lock has two keys: a string with the ID of the job that holds the lock, and a sorted set of the jobs that are
+ * waiting in line for it. Lua scripts make each check-and-update atomic.
  */
 import type { OrderedJob } from '../../core/order.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { Redis } from '../store/redis.ts'
 
-/** A lock that nobody extends ends after this time, so that a job that is never run again holds up nobody for long. */
+/** How long a lock lasts unless it is extended. The expiry keeps an abandoned job from blocking others for long. */
 const lockTtlMs = 30_000
 
-/** KEYS: lock, line. ARGV: jobId, lockTtlMs. */
+/** Acquires the lock if the job holds it or is first in line for it. KEYS: lock, waiters. ARGV: jobId, lockTtlMs. */
 const acquireScript = `
 local holder = redis.call('GET', KEYS[1])
 if holder and holder ~= ARGV[1] then return 0 end
@@ -18,20 +20,22 @@ redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 redis.call('ZREM', KEYS[2], ARGV[1])
 return 1`
 
-/** KEYS: lock. ARGV: jobId, lockTtlMs. */
+/** Resets the lock's expiry, or returns 0 if the job doesn't hold it. KEYS: lock. ARGV: jobId, lockTtlMs. */
 const extendScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 return redis.call('PEXPIRE', KEYS[1], ARGV[2])`
 
-/** KEYS: lock, line. ARGV: jobId. */
+/** Removes the job from the waiters, and deletes the lock if the job holds it. KEYS: lock, waiters. ARGV: jobId. */
 const releaseScript = `
 redis.call('ZREM', KEYS[2], ARGV[1])
 if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('DEL', KEYS[1]) end`
 
 /**
- * Named locks in Redis, such as `main:guest:100`. Jobs get a lock in the order in which they were requested.
- * The owner is the job, not the process: a process that continues the job within 30 seconds after a crash already holds its
- * locks. A job that never runs again stays in line until `release` is called for it.
+ * Manages named locks such as `main:guest:100`. Jobs get a lock in the order in which they were requested.
+ *
+ * A lock belongs to the job rather than the process, so a process that resumes the job within 30 seconds of a crash
+ * still holds its locks. Waiting doesn't expire: a job that never runs again stays in line until `release` is called
+ * for it.
  */
 export class Locks {
   readonly #redis: Redis
@@ -45,39 +49,42 @@ export class Locks {
   #lockKey = (name: string) => `${this.#prefix}:lock:${name}`
   #lineKey = (name: string) => `${this.#prefix}:waiters:${name}`
 
-  /** Puts a job into the line for a lock; it keeps its place when this is called again. Required before `acquire`. */
+  /** Adds a job to the lock's waiting line, unless it is already there. Must be called before `acquire`. */
   async joinLine(name: string, jobId: string, requestedAt: number): Promise<void> {
     await this.#redis.zadd(this.#lineKey(name), 'NX', requestedAt, jobId)
   }
 
-  /** The job that gets the lock next. */
+  /** Returns the ID of the job that will get the lock next, or `undefined` if no job is waiting. */
   async firstInLine(name: string): Promise<string | undefined> {
     return (await this.#redis.zrange(this.#lineKey(name), 0, '0'))[0]
   }
 
-  /** True if the job now holds the lock. False while another job holds it or is in front of this one. */
+  /** Tries to acquire the lock without waiting. Returns `false` if another job holds it or is ahead in the line. */
   async acquire(name: string, jobId: string): Promise<boolean> {
     const result = await this.#redis.eval(acquireScript, 2, this.#lockKey(name), this.#lineKey(name), jobId, lockTtlMs)
     return result === 1
   }
 
-  /** The job that holds the lock. */
+  /** Returns the ID of the job that holds the lock, or `undefined` if the lock is free. */
   async holderOf(name: string): Promise<string | undefined> {
     return (await this.#redis.get(this.#lockKey(name))) ?? undefined
   }
 
-  /** Holds the lock for another 30 seconds. False if the job no longer holds it. */
+  /** Resets the lock's expiry to 30 seconds from now. Returns `false` if the job no longer holds the lock. */
   async extend(name: string, jobId: string): Promise<boolean> {
     return (await this.#redis.eval(extendScript, 1, this.#lockKey(name), jobId, lockTtlMs)) === 1
   }
 
-  /** Gives the lock back, or leaves the line for it. Does nothing to a lock of another job. */
+  /** Releases the lock, or removes the job from its waiting line. Never releases a lock that another job holds. */
   async release(name: string, jobId: string): Promise<void> {
     await this.#redis.eval(releaseScript, 2, this.#lockKey(name), this.#lineKey(name), jobId)
   }
 }
 
-/** The locks that a job's worker declares. A job with an unreadable payload never runs, and must not break a list of all jobs. */
+/**
+ * Returns the names of the locks that the job's worker declares. Returns an empty list if the worker is unknown or the
+ * payload is invalid, because such a job can't run and must not break a listing of all jobs.
+ */
 export function listJobLocks({ worker: name, payload }: OrderedJob, catalogue: Catalogue): string[] {
   const worker = catalogue.worker(name)
   return worker?.payload.safeParse(payload).success ? worker.locks(payload) : []

@@ -1,29 +1,32 @@
 /**
- * Tells whether a migration has switched to its target, after which a stop cannot undo it.
+ * Detects whether a migration has already switched the guest over to the target node. From then on, stopping the task
+ * can't undo the migration.
  *
- * The task runs on for some seconds, to remove what is left on the source and to unlock the guest. A stop in that time
- * only makes it end with "migration problems", although the guest has moved.
+ * The task keeps running for a few seconds after the switch, to clean up the source node and unlock the guest. Stopping
+ * it in that window only makes it finish with "migration problems", even though the guest has moved.
  */
 import { bestEffort } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
-/** A live migration logs this shortly before it moves the guest's configuration (QemuMigrate.pm). Others log nothing. */
-const switchLine = 'migration status: completed'
+/** What a live migration logs just before it moves the guest's config (QemuMigrate.pm). Other kinds log nothing. */
+const switchLogLine = 'migration status: completed'
 
+/** Returns whether the task is a migration that is too far along to stop, or `false` if we can't tell. */
 export async function hasSwitched(proxmox: Proxmox, upid: string): Promise<boolean> {
+  // A task ID has the form `UPID:node:pid:pstart:starttime:type:id:user:`. The type `qmigrate` is a VM migration.
   if (upid.split(':')[5] === 'qmigrate') {
-    const reading = proxmox.taskLog(upid, { start: 0, limit: 0 }, { wait: 'urgent' })
-    const log = await bestEffort(reading, 'the task is stopped, as was asked')
-    if (log?.lines.some((line) => line.endsWith(switchLine))) return true
+    const logRequest = proxmox.taskLog(upid, { start: 0, limit: 0 }, { wait: 'urgent' })
+    const log = await bestEffort(logRequest, 'the task is stopped, as was asked')
+    if (log?.lines.some((line) => line.endsWith(switchLogLine))) return true
   }
   return hasMovedGuest(proxmox, upid)
 }
 
-/** Whether this task is a migration whose guest is on another node by now. */
+/** Returns whether the task is a VM or container migration whose guest is already on another node. */
 export async function hasMovedGuest(proxmox: Proxmox, upid: string): Promise<boolean> {
   const [, source, , , , type, id] = upid.split(':')
   if (type !== 'qmigrate' && type !== 'vzmigrate') return false
 
-  const listed = await bestEffort(proxmox.resources({ wait: 'urgent' }), 'no move is claimed')
-  return listed?.guests.some(({ vmid, node }) => String(vmid) === id && node !== source) ?? false
+  const resources = await bestEffort(proxmox.resources({ wait: 'urgent' }), 'no move is claimed')
+  return resources?.guests.some(({ vmid, node }) => String(vmid) === id && node !== source) ?? false
 }

@@ -1,14 +1,15 @@
 /**
- * Lets a forced stop pass the shutdown or reboot that holds the lock of its guest.
+ * Lets a forced stop overrule the shutdown or reboot job that holds its guest's lock, instead of waiting for it.
  *
- * That job is cancelled in the name of the stop's requester, which stops its task and frees the lock on every version
- * of Proxmox. In two cases it runs on, and the stop runs beside it:
+ * Normally we cancel that job on behalf of the user who requested the stop, which stops its task and frees the lock on
+ * every Proxmox version. In two cases the job keeps running, and the stop runs alongside it:
  *
- * - It also shuts down other guests. Only its tasks for the guests of the stop are stopped.
- * - It has passed its request to HA. A stop replaces a request that HA has not taken up yet, but nothing shortens a
- *   shutdown that HA has begun.
+ * - The job also shuts down other guests. We then stop only its tasks for the guests that the forced stop targets.
+ * - The job has handed its request to HA. A stop replaces a request that HA hasn't picked up yet, but there is no way
+ *   to speed up a shutdown that HA has already begun.
  *
- * Nothing is stored. After a crash, a job that is already cancelled and a task that has ended are left alone.
+ * This module stores no state. When it runs again after a crash, it skips a job that is already cancelled and a task
+ * that has finished.
  */
 
 import { observe } from '../../core/observed.ts'
@@ -19,14 +20,16 @@ import { listJobLocks } from './locks.ts'
 import type { Run } from './run.ts'
 import type { JobRecord, Runs } from './runs.ts'
 
+/** Returns `overrules` for a job such as a forced stop, `yields` for one such as a shutdown, or else `undefined`. */
 function findPrecedence({ worker: name, payload }: JobRecord, catalogue: Catalogue): string | undefined {
   const worker = catalogue.worker(name)
   return worker?.precedence && worker.payload.safeParse(payload).success ? worker.precedence(payload) : undefined
 }
 
+/** Returns whether the task asks HA to stop a guest. The sixth field of a UPID is the task type. */
 const isHaRequest = (upid: string): boolean => upid.split(':')[5] === 'hastop'
 
-/** What a job does about the holder of a lock that it needs. */
+/** Decides whether a job should wait for, cancel or run alongside the job that holds a lock it needs. */
 export async function judgeHolder(
   record: JobRecord,
   holderId: string,
@@ -37,42 +40,48 @@ export async function judgeHolder(
   const { record: holder, cancelledBy } = await runs.summary(holderId)
   if (!holder || findPrecedence(holder, catalogue) !== 'yields') return 'wait'
 
-  const ownLocks = new Set(listJobLocks(record, catalogue))
-  const hasOtherGuests = listJobLocks(holder, catalogue).some((lock) => !ownLocks.has(lock))
+  const neededLocks = new Set(listJobLocks(record, catalogue))
+  const hasOtherGuests = listJobLocks(holder, catalogue).some((lock) => !neededLocks.has(lock))
   if (hasOtherGuests || (await runs.upids(holderId)).some(isHaRequest)) return 'run-beside'
   return cancelledBy === undefined ? 'cancel' : 'wait'
 }
 
+/** Cancels the lock's holder if the job in `record` overrules it and is itself able to run. */
 export async function cancelIfOverruled(record: JobRecord, holderId: string, options: JobRunnerOptions): Promise<void> {
   const { catalogue, jobs, ports } = options
   if ((await judgeHolder(record, holderId, { catalogue, runs: ports.runs })) !== 'cancel') return
 
-  // A stop that is late or no longer allowed will not run.
+  // Don't cancel the holder for a stop that won't run because it is overdue or no longer permitted.
   const refusal = await observe(options.whyNotAllowed(record))
   const willRun = refusal.isKnown && refusal.value === undefined && !isLate(record, ports.now())
   if (willRun) await jobs.cancel(holderId, record.requester)
 }
 
-/** The tasks of a job beside which this one runs hold Proxmox's own lock of the guest. */
+/**
+ * Stops the tasks that an overruled job, which keeps running alongside this one, has started on this job's guests.
+ * Those tasks hold Proxmox's own lock on the guest. An HA request can't be stopped, so it only gets a note on the card.
+ */
 export async function stopOverruledTasks(run: Run, { catalogue, jobs, locks, ports }: JobRunnerOptions): Promise<void> {
   const { record } = run
   if (findPrecedence(record, catalogue) !== 'overrules') return
 
   const lockNames = jobs.lockNames(record)
-  const isOfOwnGuest = (upid: string): boolean => lockNames.includes(`${record.cluster}:guest:${upid.split(':')[6]}`)
+  // The seventh field of a guest task's UPID is the VMID.
+  const isForTargetGuest = (upid: string): boolean =>
+    lockNames.includes(`${record.cluster}:guest:${upid.split(':')[6]}`)
 
   for (const holderId of new Set(await Promise.all(lockNames.map((name) => locks.holderOf(name))))) {
     if (holderId === undefined || holderId === record.id) continue
     if ((await judgeHolder(record, holderId, { catalogue, runs: ports.runs })) !== 'run-beside') continue
 
-    for (const upid of (await ports.runs.upids(holderId)).filter(isOfOwnGuest)) {
+    for (const upid of (await ports.runs.upids(holderId)).filter(isForTargetGuest)) {
       if (isHaRequest(upid)) run.card.note = ports.strings[record.language].common.haFinishesShutdown
-      else await stopUnlessEnded(upid, run)
+      else await stopTaskIfRunning(upid, run)
     }
   }
 }
 
-async function stopUnlessEnded(upid: string, { cancellation, effects, scope }: Run): Promise<void> {
+async function stopTaskIfRunning(upid: string, { cancellation, effects, scope }: Run): Promise<void> {
   const { exit } = await scope.proxmox().task(upid)
   if (exit === undefined && !cancellation.isRequested) await effects.stop(upid)
 }

@@ -1,8 +1,9 @@
 /**
- * Answers for `OwnWork` from the stored jobs and their expectations, and stores nothing itself.
+ * Implements `OwnWork`, the interface for querying Quorum's own jobs. It is a read-only view of the stored jobs and
+ * their expectations (the changes that each job has announced it will cause).
  *
- * Every line that changes something asks, so the part of a job that never changes is kept in memory. A question then
- * costs one request for the ids, and one more for each job that matches.
+ * Every command that changes something runs such a query, so we cache the immutable part of each job (`OwnOrder`) in
+ * memory. A query then costs one Redis request for the job IDs, plus one for each matching job.
  */
 import type { StoredSteps } from '../../core/steps.ts'
 import type { NodeOutage, OwnJob, OwnOrder, OwnWork, TaskJob, WorkFilter } from '../../core/work/own-work.ts'
@@ -13,7 +14,7 @@ import type { Expectations } from './expectations.ts'
 import { listJobLocks } from './locks.ts'
 import type { JobRecord, Runs, TaskStop } from './runs.ts'
 
-/** How many of the newest jobs are searched for those that have ended. */
+/** How many of the most recent jobs `listEnded` searches. */
 const recentJobCount = 400
 const maxCachedOrders = 5000
 
@@ -21,7 +22,9 @@ export class StoredWork implements OwnWork {
   readonly #runs: Runs
   readonly #catalogue: Catalogue
   readonly #expectations: Expectations
+  /** The immutable part of each job that we have read, by job ID. The oldest entry is evicted first. */
   readonly #orders = new Map<string, OwnOrder>()
+  /** Caches the orders per result of `queuedIds`, which returns the same array until the queue changes. */
   readonly #ordersByQueue = new WeakMap<readonly string[], OwnOrder[]>()
   readonly #current: CurrentJobs
 
@@ -40,7 +43,8 @@ export class StoredWork implements OwnWork {
     this.#orders.set(id, order)
     if (this.#orders.size > maxCachedOrders) this.#orders.delete(this.#orders.keys().next().value!)
 
-    // Node 20 gives each object that begins with a spread a shape of its own, which makes loops over them slow.
+    // Put named properties before the spreads. Node 20 gives every object literal that starts with a spread its own
+    // hidden class, which makes loops over such objects slow.
     const { payload, title, node, placement } = record
     return { payload, title, node, placement, cancelledBy, guestProgress, ...order, ...view }
   }
@@ -84,6 +88,7 @@ export class StoredWork implements OwnWork {
     const job = id === undefined ? undefined : await this.find(id)
     if (job?.cancelledBy === undefined) return job
 
+    // The job was cancelled. If it stopped this task as a result, attribute the stop to the user who cancelled.
     const stop = await this.#runs.read<TaskStop>(job.id, `stop:${upid}`)
     return stop === 'sent' ? { ...job, taskStoppedBy: job.cancelledBy } : job
   }
@@ -95,16 +100,19 @@ export class StoredWork implements OwnWork {
   async listOutages(cluster: string): Promise<NodeOutage[]> {
     const newestFirst = (await this.#expectations.list(cluster)).sort((a, b) => b.from - a.from)
     const outages = newestFirst.map(async ({ job: id, changes, until, overBy }): Promise<NodeOutage[]> => {
+      // Only a change that has `interrupts` takes nodes down, so skip expectations without one.
       const { nodes = [], interrupts: guests, remains } = changes.find(({ interrupts }) => interrupts) ?? {}
       const job = guests && (await this.find(id))
       if (!guests || !job) return []
 
+      // `remains` means that the node is meant to stay off after the job, as with a shutdown.
       const isExpected = Date.now() < (remains ? overBy : until)
       return nodes.map((node) => ({ job, node, guests, untilMs: until, isExpected }))
     })
     return (await Promise.all(outages)).flat()
   }
 
+  /** Returns the jobs that belong to the cluster and pass the filter, newest first. */
   async #read(ids: readonly string[], cluster: string, filter: WorkFilter = () => true): Promise<OwnJob[]> {
     const matches = (order: OwnOrder): boolean => order.cluster === cluster && filter(order)
     const mayMatch = (id: string): boolean => !this.#orders.has(id) || matches(this.#orders.get(id)!)

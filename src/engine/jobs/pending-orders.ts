@@ -1,12 +1,12 @@
 /**
- * Stores orders (commands that a person has typed) while they wait for people or for other work.
+ * Stores orders (the users' requests) in Redis while they wait for a form, a confirmation, an approval or other work.
  *
- * An order is stored under the key of its card. Two people can click at once, so each write names the version that it
- * replaces, and only the first succeeds.
+ * Each order is keyed by its chat card. Two users can click at the same time, so writes use optimistic locking: each
+ * write specifies the version that it replaces, and only the first one succeeds.
  *
- * Entries are signed, but somebody with access to Redis could still delete one or put an old one back. So the record
- * monitor watches each open question, and a regular removal leaves a signed tombstone by which the monitor tells the
- * two apart.
+ * Entries are signed, but anyone with access to Redis could still delete one or restore an old copy. We therefore
+ * register each saved version with the `RecordMonitor`, which detects such tampering. A regular removal leaves a signed
+ * tombstone so that the monitor doesn't report it.
  */
 import type { AuditEntry } from '../../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
@@ -18,8 +18,9 @@ import type { Redis } from '../store/redis.ts'
 const keepForSeconds = 7 * 24 * 3600
 
 /**
- * The version, kind and requester are also stored outside of the sealed entry, for Redis to compare.
- * KEYS entry tombstone index; ARGV version next sealed seconds kind requester card expiresAt
+ * Saves an entry if its stored version is the expected one, and returns 1 on success. The version, kind and requester
+ * are also stored next to the signed (`sealed`) value so that Redis can compare them. KEYS: entry, tombstone, index.
+ * ARGV: expectedVersion, newVersion, sealed, ttlSeconds, kind, requester, card, expiresAt.
  */
 const saveScript = `
 local version = redis.call('HGET', KEYS[1], 'version') or '0'
@@ -30,7 +31,11 @@ redis.call('EXPIRE', KEYS[1], ARGV[4])
 redis.call('DEL', KEYS[2])
 return 1`
 
-/** KEYS entry decision tombstone; ARGV version decision seconds tombstone tombstoneMs. */
+/**
+ * Replaces an entry with a tombstone if its stored version is the expected one, and returns 1 on success. Also stores
+ * the decision, unless that is an empty string. KEYS: entry, decision, tombstone. ARGV: version, decision,
+ * decisionTtlSeconds, tombstone, tombstoneTtlMs.
+ */
 const removeScript = `
 if redis.call('HGET', KEYS[1], 'version') ~= ARGV[1] then return 0 end
 if ARGV[2] ~= '' then redis.call('SET', KEYS[2], ARGV[2], 'EX', ARGV[3]) end
@@ -38,8 +43,9 @@ redis.call('SET', KEYS[3], ARGV[4], 'PX', ARGV[5])
 return redis.call('DEL', KEYS[1])`
 
 /**
- * Returns the card and the entry of each order whose field has a value. It also clears the index of removed orders and expired questions.
- * KEYS index; ARGV entryPrefix field value now
+ * Returns `[card, sealed]` for each order whose `field` equals `value`. Along the way, it drops removed and expired
+ * orders from the index. Orders of the kind `wait` stay listed even after they expire. KEYS: index. ARGV: entryPrefix,
+ * field, value, now.
  */
 const listScript = `
 local found, index = {}, redis.call('ZRANGE', KEYS[1], 0, -1, 'WITHSCORES')
@@ -51,28 +57,38 @@ for i = 1, #index, 2 do
 end
 return found`
 
-/** KEYS entry tombstone. */
+/** Reads an entry and its tombstone atomically. KEYS: entry, tombstone. */
 const readScript = `return {redis.call('HGET', KEYS[1], 'sealed'), redis.call('GET', KEYS[2])}`
 
-/** A card can ask several times, each time from version 1. So each question is monitored by itself. */
+/**
+ * Builds the ID under which the record monitor tracks one question, meaning one saved version of an order. The card and
+ * version aren't enough, because a card can ask several times and start from version 1 each time.
+ */
 const questionId = ({ order, version, expiresAt }: PendingOrder) =>
   `${order.card} ${jobIdOf(order)} ${version} ${expiresAt}`
 
+// The states of a question as the record monitor sees them. It reports a revision that goes down as a rollback.
 const notYetAskedState: RecordState = { revision: 0 }
 const openState: RecordState = { revision: 1 }
 const closedState: RecordState = { revision: 2, mayBeDeleted: true }
 
-const orderId = (job: string) => `order-${job}`
+const toEndedOrderId = (job: string) => `order-${job}`
 
-/** For an audit entry about a rejected or cancelled order, returns the id under which hosts remember its end. */
+/**
+ * Returns the ID under which each host records that an order has ended, if the audit entry is about a rejected or
+ * cancelled order. Returns `undefined` for other entries.
+ */
 export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>): string | undefined =>
-  (kind === 'rejected' || kind === 'dropped') && job !== undefined ? orderId(job) : undefined
+  (kind === 'rejected' || kind === 'dropped') && job !== undefined ? toEndedOrderId(job) : undefined
 
 export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
   readonly #track: TrackRecord
   readonly #hasEnded: (id: string) => Promise<boolean>
 
-  /** @param hasEnded asks a source outside Redis; without it, anyone who can write to Redis can put a rejected order back */
+  /**
+   * @param hasEnded Checks a source outside Redis for whether an order has ended. Without it, anyone who can write to
+   *   Redis could restore a rejected order.
+   */
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, hasEnded = async (_id: string) => false) {
     super(redis, prefix, recordCrypto)
     this.#hasEnded = hasEnded
@@ -87,10 +103,11 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
   async find(card: string): Promise<PendingOrder | undefined> {
     const sealed = await this.redis.hget(this.#key(card), 'sealed')
     const pending = this.recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
-    // Earlier versions of Quorum did not store the time of an order. Such an order would match every task.
+    // Ignore orders from earlier Quorum versions, which didn't store `askedAt`. Without that time, an order would match
+    // every Proxmox task.
     if (pending?.order.askedAt === undefined) return undefined
 
-    const hasEnded = await this.#hasEnded(orderId(jobIdOf(pending.order)))
+    const hasEnded = await this.#hasEnded(toEndedOrderId(jobIdOf(pending.order)))
     return hasEnded ? undefined : pending
   }
 
@@ -132,6 +149,7 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
     return isRemoved
   }
 
+  /** Returns a question's state for the record monitor, or `undefined` if it is gone without a tombstone. */
   async #readRevision(id: string): Promise<RecordState | undefined> {
     const [card = '', job, version, expiresAt] = id.split(' ')
     const tombstoneKey = this.#tombstoneKey(card)
@@ -141,9 +159,11 @@ export class RedisPendingOrders extends KeyspaceStore implements PendingOrders {
     if (!pending) return this.recordCrypto.unwrap('tombstone', tombstoneKey, tombstone) ? closedState : undefined
     if (questionId(pending) === id) return openState
 
-    const isEarlier =
+    // The card now holds a different question. An older version of the same order means that the entry was rolled back.
+    // Anything else means that our question was superseded.
+    const isOlderVersion =
       jobIdOf(pending.order) === job && pending.version < Number(version) && pending.expiresAt <= Number(expiresAt)
-    return isEarlier ? notYetAskedState : closedState
+    return isOlderVersion ? notYetAskedState : closedState
   }
 
   async decisionOf(card: string): Promise<Decision | undefined> {

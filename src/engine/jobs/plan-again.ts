@@ -1,10 +1,12 @@
 /**
- * Plans a job again before its first change, because the cluster may have changed while the job waited.
+ * Plans a job again just before its first change, because the cluster may have changed while the job was waiting.
+ * Called by `JobRunner`.
  *
- * The new plan can let the job run, replace it, or show that there is nothing left to do. A job that may have changed
- * something keeps its plan: after a crash, a new plan for `vm create` would take the job's own VM for somebody else's.
+ * The new plan can let the job run, replace it, or show that there is nothing left to do. A job that may already have
+ * changed something keeps its old plan. Otherwise, after a crash, a new plan for `vm create` would mistake the job's
+ * own VM for someone else's.
  *
- * A plan is cumulative if running it twice would add its change twice.
+ * A plan is called cumulative if running it twice would apply its change twice, such as adding 10 GiB to a disk.
  */
 import { UserError } from '../../core/errors.ts'
 import type { RunHistory } from '../../orders/due.ts'
@@ -17,12 +19,16 @@ import type { JobRecord } from './runs.ts'
 
 export interface Planning {
   ports: RunPorts
-  /** Absent: a job runs as it was ordered. */
+  /** Creates a new plan for the job. If omitted, jobs run with their original plan. */
   replan?(record: JobRecord, requireStillRunning: () => Promise<void>, history: RunHistory): Promise<Replanned>
 }
 
+/**
+ * Plans the job again, unless it must keep its plan. Returns `may-run` if the job should go ahead, `plan-changed` if
+ * the job has been replaced, or `answered` if there is nothing left to do.
+ */
 export async function planAgain(run: Run, planning: Planning): Promise<JobEvent | { type: 'may-run' }> {
-  if (await keepsPlan(run, planning.ports)) return { type: 'may-run' }
+  if (await mustKeepPlan(run, planning.ports)) return { type: 'may-run' }
 
   const requireStillRunning = async () => {
     run.signal.throwIfAborted()
@@ -33,11 +39,11 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
   const planned = await planning.replan?.(run.record, requireStillRunning, history)
 
   if (planned?.kind === 'go') {
-    // Storing the plan checks that this process still owns the job.
+    // We don't need `requireOwner` here, because `runs.write` checks that this process still owns the job.
     run.signal.throwIfAborted()
     run.cancellation.throwIfRequested()
     await planning.ports.runs.write(run.record.id, run.scope.token, 'plan', planned.job)
-    // The record is changed in place, because the card and the effects share it.
+    // Update the record in place, because the run's card and effects hold references to the same object.
     Object.assign(run.record, planned.job)
     return { type: 'may-run' }
   }
@@ -48,27 +54,31 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
   return { type: 'may-run' }
 }
 
-async function keepsPlan(run: Run, ports: RunPorts): Promise<boolean> {
+async function mustKeepPlan(run: Run, ports: RunPorts): Promise<boolean> {
   const { hasBegun, record, worker } = run.scope
 
-  // A scheduled job that has only read so far must not make its first change hours after its time.
+  // Plan an overdue scheduled job again unless it may have changed something or has something to restore. A job that
+  // has only read so far must not make its first change hours after its scheduled time.
   if (isLate(record, ports.now())) return (await mayHaveActed(record.id, ports)) || (await run.mustRestore())
 
-  // A scheduled job asks if its new plan differs, so a change that it has made before a loss is not added again.
+  // A cumulative scheduled job is safe to plan again even after Redis has lost data. It asks the user if the new plan
+  // differs, so a change that it made before the loss isn't applied twice.
   if (record.dueAtMs !== undefined && record.isCumulative) return hasBegun
 
-  if ((await keepsPlanAfterLoss(run)) || hasBegun) return true
+  if ((await mustKeepPlanAfterDataLoss(run)) || hasBegun) return true
 
-  // A person's retry may finish the work of the failed job. A new plan would do that work a second time.
+  // When a user retries a failed job, keep the plan if the worker can finish the failed job's work, because a new plan
+  // would do that work a second time. `record.run` is the number of the retry.
   if (!record.run || !worker.canResume) return false
   return worker.canResume(createHookContext(run))
 }
 
 /**
- * Whether a job whose steps Redis may have lost must keep its plan. Waits for requests that may still run.
- * @throws UserError `decide-again` for a cumulative plan that was made only after the loss
+ * Returns whether the job must keep its plan because Redis may have lost the steps that it had stored. Waits for any
+ * Proxmox request from before the loss that could still take effect.
+ * @throws UserError `decide-again` if the plan is cumulative and was only made after the loss.
  */
-async function keepsPlanAfterLoss(run: Run): Promise<boolean> {
+async function mustKeepPlanAfterDataLoss(run: Run): Promise<boolean> {
   const { record, stored, worker } = run.scope
   if (stored.lossAt === undefined || stored.hasBegun) return false
 
@@ -78,15 +88,15 @@ async function keepsPlanAfterLoss(run: Run): Promise<boolean> {
 
   const { hasActed, appearTimeoutMs } = worker
   if (!hasActed) return false
-  const find = async () => ((await hasActed(createHookContext(run))) ? 'acted' : undefined)
-  return (await run.effects.findAfterLoss(find, appearTimeoutMs)) === 'acted'
+  const checkHasActed = async () => ((await hasActed(createHookContext(run))) ? 'acted' : undefined)
+  return (await run.effects.findAfterLoss(checkHasActed, appearTimeoutMs)) === 'acted'
 }
 
 function createHookContext(run: Run) {
   return { payload: run.record.payload, job: run.describeJob(), proxmox: run.scope.proxmox() }
 }
 
-/** A process that keeps no list of the jobs that have acted must assume it of every job. */
+/** Returns whether the job may have sent a change to Proxmox. Without `actedJobs`, we must assume that it has. */
 export async function mayHaveActed(id: string, { actedJobs }: RunPorts): Promise<boolean> {
   return actedJobs === undefined || (await actedJobs.of(id)) !== undefined
 }

@@ -1,12 +1,17 @@
 /**
- * Reads the ids of the unfinished jobs from BullMQ's lists, in no order. A job that has just ended may still be listed.
+ * Reads the IDs of unfinished jobs directly from BullMQ's Redis keys. The IDs are unordered, and a job that has just
+ * finished may still be included.
  *
- * BullMQ keeps a job in `wait` until a worker takes it, and then in `active`. One in `delayed` waits for a lock, for a
- * retry, or for its time. Those that wait for their time are left out here.
+ * BullMQ keeps a job in `wait` until a worker picks it up, and then in `active`. A job in `delayed` is waiting for a
+ * lock, a retry or its scheduled time. We leave out the jobs that are waiting for their scheduled time.
  */
 import type { Redis } from '../store/redis.ts'
 
-/** KEYS delayed scheduled list…. Returns the ids in one string, which is far cheaper to parse than hundreds. */
+/**
+ * Returns the IDs in the given lists, plus those that are delayed but not scheduled. They are joined into one
+ * space-separated string, which is much cheaper to parse than hundreds of separate replies. KEYS: delayed, scheduled,
+ * then any number of lists.
+ */
 const idsScript = `
 local ids = ''
 for i = 3, #KEYS do ids = ids .. table.concat(redis.call('LRANGE', KEYS[i], 0, -1), ' ') .. ' ' end
@@ -26,14 +31,17 @@ export class QueueLists {
     this.#scheduledKey = scheduledKey
   }
 
-  /** While the queue is unchanged, callers get the same array, and can keep what they have made of it. */
+  /**
+   * Returns the IDs of the waiting, active and delayed jobs. As long as the queue doesn't change, this returns the same
+   * array instance, so callers can use it as a cache key.
+   */
   async queuedIds(): Promise<readonly string[]> {
     const reply = await this.#readDelayedWith(['wait', 'active'])
     if (reply !== this.#queued.reply) this.#queued = { reply, ids: splitIds(reply) }
     return this.#queued.ids
   }
 
-  /** Like `queuedIds`, without the jobs that wait for a worker. */
+  /** Like `queuedIds`, but without the jobs that are waiting for a worker to pick them up. */
   async takenIds(): Promise<string[]> {
     return splitIds(await this.#readDelayedWith(['active']))
   }

@@ -1,9 +1,9 @@
 /**
- * Decides what becomes of a job that has changed the cluster and then cannot read it.
+ * Handles jobs that have changed the cluster but then fail to read from it.
  *
- * Most jobs end by reading their result back. If `vm start` was accepted and that read fails, "failed" would be as
- * unfounded as "started". So the job is tried again, which repeats only its unfinished steps. If the final check keeps
- * failing, the job ends with a warning that its result is unknown.
+ * Most jobs finish by reading their result back from Proxmox. If Proxmox accepted `vm start` and that read fails, we
+ * have no grounds to report either "failed" or "started". So we retry the job, which repeats only its unfinished steps.
+ * If the final check keeps failing, the job finishes with a warning that its result is unknown.
  */
 import { Unavailable } from '../../core/errors.ts'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -15,10 +15,10 @@ import { maxJobAttempts } from './job-state.ts'
 import { listWrites } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 
-/** Proxmox answers 500 also for lasting faults, so a job that has met one is not tried as often as after an outage. */
+/** Lower than the attempt limit for outages, because Proxmox also responds with 500 for permanent faults. */
 const attemptsAfterServerError = 3
 
-/** Whether Proxmox has failed to say what the cluster looks like. That something does not exist is an answer, not a failure. */
+/** Returns whether Proxmox failed to report the cluster's state. "Does not exist" is a result, not a failure. */
 function isFailedRead(error: unknown): error is Error {
   if (error instanceof Unreachable || error instanceof TruncatedReply) return true
   if (!(error instanceof PveError) || error.method !== 'GET') return false
@@ -26,18 +26,22 @@ function isFailedRead(error: unknown): error is Error {
   return error.status >= 500 && error.status !== 501 && !/does not exist/.test(error.text)
 }
 
-/** Whether this is the last step of a worker, and only reads the result of its changes back. */
+/** Returns whether `step` is the worker's last step and only verifies the result (it is named `check` or `reach`). */
 function isFinalCheck(step: string | undefined, { steps }: WorkerStrings): boolean {
   return (step === 'check' || step === 'reach') && Object.keys(steps).at(-1) === step
 }
 
-/** Gives an outcome whose read-back is unknown a warning with the reason, and a title that claims no result. */
+/**
+ * If the outcome couldn't be verified, returns a copy with a warning that explains why and a title that doesn't claim
+ * success. Returns any other outcome unchanged.
+ */
 export function markUnverified(
   outcome: Outcome,
   job: { title: string; language: Language },
   { common }: Strings,
 ): Outcome {
-  // A step that an earlier release has stored can hold an outcome without `verified`. Its read-back had succeeded.
+  // An outcome that was stored by an earlier release may have no `verified` field. Its check succeeded, so treat it as
+  // verified.
   const { verified, warnings = [] } = outcome
   if (verified === undefined || verified.isKnown) return outcome
 
@@ -50,8 +54,11 @@ export function markUnverified(
 }
 
 /**
- * A change that Proxmox has accepted has not failed because a later read has. The job goes on in a new attempt. If the final
- * check still cannot read the result, the outcome is unverified.
+ * Handles an error from a job so that a failed read doesn't make an accepted change look like a failure. While attempts
+ * remain, it throws an error that makes the job retry. After that, it returns an unverified outcome if only the final
+ * check failed.
+ * @throws The original error if it isn't a failed read, the job hasn't written anything, or the attempts ran out before
+ *   the final check.
  */
 export async function recoverFromFailedRead(
   error: unknown,
@@ -62,6 +69,7 @@ export async function recoverFromFailedRead(
   if (listWrites(await ports.runs.open(record.id)).length === 0) throw error
 
   const isOutage = ports.explain(error) instanceof Unavailable
+  // The runner only retries `Unavailable` errors. An outage already maps to one, but a server error must be wrapped.
   if (isOutage && attempt < maxJobAttempts) throw error
   if (!isOutage && attempt < attemptsAfterServerError) {
     throw new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })

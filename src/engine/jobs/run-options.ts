@@ -1,4 +1,7 @@
-/** What a run of a job is given: `RunPorts` by its process, and `RunOptions` for this one job. */
+/**
+ * Defines the dependencies of a job run. `RunPorts` holds the services that the worker process provides to all jobs,
+ * and `RunOptions` holds what is specific to one job.
+ */
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Unavailable, UserError } from '../../core/errors.ts'
@@ -18,38 +21,40 @@ import type { RedisTaskBoard } from './task-board.ts'
 
 export interface RunPorts {
   runs: Runs
-  /** How long a silent process keeps its jobs. @default takeover.lockDuration */
+  /** How long until an unresponsive process loses its jobs to another one. @default takeover.lockDuration */
   takeoverMs?: number | undefined
-  /** For tests on a fast simulator: how much more often a job reads what it waits for. Time limits stay. @default 1 */
+  /** The factor by which jobs poll faster in tests against the simulator. Timeouts are unaffected. @default 1 */
   tempo?: number | undefined
   audit: WriteAudit
   outbox: Outbox
   expectations: Expectations
-  /** The jobs that have sent something to Proxmox, by all hosts; kept on this one. Absent: each job may have. */
+  /** A local list of the jobs (on any host) that have sent something to Proxmox. If omitted, any job may have. */
   actedJobs?: Pick<EndedJobs, 'of' | 'add'>
-  /** root@pam; absent in a process that does not hold root's password. */
+  /** The Proxmox client for `root@pam`. Undefined if this process doesn't have root's password. */
   root?: ProxmoxRootPort | undefined
-  /** The tokens for managing access. */
+  /** The Proxmox client that uses the API tokens for managing access. */
   access?: ProxmoxAccessPort
-  /** For workers that ask for a secret. */
+  /** Lets workers ask a user for a secret, such as a password. */
   secrets?: Secrets
-  /** What subjects offer to their workers. */
+  /** The services other than Proxmox that features provide to their workers. */
   services: RunServices
-  /** Replaces `root` and `services` by those with the hosts, power devices and probes of a job's cluster. */
+  /**
+   * Returns replacements for `root` and `services` that use the hosts, power devices and probes of the given cluster.
+   */
   forCluster?(cluster: string): Pick<RunPorts, 'root' | 'services'>
-  /** Gives the card of a job that has succeeded the button for what its site still lacks. */
+  /** Adds a button to a successful job's card that suggests the next setup step that the site is still missing. */
   offerNextStep?(card: Message, record: JobRecord): Promise<Message>
   strings: { en: Strings; es: Strings }
   nameOf(identity: Identity): string
-  /** True for the error of a call that was sent and whose answer was lost. */
+  /** Returns whether the error means that a request was sent but we can't tell whether it took effect. */
   isOutcomeUnknown(error: unknown): boolean
-  /** Undefined for an error that is a bug. */
+  /** Converts an error into one that can be shown to the user. Returns `undefined` if the error is a bug. */
   explain(error: unknown): UserError | Unavailable | undefined
-  /** What the last line of a failed task means, where that is known. */
+  /** Maps the last log line of a failed task to an error code. Returns `undefined` if the line isn't recognized. */
   explainLine(line: string): { code: string; values?: Values } | undefined
-  /** The wall clock, for times that are stored. */
+  /** Returns the wall-clock time in milliseconds. Used for timestamps that are stored. */
   now(): number
-  /** The clock for time limits. @default steadyNow */
+  /** The monotonic clock that is used for timeouts. @default steadyNow */
   steadyNow?: () => number
 }
 
@@ -58,23 +63,29 @@ export interface RunOptions {
   /** What earlier runs of the job have stored. */
   stored: StoredRun
   worker: Worker
-  /** How the job has ended, by the audit trail. Then its stored results are used again, and nothing is sent. */
+  /** How the job ended according to the audit trail. If set, the run reuses stored results and sends nothing. */
   endedInAudit: string | undefined
-  /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
+  /** Whether an earlier run of this job has stored a result or may have sent something to Proxmox. */
   hasBegun: boolean
-  /** @throws UserError when the cluster of the job is no longer configured */
+  /**
+   * Returns the Proxmox client for the job's cluster.
+   * @throws UserError if that cluster is no longer configured.
+   */
   proxmox: () => ProxmoxWriterPort
+  /** Provides the states of the cluster's Proxmox tasks, which one process polls for all jobs. */
   board: RedisTaskBoard
   locks: RunLocks
-  /** BullMQ's proof that this process owns the job. */
+  /** BullMQ's lock token, which proves that this process owns the job. */
   token: string
   ports: RunPorts
 }
 
-/** What `Run` shares with the modules that do its work. */
+/** The state that `Run` shares with its helper modules. */
 export interface RunScope extends RunOptions {
   card: RunCard
-  /** Aborts when this process loses the job. A person's cancel has its own signal, in `cancellation`. */
+  /**
+   * Aborts when this process loses ownership of the job. A cancel by a user has a separate signal in `cancellation`.
+   */
   signal: AbortSignal
   cancellation: Cancellation
 }

@@ -1,12 +1,14 @@
 /**
- * Runs other workers as parts (child jobs) of one job, such as one `guest-power` for each guest of `vm stop tag:lab`.
+ * Runs other workers as parts (child jobs) of one job. For example, `vm stop tag:lab` runs one `guest-power` part per
+ * guest.
  *
- * A part is not queued. It gets the parent's context, with its number before every step name: the step `act` of part 2
- * is stored as `2/act`. So the same worker can run many times in one job. Sequential parts run under the locks of the
- * whole job. The locks of a parallel part are held only while that part runs (locking/guest-turns.ts).
+ * Parts don't go through the queue. Each gets the parent's context with its own number prefixed to every step name, so
+ * that the same worker can run many times in one job: the step `act` of part 2 is stored as `2/act`. Sequential parts
+ * run under the locks of the whole job, while a parallel part's locks are held only while it runs (see
+ * locking/guest-turns.ts).
  *
- * After a crash, a sequential part runs again from the top and gets its stored steps. A parallel part is itself a step,
- * so one that has ended, even with an error, is not entered again.
+ * After a crash, a sequential part is replayed from the top and reuses its stored steps. A parallel part is itself a
+ * step, so it isn't run again once it has finished, even if it finished with an error.
  */
 import { Cancelled, type Unavailable, UserError } from '../../core/errors.ts'
 import { createTranslate } from '../../core/language.ts'
@@ -33,21 +35,22 @@ import type { JobRecord } from './runs.ts'
 
 type Context = RunContext<unknown, WorkerStrings>
 
-/** The run of a job that is made of other jobs. */
+/** What this module needs from the run of the parent job. */
 interface Parent {
   record: JobRecord
   request: JobRequest
   scope: RunScope
   card: RunCard
   ports: RunPorts
-  /** Collects the read-backs of parts that are unknown. */
+  /** Collects the reason for each sequential part whose result couldn't be verified. */
   unverifiedParts: Unobserved[]
+  /** Returns and clears the warnings of the part's Proxmox tasks. */
   takeTaskWarnings(part: number): string[]
-  /** The context of this run, with the payload and the rights of a part. */
+  /** Builds a context for this run that has the payload and the permissions of `request`. */
   contextFor(request: JobRequest, part?: number): Context
 }
 
-/** Runs another kind of job as part `n` of this one. The card shows its steps. */
+/** Runs `request` as sequential part number `position.n`, and shows its steps on the parent's card. */
 export async function runPart(
   parent: Parent,
   position: { n: number; of: number },
@@ -65,7 +68,10 @@ export async function runPart(
   return markUnverified(outcome, record, context.strings)
 }
 
-/** See `RunContext.runChildren`. The card shows how many have ended. */
+/**
+ * Implements `RunContext.runChildren`: runs the requests in parallel, at most `atOnce` at a time, and returns their
+ * results. The card shows how many parts have finished.
+ */
 export async function runParallelParts(
   parent: Parent,
   stepName: string,
@@ -74,29 +80,31 @@ export async function runParallelParts(
 ): Promise<PartResult[]> {
   const { runStep, proxmox } = parent.contextFor(parent.request)
   const sharedProxmox = withSharedResources(proxmox)
-  let endedCount = 0
-  parent.card.showCount(stepName, endedCount, requests.length)
+  let finishedCount = 0
+  parent.card.showCount(stepName, finishedCount, requests.length)
 
   const findStoredResult = (part: number): PartResult | undefined =>
     parent.scope.stored.read<{ result: PartResult }>(`step:${toStepId(stepName, part)}`)?.result
+  // Each part gets a numbered turn, during which the job holds that part's locks.
   const locksByTurn = requests.map(({ worker, payload }) => worker.locks(payload))
   const turns = new GuestTurns(parent.scope, { locksByTurn, atOnce }, findStoredResult)
   await turns.begin()
 
   const results = await mapParallel(requests, atOnce, async (request, i) => {
     const context = { ...createPartContext(parent, i + 1, request), proxmox: sharedProxmox }
-    const takeTurn = async (): Promise<PartResult> => {
+    const lockAndRunPart = async (): Promise<PartResult> => {
       await turns.waitForTurn(i + 1, i + 1)
       return tryPart(parent, request, context, i + 1)
     }
 
     try {
-      const result = await runStep(stepName, takeTurn, i + 1)
+      const result = await runStep(stepName, lockAndRunPart, i + 1)
       await turns.endTurn(i + 1, result)
-      parent.card.showCount(stepName, ++endedCount, requests.length)
+      parent.card.showCount(stepName, ++finishedCount, requests.length)
       return result
     } catch (error) {
-      // After a crash, a later part may still have a task to follow.
+      // Don't throw on a cancel until all parts have been visited. After a crash, a later part may still have a running
+      // task that we need to follow.
       if (error instanceof Cancelled) return 'cancelled'
       throw error
     }
@@ -106,7 +114,10 @@ export async function runParallelParts(
   throw new Cancelled(parent.record.id)
 }
 
-/** @throws what concerns all parts: the job was cancelled or lost, the whole cluster does not answer, a bug */
+/**
+ * Runs a parallel part. If an error affects only this part, returns it in the result so that the others can continue.
+ * @throws Errors that affect all parts: the job was cancelled or lost, the whole cluster is unreachable, or a bug.
+ */
 async function tryPart(
   { record, ports, takeTaskWarnings }: Parent,
   { worker }: JobRequest,
@@ -128,27 +139,30 @@ async function tryPart(
 const concernsOnePart = (error: UserError | Unavailable): boolean =>
   error instanceof UserError || concernsOneCall(error)
 
-/** The steps of part 2 are stored under names that begin with `2/`. */
+/**
+ * Builds the context for part `n`. It prefixes step names with the part number (`2/act`), numbers the part's card
+ * fields, and translates with the texts of the part's worker.
+ */
 function createPartContext({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
   const context = contextFor(request, n)
   const texts = request.worker.text[record.language] as WorkerStrings
   card.stringsByPart.set(n, texts)
 
-  const inPart = (name: string) => `${n}/${name}`
+  const withPartPrefix = (name: string) => `${n}/${name}`
   return {
     ...context,
     job: { ...context.job, id: partJobId(record.id, n) },
     runStep: (step, work, iteration) =>
       typeof step === 'string'
-        ? context.runStep(inPart(step), work, iteration)
-        : context.runStep(inPart(step.name), work, step.iteration),
-    hasFinishedStep: (name, iteration) => context.hasFinishedStep(inPart(name), iteration),
-    startTaskOnce: (name, effect, iteration) => context.startTaskOnce(inPart(name), effect, iteration),
-    applyOnce: (name, effect, iteration) => context.applyOnce(inPart(name), effect, iteration),
-    secret: (name, ask) => context.secret(inPart(name), ask),
-    waitForTask: (name, upid) => context.waitForTask(inPart(name), upid),
+        ? context.runStep(withPartPrefix(step), work, iteration)
+        : context.runStep(withPartPrefix(step.name), work, step.iteration),
+    hasFinishedStep: (name, iteration) => context.hasFinishedStep(withPartPrefix(name), iteration),
+    startTaskOnce: (name, effect, iteration) => context.startTaskOnce(withPartPrefix(name), effect, iteration),
+    applyOnce: (name, effect, iteration) => context.applyOnce(withPartPrefix(name), effect, iteration),
+    secret: (name, ask) => context.secret(withPartPrefix(name), ask),
+    waitForTask: (name, upid) => context.waitForTask(withPartPrefix(name), upid),
     addCardFields: (fields) => context.addCardFields(numberFields(n, fields)),
-    postInThread: (name, message, options) => context.postInThread(inPart(name), message, options),
+    postInThread: (name, message, options) => context.postInThread(withPartPrefix(name), message, options),
     translate: createTranslate(texts.strings),
   }
 }

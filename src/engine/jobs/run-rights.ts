@@ -1,4 +1,7 @@
-/** A worker gets root's connection, or the token for managing access, only if it declares that it needs it. */
+/**
+ * Hands privileged Proxmox clients to workers. A worker gets the `root@pam` client, or the client for managing access,
+ * only if it declares that it needs it. Otherwise it gets a placeholder that throws on use.
+ */
 import { isForAccess, isForRoot } from '../../core/permissions.ts'
 import type { ProxmoxAccessPort, ProxmoxRootPort } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
@@ -14,10 +17,10 @@ export function grantAccess(request: JobRequest, { record, ports }: RunOptions):
   return ports.access ?? unavailablePort('this process has no token for managing access')
 }
 
-/** Stands in for rights that a worker does not have. Any use of it is a bug and throws. */
+/** Returns a placeholder for a client that the worker may not use. Using it is a bug, so any property access throws. */
 function unavailablePort<T extends object>(reason: string): T {
-  const refuse = () => {
+  const throwUnavailable = () => {
     throw new Error(reason)
   }
-  return new Proxy({} as T, { get: refuse })
+  return new Proxy({} as T, { get: throwUnavailable })
 }

@@ -1,10 +1,10 @@
 /**
- * Follows the Proxmox tasks of one run of a job: shows their progress, collects their warnings, and stops them on a
- * cancel. One that cannot be stopped is followed to its end, for as long as its node answers.
+ * Follows the Proxmox tasks of one job run: shows their progress, collects their warnings, and stops them if the job is
+ * cancelled. A task that can't be stopped is followed until it finishes, as long as its node keeps responding.
  *
- * A task is Proxmox's background operation, named by a UPID. It ends with an exit text: `OK`, `WARNINGS: n` or an
- * error. Its state comes from the task board, so that one process polls Proxmox for all jobs. After a crash the job
- * follows its tasks again, also those that have ended, since their ends are not stored as steps.
+ * Task states come from the shared task board, so that a single process polls Proxmox for all jobs. We don't store a
+ * task's result as a step, so after a crash the job follows its tasks again, including those that have already
+ * finished.
  */
 import { once } from 'node:events'
 import { Cancelled, LostJob, UserError } from '../../core/errors.ts'
@@ -32,20 +32,25 @@ interface Task {
   upid: string
 }
 
-/** How long a stopped task may take to end. */
+/** How long we wait for a task to finish after Proxmox has accepted our request to stop it. */
 const stopTimeoutMs = 60_000
-const silenceCheckIntervalMs = 5000
+/** How often we query a task after a cancel, to notice when its node stops responding. */
+const cancelledPollIntervalMs = 5000
 
 export class RunTasks {
+  /** The exit status of each finished task: `OK`, `WARNINGS: n` or an error message. */
   readonly exitsByUpid = new Map<string, string>()
   readonly #options: Options
-  /** These are not stored, because after a crash the tasks are followed again. */
+  /** The warnings of each task. They are only kept in memory, because we follow the tasks again after a crash. */
   readonly #warningsByUpid = new Map<string, { step: string; warnings: string[] }>()
   readonly #stopFailuresByUpid = new Map<string, string>()
-  /** Why the end of a task stays unknown after a cancel. */
+  /** The error that kept us from learning a task's result after a cancel. */
   readonly #errorsByUpid = new Map<string, unknown>()
   readonly #stopsByUpid = new Map<string, Promise<'accepted' | 'failed'>>()
-  /** Migrations that were past their switch when the cancel came, and those that moved their guest in spite of a stop. */
+  /**
+   * The migrations that a cancel came too late for. `not-stopped` means that the guest had already switched to the
+   * target node, so we sent no stop. `stopped-late` means that the guest moved despite our stop.
+   */
   readonly #switchesByUpid = new Map<string, 'not-stopped' | 'stopped-late'>()
   #hasStoppedTask = false
 
@@ -53,23 +58,25 @@ export class RunTasks {
     this.#options = options
   }
 
+  /** Whether the cancel has interrupted at least one task. */
   get hasStoppedTask(): boolean {
     return this.#hasStoppedTask
   }
 
-  /** A sentence for each reason why a stop has failed. */
+  /** The user-facing messages about tasks that we failed to stop, without duplicates. */
   get stopFailures(): string[] {
     return [...new Set(this.#stopFailuresByUpid.values())]
   }
 
   /**
-   * @throws UserError with the meaning of the task's last line if it failed
-   * @throws Cancelled if it was stopped or given up
+   * Waits for a task to finish successfully while showing its progress on the card.
+   * @throws UserError if the task failed (with an explanation of its error line) or the node no longer knows it.
+   * @throws Cancelled if the job was cancelled and we stopped the task or gave up following it.
    */
   async waitForTask(step: string, upid: string): Promise<TaskEnd> {
     const { cancellation, card, proxmox } = this.#options
     const end = await this.#follow({ step, upid }, ({ exit, percent, logTail }) => {
-      // The card shows 100 % only when the task has ended.
+      // Cap the progress at 99% until the task has actually finished.
       const runningPercent = percent && Math.min(percent, 99)
       return card.showTask(step, exit === undefined ? runningPercent : 100, logTail)
     })
@@ -78,6 +85,7 @@ export class RunTasks {
     if (exit === undefined) throw new UserError('task-vanished', { upid })
 
     if (this.#wasStopped({ step, upid }, exit)) cancellation.throwIfRequested()
+    // A migration that moved its guest despite our stop counts as a success, and its error becomes a warning.
     const isStoppedLate = this.#switchesByUpid.get(upid) === 'stopped-late'
     if (!hasSucceeded({ exit }) && !isStoppedLate) throw await this.#explainFailure(upid, exit)
 
@@ -92,7 +100,7 @@ export class RunTasks {
 
   async #explainFailure(upid: string, exit: string): Promise<UserError> {
     const { ports, proxmox, record } = this.#options
-    // A task's id has the form UPID:node:pid:pstart:starttime:type:id:user:
+    // A task ID has the form `UPID:node:pid:pstart:starttime:type:id:user:`.
     const [type = '', vmid] = upid.split(':').slice(5)
 
     const raw = await readTaskError(proxmox(), upid, exit)
@@ -101,7 +109,10 @@ export class RunTasks {
     return UserError.unchecked(cause?.code ?? 'task-failed', values, { raw })
   }
 
-  /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */
+  /**
+   * Returns and clears the task warnings of the steps that start with `stepPrefix`. Clearing them keeps a child job's
+   * warnings from being repeated for the whole job.
+   */
   takeWarnings(stepPrefix = ''): string[] {
     const taken = [...this.#warningsByUpid].filter(([, { step }]) => step.startsWith(stepPrefix))
     for (const [upid] of taken) this.#warningsByUpid.delete(upid)
@@ -109,15 +120,16 @@ export class RunTasks {
   }
 
   /**
-   * Stops or awaits the tasks that the worker of a cancelled job has not followed, whichever process started them.
-   * @returns the error of each task whose end is unknown
+   * Stops or waits for the remaining tasks of a cancelled job, meaning those that this run hasn't followed to the end.
+   * That includes tasks that another process started.
+   * @returns The error for each task whose result is still unknown.
    */
   async settleAll(): Promise<unknown[]> {
     const { ports, proxmox, record } = this.#options
     const tasks = await ports.runs.tasks(record.id)
-    const open = tasks.filter(({ upid }) => !this.exitsByUpid.has(upid) && !this.#errorsByUpid.has(upid))
+    const unsettledTasks = tasks.filter(({ upid }) => !this.exitsByUpid.has(upid) && !this.#errorsByUpid.has(upid))
 
-    await requestEach(open, async (task) => {
+    await requestEach(unsettledTasks, async (task) => {
       try {
         const { exit } = await proxmox().task(task.upid)
         if (exit === undefined) await this.#follow(task, () => {})
@@ -130,16 +142,20 @@ export class RunTasks {
     return [...this.#errorsByUpid.values()]
   }
 
-  /** @throws Cancelled if the task was given up */
+  /**
+   * Follows a task until it finishes and records its exit status. If the job is cancelled in the meantime, tries to
+   * stop the task.
+   * @throws Cancelled if the job was cancelled and we gave up following the task.
+   */
   async #follow(task: Task, onChange: (state: TaskState) => void): Promise<TaskState> {
     const { board, cancellation, proxmox } = this.#options
-    const following = new AbortController()
-    const signal = AbortSignal.any([this.#options.signal, following.signal])
-    this.#watchForCancel(task, signal).catch((error: unknown) => following.abort(error))
+    const followController = new AbortController()
+    const signal = AbortSignal.any([this.#options.signal, followController.signal])
+    this.#watchForCancel(task, signal).catch((error: unknown) => followController.abort(error))
 
     try {
       const end = await board.follow(task.upid, signal, onChange)
-      // The answer to a stop can arrive after the task's end.
+      // Wait for any pending stop request, because its response can arrive after the task has finished.
       await this.#stopsByUpid.get(task.upid)
       if (end.exit !== undefined) {
         this.exitsByUpid.set(task.upid, end.exit)
@@ -155,16 +171,20 @@ export class RunTasks {
       }
       throw error
     } finally {
-      following.abort()
+      followController.abort()
     }
   }
 
-  /** Waits for a cancel, and then stops the task if that is allowed. @throws why the task is no longer worth following */
+  /**
+   * Waits until the job is cancelled, and then stops the task if that is allowed. Keeps polling a task that we can't
+   * stop.
+   * @throws If we should give up following the task, because it can't be queried or keeps running after the stop.
+   */
   async #watchForCancel(task: Task, signal: AbortSignal): Promise<void> {
     const { cancellation, ports, proxmox, record } = this.#options
     if (!cancellation.isRequested) await once(cancellation.signal, 'abort', { signal })
 
-    const times = { intervalMs: silenceCheckIntervalMs / (ports.tempo ?? 1), timeoutMs: silenceTimeoutMs }
+    const times = { intervalMs: cancelledPollIntervalMs / (ports.tempo ?? 1), timeoutMs: silenceTimeoutMs }
     const readTask = () => waitFor(() => proxmox().task(task.upid), times, { signal, now: ports.steadyNow })
 
     while ((await readTask())?.exit === undefined) {
@@ -173,6 +193,7 @@ export class RunTasks {
       if (isTooLate) this.#switchesByUpid.set(task.upid, 'not-stopped')
 
       if (this.#canStop(task) && (await this.#stopOnce(task.upid)) === 'accepted') {
+        // When the task finishes, `#follow` aborts `signal` and ignores the error below.
         await pause(stopTimeoutMs, signal)
         throw new Error(ports.strings[record.language].common.cancelling.stillRuns)
       }
@@ -186,7 +207,10 @@ export class RunTasks {
     return isStoppable({ worker, payload: record.payload }, task)
   }
 
-  /** The stop may have come from an earlier run, and each kind of task words its interruption differently. */
+  /**
+   * Returns whether the task's failure should be attributed to the cancel. We have to infer this, because an earlier
+   * run may have sent the stop, and each type of task reports an interruption with a different message.
+   */
   #wasStopped(task: Task, exit: string): boolean {
     return this.#options.cancellation.isRequested && !hasSucceeded({ exit }) && this.#canStop(task)
   }
@@ -197,19 +221,21 @@ export class RunTasks {
     return stopping
   }
 
+  /** Asks Proxmox to stop the task. If the request fails, shows the reason on the card and returns `failed`. */
   async #stop(upid: string): Promise<'accepted' | 'failed'> {
     const { card, effects, ports, record, token } = this.#options
-    const store = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${upid}`, stop)
+    const storeStopState = (stop: TaskStop) => ports.runs.write(record.id, token, `stop:${upid}`, stop)
     try {
-      await store('sent')
+      await storeStopState('sent')
       await effects.stop(upid)
       return 'accepted'
     } catch (error) {
       if (error instanceof LostJob) throw error
-      if (!ports.isOutcomeUnknown(error)) await store('refused')
+      if (!ports.isOutcomeUnknown(error)) await storeStopState('refused')
 
       const { stopFailed } = ports.strings[record.language].common.cancelling
-      // The whole message begins with the UPID, which leaves no room for the reason.
+      // Use only Proxmox's response text. The full error message starts with the UPID, which leaves no room for the
+      // reason.
       const cause = error instanceof PveError ? error.text : error
       const failure = interpolate(stopFailed, { reason: describeCause(cause, record.language) })
       this.#stopFailuresByUpid.set(upid, failure)

@@ -1,6 +1,6 @@
 /**
- * Looks after the jobs that run in this process: extends their locks, passes requests to cancel on to them, and aborts
- * those that the process has lost. `JobRunner` returns an aborted job to the queue.
+ * Supervises the jobs that are running in this process. It extends their locks, forwards cancel requests to them, and
+ * aborts any job that the process no longer owns. `JobRunner` then returns the aborted job to the queue.
  */
 import type { Worker } from 'bullmq'
 import { LostJob } from '../../core/errors.ts'
@@ -9,7 +9,7 @@ import type { JobRunnerOptions } from './job-runner.ts'
 import { keepLock } from './locking/acquire-locks.ts'
 import type { Run } from './run.ts'
 
-/** A lock expires after 30 s, so it survives one failed extension. */
+/** How often we extend the locks. They expire after 30 seconds, so a lock survives one failed extension. */
 const extendLocksIntervalMs = 10_000
 
 export class RunningJobs {
@@ -19,7 +19,8 @@ export class RunningJobs {
 
   constructor(bull: Worker, options: JobRunnerOptions) {
     this.#options = options
-    // This is BullMQ's lease on the job, not a lock on a guest. Without it, another process may be running the job.
+    // Abort a job when BullMQ fails to renew its own lock on it (this isn't one of our guest locks), because another
+    // process may now be running the job.
     bull.on('lockRenewalFailed', (ids) => {
       for (const id of ids) this.#runs.get(id)?.abort(new LostJob(`job ${id}`))
     })
@@ -33,14 +34,16 @@ export class RunningJobs {
     return this.#runs.size
   }
 
+  /** Starts supervising a run. Aborts it immediately if the process is shutting down. */
   add(run: Run): void {
-    // After a freeze or a loss of data in Redis, this process can get a job that it is still running.
+    // Abort any older run of the same job. After a freeze or a Redis data loss, this process can be handed a job that
+    // it is still running.
     this.#runs.get(run.record.id)?.abort(new LostJob(`job ${run.record.id}`))
     this.#runs.set(run.record.id, run)
     if (this.#isClosed) run.abort(new LostJob('this process is stopping'))
   }
 
-  /** A newer run of the same job stays. */
+  /** Stops supervising a run. Does nothing if a newer run of the same job has replaced it. */
   remove(run: Run): void {
     if (this.#runs.get(run.record.id) === run) this.#runs.delete(run.record.id)
   }
@@ -56,14 +59,16 @@ export class RunningJobs {
     }
   }
 
+  /** Extends one lock, and aborts the run if it has lost a lock that it still needs. */
   async #extendLock(lock: string, run: Run): Promise<void> {
     const isExtended = await keepLock(lock, run.record, { ...this.#options, runs: this.#options.ports.runs })
-    // A job on many guests may have finished with this guest in the meantime.
+    // Check `needed` again, because a job on many guests may have released this guest in the meantime.
     if (isExtended || !run.scope.locks.needed.has(lock)) return
-    // Two kinds of job go on without locks: a cancelled one follows what it has sent, and a drill restores its node.
+    // Two kinds of job may continue without their locks: a cancelled job, which only follows what it has already sent,
+    // and a drill that still has to restore its node.
     if (run.cancellation.isRequested || (await run.mustRestore())) return
 
-    // The process was frozen, or Redis was away. Another job may have the lock by now.
+    // The lock expired while the process was frozen or Redis was down, so another job may hold it by now.
     run.abort(new LostJob(`lock ${lock} has expired`))
   }
 
@@ -71,21 +76,24 @@ export class RunningJobs {
     const { subscriber, prefix } = this.#options
     const channel = `${prefix}:cancel`
     subscriber.subscribe(channel).catch(() => {})
-    subscriber.on('message', (from: string, id: string) => {
-      if (from === channel) this.#cancelIfAsked(id).catch(() => {})
+    subscriber.on('message', (messageChannel: string, id: string) => {
+      if (messageChannel === channel) this.#cancelIfAsked(id).catch(() => {})
     })
-    // Messages are lost while the connection is down.
+    // Check every job after a reconnect, because pub/sub messages are lost while the connection is down.
     subscriber.on('ready', () => {
       for (const id of this.#runs.keys()) this.#cancelIfAsked(id).catch(() => {})
     })
   }
 
-  /** Anybody who reaches Redis can publish on the channel, so only a signed request counts. */
+  /**
+   * Cancels the run if a signed cancel request is stored for it. We don't trust the pub/sub message alone, because
+   * anyone with access to Redis can publish one.
+   */
   async #cancelIfAsked(id: string): Promise<void> {
     const run = this.#runs.get(id)
     if (!run) return
 
-    const by = await this.#options.ports.runs.read<Identity>(id, 'cancel')
-    if (by) await run.cancel(by)
+    const cancelledBy = await this.#options.ports.runs.read<Identity>(id, 'cancel')
+    if (cancelledBy) await run.cancel(cancelledBy)
   }
 }

@@ -1,13 +1,19 @@
 /**
- * Stores what each job has done so far, so that another process can continue it after a crash.
+ * Stores each job and its progress in Redis, so that another process can resume the job after a crash.
  *
- * A job has one hash in Redis. `record` is the job as it was ordered, `plan` a newer plan, `view` what lists show, and
- * `cancel` who wants to stop it. For each step there can be `step:NAME` (its result), `intent:NAME` (a request is about
- * to be sent) and `upid:NAME` (the id of its Proxmox task). `guests` says how far a job on many guests has come. These
- * values are signed, and one with a wrong signature counts as absent.
+ * Each job has one hash. The fields below are signed, and a value with an invalid signature is treated as missing:
  *
- * A process that was frozen may continue after another one has taken its job. So results are written by Lua scripts
- * that first compare the caller's `token` with BullMQ's lock of the job.
+ * - `record`: the job as it was ordered
+ * - `plan`: a newer plan, if the job was planned again
+ * - `view`: the status that job lists show
+ * - `cancel`: the user who asked to cancel the job
+ * - `guests`: the progress of a job on many guests
+ * - `step:NAME`: the result of a step
+ * - `intent:NAME`: a marker that the step is about to send a request
+ * - `upid:NAME`: the ID of the step's Proxmox task
+ *
+ * A frozen process may wake up after another one has taken over its job. To keep it from overwriting anything, results
+ * are written by Lua scripts that first compare the caller's `token` with BullMQ's lock on the job.
  */
 
 import { type Card, stageOf } from '../../core/cards/outbox.ts'
@@ -26,53 +32,70 @@ import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-mo
 import type { Redis } from '../store/redis.ts'
 import { QueueLists } from './queue-lists.ts'
 
-/** A job as it was ordered. It is signed and never changes. */
+/**
+ * A job as it was ordered. The stored record is signed and never changes, because a newer plan is stored separately.
+ */
 export interface JobRecord extends OrderedJob {
-  /** Milliseconds. */
+  /** When the job was created, in milliseconds since the epoch. */
   createdAt: number
 }
 
-/** From when on a job may run, in milliseconds. */
+/** Returns the earliest time at which the job may run, in milliseconds since the epoch. */
 export const readyAtOf = ({ createdAt, dueAtMs = 0 }: JobRecord): number => Math.max(createdAt, dueAtMs)
 
-/** Battery time is short, so jobs of the UPS rule go to the front of the queue and of the line for each lock. */
+/**
+ * Returns whether the job was ordered automatically by the UPS rule. Battery time is short, so these jobs go to the
+ * front of the queue and of each lock's waiting line.
+ */
 export const isUrgent = ({ requester }: JobRecord): boolean => requester === upsRule.identity
 
-/** Of the jobs that wait for a lock, the one with the lowest rank gets it. */
+/** Returns the job's priority for locks. The waiting job with the lowest rank gets the lock first. */
 export const lockRankOf = (record: JobRecord): number => (isUrgent(record) ? 0 : readyAtOf(record))
 
-/** The id of the order's first job; see `jobIdOf`. */
+/** Strips the retry suffix from a job ID, so `j-1-r2` becomes `j-1`. See `jobIdOf`. */
 export const firstJobOf = (id: string): string => id.replace(/-r\d+$/, '')
 
+/**
+ * Builds the job's chat card around `message`.
+ * @param order The card's stage within this job, such as `CardStage.queued`. A card never goes back to a lower stage.
+ */
 export function jobCard(record: JobRecord, order: number, message: Message): Card {
   const { card: key, target, thread, language, cluster } = record
-  const shown = { ...message, job: record.id, command: record.path, request: describeRequest(record) }
+  const jobMessage = { ...message, job: record.id, command: record.path, request: describeRequest(record) }
   const stage = stageOf(record, order)
 
-  if (thread === undefined) return { key, target, language, cluster, order: stage, message: shown }
-  return { key, target, thread, language, cluster, order: stage, message: { ...shown, thread } }
+  if (thread === undefined) return { key, target, language, cluster, order: stage, message: jobMessage }
+  return { key, target, thread, language, cluster, order: stage, message: { ...jobMessage, thread } }
 }
 
-/** Stored right before a change is sent to Proxmox, so that a crash after it is noticed. */
+/**
+ * A marker that is stored just before a change is sent to Proxmox, so that after a crash we know it may have been sent.
+ */
 export interface Intent {
-  /** Milliseconds, on our clock. */
+  /** When the request was sent, in milliseconds on Quorum's clock. */
   sentAt: number
   /**
-   * `sent`: perhaps; a crash came before the answer. `unanswered`: the answer was lost, so it must not be sent again.
-   * `failed`: it has ended with an error, and may be sent again.
+   * What we know about the request:
+   *
+   * - `sent`: it may have been sent. A crash before the response leaves the intent in this state.
+   * - `unanswered`: the response was lost, so the request must not be sent again.
+   * - `failed`: it finished with an error and may be sent again.
    */
   state: 'sent' | 'unanswered' | 'failed'
-  /** Even if it has failed, something may have changed. */
+  /** Whether the request may have changed something even though it failed. */
   mayBePartlyDone?: boolean
-  /** The label of its step and what it is about, for the card. Earlier releases have stored neither. */
+  /** The step's label for the card. `subject` is what the step acts on. Earlier releases stored neither field. */
   label?: string
   subject?: string | undefined
 }
 
-/** Stored as `stop:UPID` right before a cancelled job stops that task, so that nobody takes its end for a failure. */
+/**
+ * The state of a cancelled job's request to stop a task. It is stored as `stop:UPID` just before the request is sent,
+ * so that the task's interruption isn't mistaken for a failure.
+ */
 export type TaskStop = 'sent' | 'refused'
 
-/** What lists of jobs show besides the record. */
+/** The job's current status, which job lists show along with its record. */
 export type View = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
 
 interface JobSummary {
@@ -82,15 +105,15 @@ interface JobSummary {
   guestProgress: GuestProgress | undefined
 }
 
-/** Longer than any task. A VMID that was claimed and not used is free again afterwards. */
+/** How long a claim lasts by default. It outlasts any task, but eventually frees a VMID that was never used. */
 const claimForSeconds = 12 * 3600
 const keepForSeconds = 30 * 24 * 3600
-/** Of more jobs than these, the oldest that have ended are forgotten. */
+/** Once the index has more jobs than this, the oldest finished ones are removed. */
 const maxStoredJobs = 5000
 
 /**
- * Does nothing if the job exists.
- * KEYS run index cardJob; ARGV record readyAt id maxStoredJobs keepForSeconds runPrefix
+ * Stores a new job, adds it to the index, and prunes the oldest finished jobs. Returns 0 and does nothing if the job
+ * already exists. KEYS: run, index, cardJob. ARGV: record, readyAt, id, maxStoredJobs, keepForSeconds, runPrefix.
  */
 const createScript = `
 if redis.call('HSETNX', KEYS[1], 'record', ARGV[1]) == 0 then return 0 end
@@ -107,11 +130,15 @@ for _, id in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1 - ARGV[4])) do
 end
 return 1`
 
-/** KEYS scheduled index; ARGV id now */
+/** Moves a job from the index of scheduled jobs to the main index. KEYS: scheduled, index. ARGV: id, now. */
 const unscheduleScript = `
 if redis.call('ZREM', KEYS[1], ARGV[1]) == 1 then redis.call('ZADD', KEYS[2], 'NX', ARGV[2], ARGV[1]) end`
 
-/** KEYS run bullLock [counter]; ARGV view hasEnded token. Returns 0 if a token was given that no longer owns the job. */
+/**
+ * Updates a job's view unless the job has already finished, and increments the metrics counter when it finishes.
+ * Returns 0 if a token was passed that no longer owns the job. KEYS: run, bullLock, optional counter. ARGV: view,
+ * hasEnded, token.
+ */
 const viewScript = `
 if ARGV[3] ~= '' and redis.call('GET', KEYS[2]) ~= ARGV[3] then return 0 end
 if redis.call('HGET', KEYS[1], 'ended') == '1' then return 1 end
@@ -120,8 +147,8 @@ if KEYS[3] and ARGV[2] == '1' then redis.pcall('HINCRBY', KEYS[3], 'count', 1) e
 return 1`
 
 /**
- * The counters of BullMQ's metrics, by how a job has ended. BullMQ does not count itself, because it takes a job that
- * has reported its failure for completed.
+ * Maps a job's final state to the BullMQ metrics counter to increment. We count these ourselves, because BullMQ would
+ * consider a job completed even if it has reported a failure.
  */
 const countersByState: Partial<Record<View['state'], string>> = {
   ok: 'completed',
@@ -131,36 +158,47 @@ const countersByState: Partial<Record<View['state'], string>> = {
 
 type RunField = 'plan' | 'guests' | `${'step' | 'intent' | 'noted' | 'upid' | 'stop' | 'log'}:${string}`
 
-/** Once one of these is stored, a job goes on as it was planned. */
+/** Returns whether the field holds a step's result, intent or task ID. A job with such a field keeps its plan. */
 export const isProgress = (field: string): boolean => /^(step|intent|upid):/.test(field)
 
-/** Everything that is stored of a job. Values that this installation has not signed are undefined. */
+/** A snapshot of everything that is stored about a job. Values without a valid signature read as `undefined`. */
 export interface StoredRun {
   record: JobRecord | undefined
   hasEnded: boolean
-  /** What the job's card has shown last. */
+  /** The progress that the job's card showed most recently. */
   progress?: View['progress'] | undefined
-  /** A step has stored something. */
+  /** Whether any step has stored something. */
   hasBegun: boolean
-  /** When Redis may have lost data (ms), if that was after the order. The job may have sent more than is stored. */
+  /**
+   * When Redis may have lost data, in milliseconds since the epoch. Only set if that was after the job was ordered, in
+   * which case the job may have sent more requests than are stored.
+   */
   lossAt?: number
+  /** The names of all fields in the job's hash, whether or not their signatures are valid. */
   fields: readonly string[]
   read<T>(field: RunField): T | undefined
 }
 
-/** KEYS bullLock run; ARGV token field value. Writes only if the token owns the job. Returns for how long it still does. */
+/**
+ * Writes a field and resets the start counter if the token still owns the job. Returns the milliseconds left on
+ * BullMQ's lock, or 0 if the token doesn't own it. KEYS: bullLock, run. ARGV: token, field, value.
+ */
 const writeScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('HSET', KEYS[2], ARGV[2], ARGV[3], 'starts', '0')
 return redis.call('PTTL', KEYS[1])`
 
-/** KEYS claim; ARGV job seconds ownerToReplace. Returns the owner. Redis 6.2 cannot combine NX and GET in one SET. */
+/**
+ * Claims a name if it is free or held by `ownerToReplace`, and returns the resulting owner. This needs a script because
+ * Redis 6.2 can't combine `NX` and `GET` in one `SET`. KEYS: claim. ARGV: jobId, ttlSeconds, ownerToReplace.
+ */
 const claimScript = `
 local owner = redis.call('GET', KEYS[1])
 if owner and owner ~= ARGV[3] then return owner end
 redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2])
 return ARGV[1]`
 
+/** Returns the time left on BullMQ's lock on the job, or throws `LostJob` if there is none. */
 function requireTimeLeft(id: string, ms: number): number {
   if (ms <= 0) throw new LostJob(`job ${id} is run by another process`)
   return ms
@@ -188,12 +226,12 @@ export class Runs {
   #runKey = (id: string) => `${this.prefix}:run:${id}`
   #bullLockKey = (id: string) => `${this.prefix}:jobs:${id}:lock`
   #indexKey = () => `${this.prefix}:runs`
-  /** Jobs that wait for their time have an index of their own, so that a thousand of them hide no job that runs. */
+  /** Scheduled jobs have a separate index, so that a large number of them can't push running jobs out of job lists. */
   #scheduledKey = () => `${this.prefix}:runs-scheduled`
   #claimKey = (cluster: string, name: string) => `${this.prefix}:claim:${cluster}:${name}`
   #cardJobKey = (card: string) => `${this.prefix}:card-job:${card}`
 
-  /** False if the job exists already; then nothing changes. */
+  /** Stores a new job. Returns `false` and changes nothing if the job already exists. */
   async create(record: JobRecord): Promise<boolean> {
     const waitSeconds = Math.ceil((readyAtOf(record) - record.createdAt) / 1000)
     const created = await this.redis.eval(
@@ -213,25 +251,28 @@ export class Runs {
     return created === 1
   }
 
-  /** Counts the signed values that a job only gains: its steps, the request to cancel it, and its end. */
+  /**
+   * Computes the job's revision for the `RecordMonitor`, which detects deleted and rolled-back records. It counts the
+   * signed values that are never removed from a job: step fields, the cancel request and the final status.
+   */
   #countRevision(id: string, fields: Record<string, string>): RecordState | undefined {
     if (!this.#recordCrypto.unwrap('record', id, fields.record)) return undefined
-    const signed = Object.entries(fields).filter(
+    const signedFields = Object.entries(fields).filter(
       ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
     )
     const mayBeDeleted = this.#unwrapView(id, fields.view).endedAt !== undefined
-    return { revision: signed.length + Number(mayBeDeleted), mayBeDeleted }
+    return { revision: signedFields.length + Number(mayBeDeleted), mayBeDeleted }
   }
 
-  /** The job with its newest plan. Undefined if it is absent, or not signed by this installation. */
+  /** Returns the job with its latest plan applied, or `undefined` if it is missing or its signature is invalid. */
   async record(id: string): Promise<JobRecord | undefined> {
     const [record, plan] = await this.redis.hmget(this.#runKey(id), 'record', 'plan')
     return this.#readRecord(id, record, plan)
   }
 
   #readRecord(id: string, record: unknown, plan: unknown): JobRecord | undefined {
-    const ordered = this.#recordCrypto.unwrap<JobRecord>('record', id, record)
-    return ordered && { ...ordered, ...this.#unwrap<PlannedJob>(id, 'plan', plan) }
+    const originalRecord = this.#recordCrypto.unwrap<JobRecord>('record', id, record)
+    return originalRecord && { ...originalRecord, ...this.#unwrap<PlannedJob>(id, 'plan', plan) }
   }
 
   #unwrap<T>(id: string, field: RunField | 'cancel', raw: unknown): T | undefined {
@@ -242,7 +283,7 @@ export class Runs {
     return this.#recordCrypto.unwrap<View>('run view', id, raw) ?? { state: 'queued' }
   }
 
-  /** Reads everything that is stored of a job, in one round trip. */
+  /** Reads everything that is stored about a job in one round trip. */
   async open(id: string): Promise<StoredRun> {
     const [fields, lossAt] = await Promise.all([
       this.redis.hgetall(this.#runKey(id)),
@@ -254,7 +295,7 @@ export class Runs {
     const view = this.#unwrapView(id, fields.view)
     const stored: StoredRun = {
       record,
-      // Only signed steps count: a job that has begun is not planned again.
+      // Only count fields with a valid signature, because a job that has begun skips being planned again.
       hasBegun: Object.entries(fields).some(
         ([field, raw]) => isProgress(field) && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
       ),
@@ -267,42 +308,43 @@ export class Runs {
     return stored
   }
 
-  /** The newest job of this card. The signed record of the job must name the card too. */
+  /** Returns the ID of the card's latest job, provided that the job's signed record refers to the same card. */
   async ofCard(card: string): Promise<string | undefined> {
     const id = await this.redis.get(this.#cardJobKey(card))
     return id !== null && (await this.record(id))?.card === card ? id : undefined
   }
 
-  /** The jobs that wait for their time, soonest first. */
+  /** Returns the jobs that are waiting for their scheduled time, soonest first. */
   async scheduled(): Promise<JobRecord[]> {
     const ids = await this.redis.zrange(this.#scheduledKey(), '0', '-1')
     const records = await Promise.all(ids.map((id) => this.record(id)))
     return records.filter((record) => record !== undefined)
   }
 
-  /** Lists a job that is due or cancelled with the others, as the newest. */
+  /** Moves a scheduled job that is now due or cancelled to the main index, as its newest entry. */
   async unschedule({ id, dueAtMs }: JobRecord, nowMs: number): Promise<void> {
     if (dueAtMs !== undefined)
       await this.redis.eval(unscheduleScript, 2, this.#scheduledKey(), this.#indexKey(), id, nowMs)
   }
 
-  /** Newest first, without the jobs that wait for their time. */
+  /** Returns the job IDs, newest first. Jobs that are waiting for their scheduled time aren't included. */
   async ids(limit: number = maxStoredJobs): Promise<string[]> {
     return this.redis.zrevrange(this.#indexKey(), 0, limit - 1)
   }
 
-  /** A job without its steps, in one round trip. */
+  /** Reads a job's record and status, but not its steps, in one round trip. */
   async summary(id: string): Promise<JobSummary> {
     const fields = ['record', 'plan', 'view', 'cancel', 'guests']
     const [record, plan, storedView, cancel, guests] = await this.redis.hmget(this.#runKey(id), ...fields)
     const view = this.#unwrapView(id, storedView)
-    // A job that has crashed before its first step is planned again, and may wait for all of its locks once more.
-    const isAtWork = view.state !== 'waiting-for-lock'
+    // Ignore the stored guest progress while the job waits for a lock. A job that crashed before its first step is
+    // planned again, and may have to wait for all of its locks once more.
+    const isGuestProgressValid = view.state !== 'waiting-for-lock'
     return {
       record: this.#readRecord(id, record, plan),
       view,
       cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel),
-      guestProgress: isAtWork ? this.#unwrap<GuestProgress>(id, 'guests', guests) : undefined,
+      guestProgress: isGuestProgressValid ? this.#unwrap<GuestProgress>(id, 'guests', guests) : undefined,
     }
   }
 
@@ -311,9 +353,9 @@ export class Runs {
   }
 
   /**
-   * Does nothing once the job has ended.
-   * @param token of the process that runs the job
-   * @throws LostJob when another process owns it by now
+   * Updates the job's status. Does nothing if the job has already finished.
+   * @param token The BullMQ lock token of the process that runs the job. If omitted, ownership isn't checked.
+   * @throws LostJob if the token no longer owns the job.
    */
   async setView(id: string, view: View, token = ''): Promise<void> {
     const sealed = this.#recordCrypto.wrap('run view', id, view)
@@ -322,35 +364,38 @@ export class Runs {
     const counter = countersByState[view.state]
     if (counter) keys.push(`${this.prefix}:jobs:metrics:${counter}`)
 
-    const done = await this.redis.eval(viewScript, keys.length, ...keys, sealed, hasEnded, token)
-    if (done === 0) throw new LostJob(`job ${id} is run by another process`)
+    const result = await this.redis.eval(viewScript, keys.length, ...keys, sealed, hasEnded, token)
+    if (result === 0) throw new LostJob(`job ${id} is run by another process`)
   }
 
-  /** Counts one more start without progress. Returns their number, and who wants to cancel the job. */
+  /**
+   * Records that the job is starting, so that a job that keeps crashing can be detected. Returns how often it has
+   * started since it last made progress, and who has asked to cancel it, if anyone.
+   */
   async countStart(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
     const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
     const [starts, cancel] = (await this.redis.eval(script, 1, this.#runKey(id))) as [number, string]
     return { starts, cancelledBy: this.#unwrap<Identity>(id, 'cancel', cancel) }
   }
 
-  /** Progress was made: starts are counted from 0 again. */
+  /** Resets the counter of `countStart`, for example because the job has made progress. */
   async resetStarts(id: string): Promise<void> {
     await this.redis.hset(this.#runKey(id), 'starts', '0')
   }
 
-  /** True once a step has stored something. */
+  /** Returns whether any step has stored something. Unlike `StoredRun.hasBegun`, this doesn't verify signatures. */
   async hasBegun(id: string): Promise<boolean> {
     return (await this.redis.hkeys(this.#runKey(id))).some(isProgress)
   }
 
-  /** One stored value. Undefined if it is absent, or not signed by this installation. */
+  /** Returns one stored value, or `undefined` if it is missing or its signature is invalid. */
   async read<T>(id: string, field: RunField | 'cancel'): Promise<T | undefined> {
     return this.#unwrap<T>(id, field, await this.redis.hget(this.#runKey(id), field))
   }
 
   /**
-   * Stores a result, if this process still owns the job. Returns for how many milliseconds it does.
-   * @throws LostJob when another process owns it by now
+   * Stores a value if this process still owns the job. Returns the milliseconds left on BullMQ's lock.
+   * @throws LostJob if this process no longer owns the job.
    */
   async write(id: string, token: string, field: RunField, value: unknown): Promise<number> {
     const sealed = this.#recordCrypto.wrap(`run ${field}`, id, { value })
@@ -360,15 +405,15 @@ export class Runs {
   }
 
   /**
-   * Returns for how many milliseconds this process owns the job.
-   * @throws LostJob when another process owns it by now
+   * Checks that this process still owns the job, and returns the milliseconds left on BullMQ's lock.
+   * @throws LostJob if this process no longer owns the job.
    */
   async requireOwner(id: string, token: string): Promise<number> {
     const script = `return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('PTTL', KEYS[1]) or 0`
     return requireTimeLeft(id, Number(await this.redis.eval(script, 1, this.#bullLockKey(id), token)))
   }
 
-  /** The results of all steps, by the name of the step. */
+  /** Returns the results of all finished steps, by step name. */
   async results(id: string): Promise<StoredSteps> {
     const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('step:'))
     const entries = await Promise.all(
@@ -383,7 +428,7 @@ export class Runs {
     return (await this.tasks(id)).map(({ upid }) => upid)
   }
 
-  /** The Proxmox tasks that this job has caused, each with its step. */
+  /** Returns the Proxmox tasks that the job has started, each with the step that it belongs to. */
   async tasks(id: string): Promise<{ step: string; upid: string }[]> {
     const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('upid:'))
     const tasks = fields.map(async (field) => {
@@ -393,36 +438,36 @@ export class Runs {
     return (await Promise.all(tasks)).flat()
   }
 
-  /** Stores the signed request to cancel, and notifies the process that runs the job. */
+  /** Stores a signed cancel request and notifies the process that is running the job. */
   async askToCancel(id: string, by: Identity): Promise<void> {
     await this.redis.hset(this.#runKey(id), 'cancel', this.#recordCrypto.wrap('run cancel', id, { value: by }))
     await this.redis.publish(`${this.prefix}:cancel`, id)
   }
 
-  /** Reserves a name, such as `vmid:105`, for one job. False if another job has it. */
+  /** Reserves a name, such as `vmid:105`, for one job. Returns `false` if another job has reserved it. */
   async claim(cluster: string, name: string, id: string, forSeconds = claimForSeconds): Promise<boolean> {
     const key = this.#claimKey(cluster, name)
     const owner = String(await this.redis.eval(claimScript, 1, key, id, forSeconds, ''))
     if (owner === id) return true
-    // Once its job has ended, Proxmox alone knows whether a VMID is in use.
+    // Take over a VMID whose job has finished. From then on, only Proxmox knows whether the VMID is in use.
     if (!name.startsWith('vmid:') || !(await this.#hasOrderEnded(owner))) return false
     return (await this.redis.eval(claimScript, 1, key, id, forSeconds, owner)) === id
   }
 
-  /** The job that has claimed a name or a task. */
+  /** Returns the ID of the job that has claimed a name or a task's UPID, or `undefined` if there is none. */
   async ownerOf(cluster: string, name: string): Promise<string | undefined> {
     return (await this.redis.get(this.#claimKey(cluster, name))) ?? undefined
   }
 
-  /** True if the job and all of its retries have ended. */
+  /** Returns whether the job and all of its retries have finished. */
   async #hasOrderEnded(firstJob: string): Promise<boolean> {
     const record = await this.record(firstJob)
     if (!record) return false
-    const newest = (await this.ofCard(record.card)) ?? firstJob
-    return (await this.view(newest)).endedAt !== undefined
+    const newestJobId = (await this.ofCard(record.card)) ?? firstJob
+    return (await this.view(newestJobId)).endedAt !== undefined
   }
 
-  /** Reserves a Proxmox task for the job that has caused it, so that a retry does not take it for its own. */
+  /** Reserves a Proxmox task for the job that started it, so that a retry doesn't mistake the task for its own. */
   async claimTask(cluster: string, upid: string, id: string): Promise<boolean> {
     return this.claim(cluster, upid, id, keepForSeconds)
   }
