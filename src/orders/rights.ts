@@ -1,12 +1,12 @@
 /**
- * Checks people's roles (viewer, operator, admin) for an order.
+ * Checks that users have the role (viewer, operator or admin) that an order requires.
  *
- * A role may be limited to clusters, channels and resource pools, which are Proxmox's groups of guests. A limit to
- * pools can be checked only once the order's guests are known, so `locateOrder` finds them and stores them as `within`.
- * A person with such a role cannot name or list guests outside of their pools.
+ * A role may be limited to certain clusters, channels and resource pools. A pool limit can only be checked once we know
+ * which guests the order acts on, so `locateOrder` looks them up and stores them in `order.within`. A user whose role
+ * is limited to pools can't refer to or list guests outside those pools.
  *
- * An order holds no rights. They are checked again at each click and before its job runs, because people can lose a
- * role and guests can move to another pool.
+ * Permissions aren't stored with the order. We check them again on every click and before the job runs, because users
+ * can lose a role and guests can move to another pool.
  */
 import type { z } from 'zod'
 import { UserError } from '../core/errors.ts'
@@ -32,18 +32,18 @@ import type { DispatchServices } from './events.ts'
 
 type Clusters = Pick<DispatchServices['clusters'], 'get'>
 
-/** Where an order or a job acts, for somebody who asks about it in this channel. */
+/** Returns the scope (cluster, channel and pools) in which to look up a user's role for an order or job. */
 export const toRoleScope = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
   channel: Target,
 ): RoleScope => ({ cluster: cluster || undefined, everything, channel, pools: within && listPools(within) })
 
-/** The same place without the pools of its guests, so that only a role without a limit to pools holds there. */
+/** Like `toRoleScope`, but omits the guests' pools, so that only roles without a pool limit apply. */
 export const toRoleScopeWithoutPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>
   toRoleScope(order, channel)
 
 interface RoleRequirement {
-  /** The command's path, for the answer. */
+  /** The command's path, such as `vm stop`, for the error message. */
   command: string
   needs: RequiredRole
   identity: Identity
@@ -51,7 +51,10 @@ interface RoleRequirement {
   language: Language
 }
 
-/** @throws UserError `not-allowed`, or `no-roles` where the configuration gives the role to nobody */
+/**
+ * Throws unless `heldRole` is at least the required role.
+ * @throws UserError `not-allowed`, which lists who has the role, or `no-roles` if the configuration grants it to nobody
+ */
 export function requireRole(
   heldRole: Role | undefined,
   { command, needs, identity, place, language }: RoleRequirement,
@@ -69,7 +72,7 @@ export function requireRole(
   })
 }
 
-/** What the requester holds now where the order acts: a role, and the pools that it is limited to, if any. */
+/** Returns the requester's current role in the order's scope, and the pools to which that role is limited, if any. */
 export async function requesterRights(
   order: Order,
   { access, catalogue }: Pick<Services, 'access' | 'catalogue'>,
@@ -81,7 +84,9 @@ export async function requesterRights(
   return { ...rights, role: await access.roleOf(order.requester, toRoleScope(order, order.target)) }
 }
 
-/** @throws UserError unless the requester holds the command's role, or the one given, where the order acts */
+/**
+ * Throws a user error unless the requester has the role `needs` in the order's scope. Defaults to the command's role.
+ */
 export async function requireRequesterRole(order: Order, services: Services, needs?: RequiredRole): Promise<void> {
   const { role } = await requesterRights(order, services)
   const requirement = {
@@ -95,15 +100,17 @@ export async function requireRequesterRole(order: Order, services: Services, nee
 }
 
 /**
- * Finds the guests and pools that an order acts on, where the configuration limits anybody's role to pools. Names of guests
- * become VMIDs, so that the order cannot mean another guest later.
+ * Looks up the guests and pools that an order acts on, stores them in `within`, and checks the requester's role for
+ * them. Guest names are replaced with VMIDs, so that the order can't refer to a different guest later.
+ *
+ * Returns the order unchanged if no configured role is limited to pools, or if the command lists no pool arguments.
  * @throws UserError `unknown-guest`, `outside-pools`, `which-pool`, `not-allowed`
  */
 export async function locateOrder(order: Order, services: DispatchServices): Promise<Order> {
   const { pools: poolArguments, args, dependentArguments } = services.catalogue.commandAt(order.path)
   if (!services.access.knowsPools || !Array.isArray(poolArguments)) return order
 
-  // For somebody who is limited to pools, guests outside of them do not exist.
+  // Hide guests outside the requester's pools, so that they are reported as unknown.
   const { pools: allowedPools } = await requesterRights(order, services)
   const proxmox = limitToPools(
     services.planReaders?.get(order.cluster) ?? services.clusters.get(order.cluster),
@@ -119,6 +126,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
     const given = values[arg]?.trim()
     if (given === undefined) {
       if (hiddenArguments.includes(arg)) continue
+      // Without this argument we can't tell which pool is affected, which is only allowed for an unlimited role.
       if (allowedPools === undefined) return order
       throw new UserError('which-pool', { arg, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
     }
@@ -157,7 +165,10 @@ async function findPooledGuest(
   return pool === undefined ? { vmid } : { vmid, pool }
 }
 
-/** The role of somebody at a place; for roles limited to pools, with the pools that the guests are in now. */
+/**
+ * Returns a user's role in a scope. If that role isn't sufficient, tries again with the pools that the guests in
+ * `within` are currently in, so that roles limited to those pools apply.
+ */
 export async function readCurrentRole(
   {
     identity,
@@ -175,13 +186,14 @@ export async function readCurrentRole(
 }
 
 /**
- * Checks a job again before it runs: its requester and everybody who approved it must still hold their role, each in the
- * channel where they decided. Returns why it may not run.
+ * Checks a job's permissions again before it runs. The requester and every approver must still have their role, each in
+ * the channel where they made their decision. Returns the error if the job may not run, otherwise `undefined`.
  */
 export async function findJobRefusal(
   { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
   job: OrderedJob,
 ): Promise<UserError | undefined> {
+  // Jobs started by the UPS rule in quorum.yaml have no human requester, so check the rule instead of a role.
   if (job.requester === upsRule.identity) return access.letsUpsRuleOrder(job) ? undefined : new UserError('no-ups-rule')
 
   const commandRole = catalogue.get(job.path)?.command.role ?? 'admin'
@@ -199,13 +211,15 @@ export async function findJobRefusal(
   return undefined
 }
 
-/** The pools that a limited role must include, all of them; `undefined` (a guest in no pool) is in no limited role. */
+/**
+ * Lists the pools that a limited role must cover. A guest without a pool yields `undefined`, which no such role covers.
+ */
 const listPools = ({ guests, pools }: PoolScope): (string | undefined)[] => [
   ...guests.map(({ pool }) => pool),
   ...pools,
 ]
 
-/** The same with the pools that the guests are in now. A guest that no longer exists counts with its last pool. */
+/** Like `listPools`, but fetches each guest's current pool. A guest that no longer exists keeps its last known pool. */
 async function readCurrentPools(within: PoolScope, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
   if (within.guests.length === 0) return listPools(within)
 
@@ -214,13 +228,13 @@ async function readCurrentPools(within: PoolScope, proxmox: ProxmoxPort): Promis
   return listPools({ ...within, guests })
 }
 
-/** The cluster as somebody sees it whose role is limited to pools: without the guests outside of them. */
+/** Wraps a client so that `resources` only lists the guests in `pools`. Returns it as is if `pools` is undefined. */
 export function limitToPools(proxmox: ProxmoxPort, pools: readonly string[] | undefined): ProxmoxPort {
   if (pools === undefined) return proxmox
 
   const resources: ProxmoxPort['resources'] = async (...options) => {
-    const all = await proxmox.resources(...options)
-    return { ...all, guests: all.guests.filter(({ pool }) => pool !== undefined && pools.includes(pool)) }
+    const unfiltered = await proxmox.resources(...options)
+    return { ...unfiltered, guests: unfiltered.guests.filter(({ pool }) => pool !== undefined && pools.includes(pool)) }
   }
 
   return new Proxy(proxmox, {
@@ -233,11 +247,14 @@ export function limitToPools(proxmox: ProxmoxPort, pools: readonly string[] | un
 
 interface Rights {
   role: Role | undefined
-  /** The role is limited to these pools; absent: it is not. */
+  /** The pools to which the role is limited. Undefined if it has no pool limit. */
   pools?: string[]
 }
 
-/** The role that somebody holds for a command at a place, and the pools that it is limited to, if any. */
+/**
+ * Returns a user's role for a command in a scope. If their unlimited role isn't sufficient and the command supports
+ * pools, falls back to a role that is limited to pools, and returns those pools as well.
+ */
 export async function rightsFor(
   access: Pick<Access, 'roleOf' | 'poolsOf'>,
   command: { role: RequiredRole; pools?: unknown },

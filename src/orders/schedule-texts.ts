@@ -1,3 +1,4 @@
+/** The English and Spanish texts about scheduled jobs, such as `vm stop web1 at:22:00`. */
 import { defineTexts, defineTranslation } from '../core/language.ts'
 
 const en = {

@@ -1,8 +1,8 @@
 /**
  * Helpers for scheduled orders, such as `vm stop web1 at:22:00`.
  *
- * Such an order is confirmed and approved at once, and its job waits in the queue. due.ts decides whether it still runs
- * when its time has come.
+ * A scheduled order is confirmed and approved immediately, and its job then waits in the queue. When the job is due,
+ * due.ts decides whether it may still run.
  */
 import { interpolate, type Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
@@ -10,7 +10,7 @@ import type { Order, OrderedJob } from '../core/order.ts'
 import type { Strings } from '../core/ports.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
-/** A job that is later than this asks before it runs. */
+/** A job that is overdue by more than this asks for confirmation before it runs. */
 export const maxLateMinutes = 30
 
 type Timed = Pick<Order, 'dueAtMs'>
@@ -20,7 +20,10 @@ export const isBeforeDue = ({ dueAtMs }: Timed, nowMs: number): boolean => dueAt
 export const isLate = ({ dueAtMs }: Timed, nowMs: number): boolean =>
   dueAtMs !== undefined && nowMs > dueAtMs + maxLateMinutes * 60_000
 
-/** `Saturday, 26 Dec 2026, 22:00 GMT-5`. It is fixed text, so that all who decide see the time that was typed. */
+/**
+ * Formats a due time, such as `Saturday, 26 Dec 2026, 22:00 GMT-5`. We use plain text instead of converting to each
+ * reader's time zone, so that everyone who confirms or approves sees the time that was typed.
+ */
 export function formatDueTime(dueAtMs: number, { language, tz }: Pick<Locale, 'language' | 'tz'>): string {
   const format = new Intl.DateTimeFormat(language === 'es' ? 'es-419' : 'en-GB', {
     timeZone: tz,
@@ -36,7 +39,7 @@ export function formatDueTime(dueAtMs: number, { language, tz }: Pick<Locale, 'l
   return format.format(dueAtMs)
 }
 
-/** The time of an order as a field of its card. An order without a time has none. */
+/** Returns the "Scheduled for" field for an order's card, or an empty list if the order isn't scheduled. */
 export function dueFields(order: Order): Field[] {
   if (order.dueAtMs === undefined) return []
   return [{ name: scheduleTexts[order.language].dueField, value: formatDueTime(order.dueAtMs, order) }]
@@ -45,7 +48,7 @@ export function dueFields(order: Order): Field[] {
 export const withoutDueField = ({ shows: fields, language }: OrderedJob): Field[] =>
   fields.filter(({ name }) => name !== scheduleTexts[language].dueField)
 
-/** The card of a job that no worker has taken yet. */
+/** Builds the card for a job that no worker has picked up yet. */
 export function describeQueuedJob(job: OrderedJob, { actions }: Strings, nowMs: number): Message {
   const { id, title, shows: fields, dueAtMs } = job
   const cancel = { id: 'cancel', label: actions.cancel } as const
@@ -63,7 +66,7 @@ export function describeQueuedJob(job: OrderedJob, { actions }: Strings, nowMs: 
   }
 }
 
-/** Refusals that describe a state which may be over by the time of an order. */
+/** Error codes for a temporary state, which may have changed by the time a scheduled order is due. */
 const presentStateCodes = [
   'must-be-stopped',
   'is-running',
@@ -74,7 +77,10 @@ const presentStateCodes = [
   'node-offline',
 ]
 
-/** Tells somebody who is refused for the present state of the cluster why the time in their line makes no difference. */
+/**
+ * Returns a note explaining that a scheduled command must also be possible right now, if it was rejected because of the
+ * cluster's current state. Otherwise returns `undefined`.
+ */
 export function explainPresentRefusal(order: Order, code: string): string | undefined {
   const isMisleading = order.dueAtMs !== undefined && presentStateCodes.includes(code)
   return isMisleading ? scheduleTexts[order.language].checkedNow : undefined

@@ -1,8 +1,9 @@
 /**
- * Takes a few words as a whole command while their meaning is obvious, such as "stop" during the countdown to a shutdown.
+ * Expands a few words into a full command in situations where their meaning is obvious, such as "stop" during a
+ * shutdown countdown.
  *
- * The resolver would offer a button, for which there is no time then. The command is run as if it had been typed, so it gives no
- * rights. At any other time the words go to the resolver.
+ * Normally, free text goes to the resolver, which suggests a command with a button, but in these situations there is no
+ * time for that. The expanded command runs as if the user had typed it, so it needs the usual role.
  */
 import type { Shortcut } from '../core/command.ts'
 import { isRoleAtLeast } from '../core/roles.ts'
@@ -12,7 +13,7 @@ import type { DispatchServices, TypedLine } from './events.ts'
 
 const maxShortcutLength = 100
 
-/** The exact line that these words stand for now, if there is one. */
+/** Returns the command line that the message currently stands for, or `undefined` if it isn't an active shortcut. */
 export async function expandShortcut(typed: TypedLine, services: DispatchServices): Promise<string | undefined> {
   if (typed.text.length > maxShortcutLength) return undefined
 
@@ -20,18 +21,24 @@ export async function expandShortcut(typed: TypedLine, services: DispatchService
   const entry = services.catalogue.entries.find(({ command }) => command.shortcut?.matches(text))
   if (!entry?.command.shortcut || (await isInThreadOfOpenChange(typed, services))) return undefined
 
-  // Where it fits several clusters, the bare command asks which one is meant.
-  const lines = await listLines(entry.command.shortcut, typed, services)
+  // If the shortcut applies to several clusters, return the bare command, which asks the user to choose.
+  const lines = await listShortcutLines(entry.command.shortcut, typed, services)
   return lines.length > 1 ? entry.path : lines[0]
 }
 
-/** In the thread of a job or of a question, "cancel" is about that one. */
+/**
+ * Returns whether the message is in the thread of an unfinished job or open question, where "cancel" refers to that.
+ */
 async function isInThreadOfOpenChange({ thread }: TypedLine, { outbox }: DispatchServices): Promise<boolean> {
   const card = thread === undefined ? undefined : await outbox.find(thread)
   return card?.message.request !== undefined && ['waiting', 'queued', 'running'].includes(card.message.state)
 }
 
-async function listLines(shortcut: Shortcut, typed: TypedLine, services: DispatchServices): Promise<string[]> {
+/**
+ * Returns the shortcut's command line for each cluster in which it currently applies and which the user may view. If
+ * the message implies a cluster, only checks that cluster.
+ */
+async function listShortcutLines(shortcut: Shortcut, typed: TypedLine, services: DispatchServices): Promise<string[]> {
   const { access, alerts, clusterNames } = services
   const chosenCluster = await chooseCluster(undefined, typed, services)
   const incidentOfThread = await alerts?.incidentOfThread(typed)

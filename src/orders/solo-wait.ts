@@ -1,8 +1,9 @@
 /**
- * Tells a requester whom nobody else could approve that the wait before their second confirmation is over.
+ * Notifies a requester when their "solo wait" is over. If nobody else could approve an order, the requester may confirm
+ * it a second time instead, but only after a waiting period.
  *
- * The end of the wait is an event that waits in the inbox, so it survives a restart. It is answered by a note below the
- * order's card, which has the same buttons as that card.
+ * The end of the wait is a delayed event in the inbox, so it survives a restart. When it fires, we post a note below
+ * the order's card, with the same buttons as that card.
  */
 
 import { copyCardKey } from '../core/cards/card-keys.ts'
@@ -14,30 +15,33 @@ import { timestampMarkup } from '../core/time.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { canMention } from './notify.ts'
 
-/** As for the copy of a card, a click on a key with `~` goes to the order before it. */
+/** Returns the note's key. It has the format of a card copy (`key~id`), so clicks on it go to the original order. */
 const getNoteKey = ({ order, solo }: PendingOrder, { hash }: DispatchServices): string =>
   copyCardKey(order.card, hash(['solo', solo?.from]))
 
-/** A confirmation that is delivered again schedules the same event, which the inbox stores once. */
+/**
+ * Schedules the event that ends the wait at the time `from`. A redelivered confirmation schedules the same event ID,
+ * which the inbox only stores once.
+ */
 export async function scheduleWaitEnd(
   { order }: PendingOrder,
   from: number,
   { clickLater, now }: DispatchServices,
 ): Promise<void> {
-  const end: Click = {
+  const endEvent: Click = {
     event: `solo:${order.card}:${from}`,
     identity: order.requester,
     target: order.target,
     card: order.card,
-    // A bot of an earlier release takes this event for a click, so its action must decide nothing.
+    // A bot running an earlier release treats this event as a real click, so use an action that decides nothing.
     action: 'log',
     locales: [order.language],
     soloFrom: from,
   }
-  await clickLater?.(end, Math.max(0, from - now()))
+  await clickLater?.(endEvent, Math.max(0, from - now()))
 }
 
-/** Posts the note, unless the order was decided, has expired or has begun another wait. */
+/** Posts the note that the wait is over, unless the order has been decided, has expired or has begun another wait. */
 export async function notifyOfWaitEnd({ card, soloFrom }: Click, services: DispatchServices): Promise<void> {
   const pending = await services.pendingOrders.find(card)
   if (!pending?.solo || pending.solo.from !== soloFrom || pending.expiresAt < services.now()) return
@@ -60,7 +64,7 @@ export async function notifyOfWaitEnd({ card, soloFrom }: Click, services: Dispa
   await services.outbox.put(note)
 }
 
-/** Takes the question and the buttons from the note, if there is one. The order's card shows what was decided. */
+/** Removes the question and the buttons from the note, if one was posted. The order's own card shows the decision. */
 export async function closeWaitNote(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const note = await services.outbox.find(getNoteKey(pending, services))
   if (!note) return

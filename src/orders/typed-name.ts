@@ -1,9 +1,9 @@
 /**
- * Lets a requester whom nobody else could approve agree to a change by typing the name of its target, where the
- * configuration says `approvals.solo: name`.
+ * Lets a requester confirm a change by typing the name of its target, if nobody else could approve it and the
+ * configuration has `approvals.solo: name`.
  *
- * The name follows from the plan and the arguments, so commands need no code for it. It is stored with the question,
- * and asked for in a form with one field.
+ * The name is derived from the plan and the arguments, so commands need no code for this. We store it with the pending
+ * order and ask for it in a form with a single field.
  */
 import type { ChangePlan } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -16,26 +16,35 @@ import { describeArg, findArg } from '../core/values/args.ts'
 import type { DispatchServices } from './events.ts'
 import { GuestPayload } from './order-guests.ts'
 
-/** No command has an argument of this name, so its own form, delivered again after a crash, cannot answer the question. */
+/**
+ * The name of the form field. No command has an argument with this name, so a command's own form submission can't pass
+ * as the confirmation if it is redelivered after a crash.
+ */
 const fieldName = 'targetName'
 
+/** Matches a user mention, such as `<@U123|ana>` in Slack or `<@!42>` in Discord, and captures the account ID. */
 const mentionPattern = /^<@!?(\w+)(?:\|[^<>]*)?>$/
+/** Matches a name that is easy to type: up to 80 letters, digits, spaces and common punctuation marks. */
 const typeablePattern = /^[\p{L}\p{N}][\p{L}\p{N}_.,@:/+'’ -]{0,79}$/u
 
-/** The name of the plan's guest, else the command's first argument, else the cluster. */
+/**
+ * Returns the name that the requester must type. This is the first typeable name among the plan's guest, the command's
+ * first argument and the cluster, or else the command's path.
+ */
 export async function findTargetName(order: Order, plan: ChangePlan, services: DispatchServices): Promise<string> {
   const guest = plan.kind === 'run' ? GuestPayload.safeParse(plan.job.payload).data : undefined
   const names = [guest?.name, await readFirstArgument(order, services), order.cluster]
   return names.find((name) => name !== undefined && typeablePattern.test(name)) ?? order.path
 }
 
+/** Returns the value of the command's first positional argument, with a user mention resolved to the account's name. */
 async function readFirstArgument(
   { path, values, target }: Order,
   { catalogue, searchAccounts }: DispatchServices,
 ): Promise<string | undefined> {
   const { args, positionals: [first = ''] = [] } = catalogue.commandAt(path)
   const schema = findArg(args, first)
-  // A choice, such as the mode of `ha disarm`, says how and not on what.
+  // Skip choice arguments, such as the mode of `ha disarm`. They say how to act, not what to act on.
   if (!schema || describeArg(schema).kind === 'choice') return undefined
 
   const value = values[first]?.trim().replace(/^@/, '')
@@ -54,7 +63,10 @@ export const nameField = (name: string, { common }: Strings): FormField => ({
   required: true,
 })
 
-/** The refusal for a form that does not have the name. Case does not count, because phones capitalize the first letter. */
+/**
+ * Returns an error unless the submitted form contains the expected name. The comparison ignores case, because phones
+ * capitalize the first letter.
+ */
 export function findNameFault(name: string, values: Readonly<Record<string, string>> = {}): UserError | undefined {
   const isSame = foldName(values[fieldName]?.trim() ?? '') === foldName(name)
   return isSame ? undefined : new UserError('solo-wrong-name', { name, arg: fieldName })

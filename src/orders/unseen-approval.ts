@@ -1,8 +1,8 @@
 /**
- * Refuses a request whose approval nobody could give, because only its requester can see it.
+ * Rejects a request that needs approval if only its requester can see it.
  *
- * This happens, for example, in a direct message when the cluster has no channel to which the request would be copied.
- * Without the refusal, the request would wait unseen until it expires.
+ * This happens, for example, in a direct message when the cluster has no channel to which the request could be copied.
+ * Without this check, the request would wait unnoticed until it expired.
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import { defineTexts } from '../core/language.ts'
@@ -26,8 +26,9 @@ const texts = defineTexts({
 })
 
 /**
- * Checks a card that only its requester can see. Its order is refused if it needs an approval that no other channel would ask for.
- * @returns whether the order was refused
+ * Rejects the pending order on a card if it needs an approval that wouldn't be requested in any other channel. Call
+ * this for cards that only the requester can see.
+ * @returns whether the order was rejected
  */
 export async function refuseUnseenApproval(card: string, services: DispatchServices): Promise<boolean> {
   const pending = await services.pendingOrders.find(card)
@@ -37,7 +38,7 @@ export async function refuseUnseenApproval(card: string, services: DispatchServi
   const hasOtherChannel = services.channels.posts(order.cluster).some((channel) => channel !== order.target)
   if (hasOtherChannel || mayDecideAlone(order, services)) return false
 
-  // If planning fails now, the click on the card plans again and says why.
+  // If planning fails, leave the question open. The next click on the card plans again and reports the error.
   const plan = await bestEffort(planOrder(order, services), 'the question stays open')
   if (!plan || plan.kind === 'answer') return false
   if (approvalsNeeded(order, plan, services) === 0) return false

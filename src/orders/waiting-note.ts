@@ -1,36 +1,42 @@
 /**
- * Tells the person that Quorum is waiting for Proxmox, whichever read of a line or a click is slow.
+ * Shows a "waiting for Proxmox" note if any Proxmox request is slow while we handle a message or click.
  *
- * The note stands where the answer will appear. It never quotes the line, because a sentence may be anything, such as a
- * password. A question that was answered gets the note as a field, and keeps its state and its buttons.
+ * The note is shown where the reply will appear. It never quotes the user's message, because free text could contain
+ * anything, even a password. If the user clicked on a question, the note is added to that card as a field, and the card
+ * keeps its state and buttons.
  */
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
 import { type Field, type Message, rewriteFields } from '../core/message.ts'
 import type { DispatchServices } from './events.ts'
 
-/** Later than `withProgress`, whose card says more. */
+/** The delay before the note can appear. It is longer than that of `withProgress`, whose card is more informative. */
 const noteAfterMs = 1400
 const checkIntervalMs = 100
 
+/** The card on which to show the note. */
 export interface NotePlace extends Pick<Card, 'key' | 'target'> {
   thread?: string | undefined
   language: Language
+  /** Set if the card is a pending question that the user has just clicked on. */
   isQuestion?: boolean
 }
 
 const isWaitingForProxmox = ({ clusters }: DispatchServices): boolean =>
   clusters.names.some((name) => clusters.get(name).pace.isAwaited)
 
-/** Returns the function to call after the answer. It takes back a note that no answer has replaced. */
+/**
+ * Starts a timer that shows the note if we are still waiting for Proxmox. Returns a function to call after replying,
+ * which stops the timer and clears the note if the reply hasn't replaced it.
+ */
 export function startWaitingNote(findPlace: () => Promise<NotePlace>, services: DispatchServices): () => Promise<void> {
   const report = (error: unknown): void => void services.report(error, { title: 'waiting note' })
-  let shown: Promise<NotePlace> | undefined
+  let shownNote: Promise<NotePlace> | undefined
 
   async function check(): Promise<void> {
     if (!isWaitingForProxmox(services)) return checkAfter(checkIntervalMs)
-    shown = findPlace().then((place) => showNote(place, services).then(() => place))
-    await shown
+    shownNote = findPlace().then((place) => showNote(place, services).then(() => place))
+    await shownNote
   }
 
   let timer: NodeJS.Timeout | undefined
@@ -41,7 +47,7 @@ export function startWaitingNote(findPlace: () => Promise<NotePlace>, services: 
 
   return async () => {
     clearTimeout(timer)
-    await shown?.then((place) => removeNote(place, services)).catch(report)
+    await shownNote?.then((place) => removeNote(place, services)).catch(report)
   }
 }
 
@@ -57,7 +63,7 @@ async function showNote(
     const message: Message = { title: common.waitingForProxmox, state: 'running', ...inThread }
     await outbox.put({ ...place, ...inThread, message, order: CardStage.interim })
   } else if (card.order === CardStage.interim) {
-    // A command without a cluster of its own, such as `doctor`, has not said yet what it waits for.
+    // Add the note to a progress card that has no text. Commands without a cluster, such as `doctor`, show such cards.
     await outbox.put({ ...card, message: { text: common.waitingForProxmox, ...card.message } })
   } else if (isQuestion) {
     const note: Field = { name: common.received, value: common.waitingForProxmox }
@@ -66,16 +72,17 @@ async function showNote(
   }
 }
 
+/** Clears the note. A card that consists of the note gets a new title, and a question loses the note's field. */
 async function removeNote({ key, language }: NotePlace, { outbox, strings }: DispatchServices): Promise<void> {
   const { waitingForProxmox, waitEnded } = strings[language].common
   const card = await outbox.find(key)
   if (!card) return
 
   const { message } = card
-  const [first] = message.fields ?? []
+  const [firstField] = message.fields ?? []
   if (message.title === waitingForProxmox) {
     await outbox.put({ ...card, message: { ...message, title: waitEnded, state: 'info' } })
-  } else if (first?.value === waitingForProxmox) {
+  } else if (firstField?.value === waitingForProxmox) {
     await outbox.put({
       ...card,
       message: rewriteFields(message, (fields) => fields.filter(({ value }) => value !== waitingForProxmox)),

@@ -1,11 +1,11 @@
 /**
- * Lets somebody who is refused for a missing role ask those who have it.
+ * Lets a user who lacks the role for a command ask users who have it.
  *
- * The refusal gets a button, which posts the refused line in a channel and mentions them. The button of that request
- * runs the line as if the person who presses it had typed it, so the asker gains nothing, and a risky change still needs
- * its confirmation and approvals.
+ * We add a button such as "Ask an admin" to the `not-allowed` error. It posts the rejected command in a channel and
+ * mentions the role's holders. That request has a button which runs the command as if the user who clicks it had typed
+ * it. So the asker gains no permissions, and a risky change still needs its confirmation and approvals.
  *
- * During an incident the button also pages one holder of the role; page-for-role.ts decides when and whom.
+ * During an incident, the "Ask" button also pages one holder of the role. page-for-role.ts decides when and whom.
  */
 
 import { answerCardKey, originalCard, replyCardKey } from '../../core/cards/card-keys.ts'
@@ -67,17 +67,19 @@ const texts = defineTexts({
   },
 })
 
-/** One person makes at most this many requests in each period of the clock. */
+/** The rate limit: how many requests a user may make in each fixed time window. */
 const requestLimit = { count: 3, minutes: 15 } as const
-/** A request shows its whole line, so that nobody runs a part that they have not seen. */
+/** The longest command that can be requested. We never truncate it, so that nobody runs a part they haven't seen. */
 const maxLineLength = 300
+/** How many of the role's holders a request lists by name. */
 const maxNamedCount = 5
-/** The reason of a page has at most 300 characters, so it quotes only the beginning of a long line. */
+/** How much of the command a page quotes, since the page's whole reason is limited to 300 characters. */
 const maxPagedLineLength = 120
 
+/** The action ID of the "Run this command" button on a request. */
 const takeAction = runAction('ask take')
 
-/** What somebody typed or clicked. For a click, `thread` is the card of the button. */
+/** The message or click that was rejected. For a click, `thread` is the key of the card with the button. */
 interface Attempt extends Conversation {
   line: string
   action?: ActionId
@@ -86,7 +88,10 @@ interface Attempt extends Conversation {
 
 type Refusal = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>
 
-/** Any other refusal stays as it is, and so does one for which nobody can be asked. */
+/**
+ * Adds the "Ask" button to the card of a `not-allowed` error. Returns the card unchanged for other errors, or if there
+ * is nobody to ask.
+ */
 export async function withAskButton(
   refusal: Refusal,
   error: UserError | Unavailable,
@@ -95,7 +100,7 @@ export async function withAskButton(
 ): Promise<Refusal> {
   if (!(error instanceof UserError) || error.code !== 'not-allowed' || services.student) return refusal
 
-  const wish = await bestEffort(readWish(error, attempt, services), 'only a button is lost')
+  const wish = await bestEffort(buildRoleRequest(error, attempt, services), 'only a button is lost')
   const audience = wish && (await bestEffort(findAudience(wish, attempt, services), 'only a button is lost'))
   if (!wish || !audience) return refusal
 
@@ -111,7 +116,15 @@ export async function withAskButton(
   return { message, cluster, seenAtSeconds: clickedCard?.seenAtSeconds }
 }
 
-async function readWish(error: UserError, attempt: Attempt, services: DispatchServices): Promise<Wish | undefined> {
+/**
+ * Works out the command, cluster and role to request. Returns `undefined` if the command is incomplete, can't be shown
+ * in full, or has no definite cluster although it needs one.
+ */
+async function buildRoleRequest(
+  error: UserError,
+  attempt: Attempt,
+  services: DispatchServices,
+): Promise<Wish | undefined> {
   const { alerts, catalogue, clusterNames } = services
   const line = await findRefusedLine(attempt, services)
   if (line === undefined || !canShowWhole(line) || !isComplete(line, catalogue)) return undefined
@@ -122,43 +135,50 @@ async function readWish(error: UserError, attempt: Attempt, services: DispatchSe
   const cluster = await chooseCluster(given.cluster, attempt, services)
   if (cluster === undefined && command.cluster !== false) return undefined
 
-  // The request stands in another place, so it spells out what the channel and the thread have implied.
+  // The request may be posted elsewhere, so spell out the incident and cluster that the thread and channel implied.
   const words = [line]
   const isAboutThread = command.takesIncidentOfThread && Object.keys(given.values).length === 0
   const incident = isAboutThread ? await alerts?.incidentOfThread(attempt) : undefined
   if (incident !== undefined) words.push(`incident:${incident}`)
   if (cluster !== undefined && given.cluster === undefined && clusterNames.length > 1) words.push(`cluster:${cluster}`)
 
-  // A card may have refused the click before its command, which needs more, was asked.
-  const role = roles.findLast((one) => one === error.values.needs || one === roleToRequest(command))
+  // Use the higher of the two roles. A card may have rejected the click before the command's stricter role was checked.
+  const role = roles.findLast((candidate) => candidate === error.values.needs || candidate === roleToRequest(command))
   return role && { line: words.join(' '), cluster, role }
 }
 
+/** Returns the command line equivalent to the rejected message or click, or `undefined` if it can't be requested. */
 async function findRefusedLine(
   { line, action, thread: card = '' }: Attempt,
   { jobs, pendingOrders }: DispatchServices,
 ): Promise<string | undefined> {
-  // A slash command of Discord arrives as `/vm start`.
+  // Strip the leading slash, since Discord slash commands arrive as `/vm start`.
   if (action === undefined) return unwrapLine(line).replace(/^\//, '')
 
-  // These cards already wait for somebody with the role, and their line would order the same a second time.
+  // Skip cards that are already waiting for someone with the role. Running their command would duplicate the order.
   if (action === takeAction || (await pendingOrders.find(originalCard(card)))) return undefined
+  // If `line` is just the action's name, such as `retry` on a job's card, build the matching `job` command.
   if (line !== action) return line
 
   const job = await jobs.ofCard(originalCard(card))
   return job && `job ${action} ${job.id}`
 }
 
+/** Returns whether a command line can be shown verbatim: not too long, and without secrets or invisible characters. */
 const canShowWhole = (line: string): boolean =>
   line.length <= maxLineLength && redact(line) === line && !/\p{C}/u.test(line)
 
+/** Where a request is posted, and the accounts that have the role there. */
 interface Audience {
   kind: 'here' | 'elsewhere' | 'direct'
   target: Target
   accounts: Identity[]
 }
 
-/** The first place in which somebody holds the role: the asker's channel, those of the cluster, or a direct message. */
+/**
+ * Finds the first place in which someone has the role. Tries the asker's channel, then the cluster's channels, then a
+ * direct message.
+ */
 async function findAudience(wish: Wish, asker: Speaker, services: DispatchServices): Promise<Audience | undefined> {
   const { access, catalogue, channels, pages } = services
   const { line, role, cluster = '' } = wish
@@ -166,7 +186,7 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   const listHolders = (target: Target): string[] =>
     access.whoMay(role, toRoleScope({ ...command, cluster }, target), asker.identity)
 
-  // Anybody can write to the bot, so a stranger's words go only where the stranger could write them anyway.
+  // Anyone can message the bot, so for a user without any role we only post in the channel where they already wrote.
   const isStranger = (await access.grantsOf(asker.identity)).length === 0
   const targets = isDirectMessage(asker) ? [] : [asker.target]
   if (!isStranger) targets.push(...channels.posts(cluster))
@@ -189,9 +209,12 @@ async function findAudience(wish: Wish, asker: Speaker, services: DispatchServic
   return undefined
 }
 
-/** Takes the button of a refusal, and that of its request. The line comes from the stored card, never from the click. */
+/**
+ * Returns the handler for the "Ask" button on an error or the "Run" button on a request. The command line always comes
+ * from the stored card, never from the click.
+ */
 export const askClicks: CardClicks = async (clicked, locale, services) => {
-  const role = roles.find((one) => toAskAction(one) === clicked.action)
+  const role = roles.find((candidate) => toAskAction(candidate) === clicked.action)
   if (role === undefined && clicked.action !== takeAction) return undefined
 
   const card = await services.outbox.find(clicked.card)
@@ -199,16 +222,18 @@ export const askClicks: CardClicks = async (clicked, locale, services) => {
   if (!card || line === undefined) return undefined
 
   const take = role
-    ? () => ask(card, { line, role, cluster: card.cluster }, clicked, locale, services)
-    : () => takeRequest(card, line, clicked, locale, services)
+    ? () => postRequest(card, { line, role, cluster: card.cluster }, clicked, locale, services)
+    : () => runRequestedCommand(card, line, clicked, locale, services)
   return { line, isRepeatable: true, take }
 }
 
 /**
- * Posts the request, and pages somebody during an incident. The answer is then the page's card, which follows its
- * delivery. Otherwise it says where the request goes, and not that it has arrived: the outbox delivers it later.
+ * Posts the request and, during an incident, pages a holder of the role.
+ *
+ * If we page someone, the reply to the asker is the page's card, which tracks its delivery. Otherwise the reply says
+ * where the request is going. It doesn't claim that it has arrived, because the outbox delivers it later.
  */
-async function ask(
+async function postRequest(
   refusal: Card,
   wish: Wish,
   clicked: Click,
@@ -229,7 +254,7 @@ async function ask(
   const key = await reserveRequest(identity, line, services)
   const isNew = await conversations.claim(`${key}.asked`, event)
   const page = await findRolePage(wish, { identity, target: refusal.target, thread: refusal.thread }, services)
-  // Neither the same button nor the same request pages twice. A request from before the incident can still page once.
+  // Page at most once per button and per request. A request from before the incident can still page once.
   const mustPage =
     page !== undefined &&
     (await conversations.claim(`${refusal.key}.paged`, event)) &&
@@ -276,7 +301,7 @@ async function ask(
   }
 }
 
-/** Runs `page` in the asker's name, so that its role check, its limits and the audit trail apply. */
+/** Runs the `page` command as the asker, so that its role check, rate limits and audit trail apply. */
 async function sendPage(
   { person, incident, text }: RolePage & { text: string },
   { target, thread, cluster }: Card,
@@ -298,8 +323,9 @@ async function sendPage(
 }
 
 /**
- * Returns the key of the request's card, which is the same for the same line within one period.
- * @throws UserError `asked-too-often`
+ * Claims one of the user's request slots in the current time window, and returns the key for the request's card. The
+ * same command line gets the same key within a window.
+ * @throws UserError `asked-too-often` if all slots are taken
  */
 async function reserveRequest(identity: Identity, line: string, services: DispatchServices): Promise<string> {
   const { access, conversations, hash, now } = services
@@ -313,6 +339,7 @@ async function reserveRequest(identity: Identity, line: string, services: Dispat
   throw new UserError('asked-too-often', requestLimit)
 }
 
+/** Replies to the "Ask" click with a message addressed only to the asker. */
 async function answerAsker(message: Message, refusal: Card, clicked: Click, services: DispatchServices): Promise<void> {
   const { thread } = refusal
   await services.outbox.put({
@@ -323,8 +350,11 @@ async function answerAsker(message: Message, refusal: Card, clicked: Click, serv
   })
 }
 
-/** Several people are asked, and only the first press counts: a second must not add another 10 GB to a disk. */
-async function takeRequest(
+/**
+ * Runs a requested command as the user who clicked "Run". Several users may have been asked, so only the first click
+ * takes effect. A second click must not add another 10 GB to a disk, for example.
+ */
+async function runRequestedCommand(
   card: Card,
   line: string,
   clicked: Click,
@@ -332,14 +362,14 @@ async function takeRequest(
   services: DispatchServices,
 ): Promise<void> {
   const { access, conversations, outbox } = services
-  // Somebody without the role is refused here, before they could keep the request from those who have it.
+  // Check the role before claiming the request, so that a user without the role can't block those who have it.
   await readOrder({ ...clicked, text: line }, locale, services)
   if (!(await conversations.claim(card.key, clicked.event))) throw new UserError('nothing-waits')
 
   try {
     await executeLine(line, clicked, locale, services, card.seenAtSeconds)
   } catch (error) {
-    // Without Redis the job may have been queued, and the same click is delivered again.
+    // Release the claim unless we lost Redis. In that case the job may have been queued, and the click is redelivered.
     const isUncertain = error instanceof Unavailable && error.code === 'redis-gone'
     if (!isUncertain) await conversations.release(card.key)
     throw error

@@ -1,9 +1,10 @@
 /**
- * Checks who may press the buttons of an order that waits for its form, a confirmation or an approval.
+ * Checks who may click the buttons of a pending order, which is waiting for a form, a confirmation, an approval or
+ * other work.
  *
- * Everybody in the channel sees the same buttons, so each click is checked here, with the role that the person holds
- * now. An approval must come from a second human: two accounts on different chat platforms count as two people only if
- * Quorum knows whose they are.
+ * Everyone in the channel sees the same buttons, so we check every click against the user's current role. An approval
+ * must come from a second person. Two accounts on different chat platforms only count as two people if Quorum knows who
+ * owns them.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
@@ -17,19 +18,25 @@ import { runNowAction } from '../waiting/wait-card.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'requester or operator' | 'anybody' | 'anybody else'
 
-/** The buttons of an order that waits, and who may press each; all of them must hold the command's role as well. */
-const buttons: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> = {
+/**
+ * Who may click each button, by kind of pending order. They must also have the command's role, except to cancel an
+ * order that is waiting for other work.
+ */
+const decidersByKind: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> = {
   form: { 'form.submit': 'requester', 'form.cancel': 'requester or admin' },
   wait: { cancel: 'requester or operator', [runNowAction]: 'requester' },
   confirm: { confirm: 'requester', cancel: 'requester or admin' },
-  // `confirm` is for a requester who must confirm twice, and for a first confirmation that is delivered again.
+  // `confirm` is allowed here for a requester who must confirm twice, and for a redelivered first confirmation.
   approve: { approve: 'anybody else', reject: 'anybody', cancel: 'requester or admin', confirm: 'requester' },
 }
 
-/** A confirmation that asks for the name of the target is a form. `confirm` is answered with the name that it lacks. */
-const nameButtons: (typeof buttons)['confirm'] = { ...buttons.form, ...buttons.confirm }
+/**
+ * The buttons of a confirmation that asks for the target's name, which is shown as a form. `confirm` is accepted too,
+ * so that we can reply that the name is missing.
+ */
+const typedNameDeciders: (typeof decidersByKind)['confirm'] = { ...decidersByKind.form, ...decidersByKind.confirm }
 
-/** @throws UserError unless the card has this button and this person may press it */
+/** Throws a user error unless the card has the clicked button and this user may click it. */
 export async function checkDecider(
   click: Click,
   pending: PendingOrder,
@@ -40,14 +47,14 @@ export async function checkDecider(
   const { order, kind } = pending
   const isRequester = access.samePerson(click.identity, order.requester)
 
-  // Other people see this button only on a card that was confirmed just now.
+  // Other users can only see Confirm on an outdated card, just after the requester has confirmed.
   const isOldButton = kind === 'approve' && click.action === 'confirm' && !isRequester
   const asksForName = kind !== 'wait' && pending.nameToType !== undefined
-  const decider = (asksForName ? nameButtons : buttons[kind])[click.action]
+  const decider = (asksForName ? typedNameDeciders : decidersByKind[kind])[click.action]
   if (decider === undefined || isOldButton) throw new UserError('not-a-decision')
 
   const role = await findClickersRole(click, pending, services)
-  // An order that waits for other work is cancelled like a job, whichever role its command needs.
+  // An order that is waiting for other work can be cancelled like a job, regardless of its command's role.
   if (decider === 'requester or operator' && (isRequester || isRoleAtLeast(role, 'operator'))) return
 
   const isOpenToOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
@@ -62,7 +69,7 @@ export async function checkDecider(
   if (decider === 'anybody else') requireAnotherPerson(click.identity, order, services)
 }
 
-/** @throws UserError unless the approver is certainly not the requester */
+/** Throws a user error unless we are certain that the approver and the requester are different people. */
 function requireAnotherPerson(approver: Identity, order: Order, services: DispatchServices): void {
   const { access, catalogue, strings } = services
 
@@ -72,8 +79,8 @@ function requireAnotherPerson(approver: Identity, order: Order, services: Dispat
   }
 
   if (!access.areTwoPeople(approver, order.requester)) {
-    const unnamed = [approver, order.requester].filter((identity) => access.person(identity) === undefined)
-    throw new UserError('perhaps-one-person', { accounts: unnamed.join(', '), first: unnamed[0]! })
+    const unlinkedAccounts = [approver, order.requester].filter((identity) => access.person(identity) === undefined)
+    throw new UserError('perhaps-one-person', { accounts: unlinkedAccounts.join(', '), first: unlinkedAccounts[0]! })
   }
 }
 
@@ -85,14 +92,16 @@ async function findClickersRole(
   const command = catalogue.commandAt(order.path)
   const place = toRoleScopeWithoutPools(order, target)
 
-  // A form does not say yet where it will act, so any pool of the requester is enough until it is submitted.
+  // We don't know which pool a form will affect until it is submitted, so the requester's role in any pool is enough.
   const isOwnForm = kind === 'form' && access.samePerson(identity, order.requester)
   if (isOwnForm) return (await rightsFor(access, command, identity, place)).role
 
   return readCurrentRole({ identity, needs: command.role, place, within: order.within }, access, clusters)
 }
 
-/** Lists the earlier approvers who still hold the role, and who have not turned out to be the requester. */
+/**
+ * Returns the earlier approvers who still have the role and haven't turned out to be the same person as the requester.
+ */
 export async function validApprovals(
   { order, approvedBy, approvedIn }: PendingOrder,
   { access, catalogue, clusters }: DispatchServices,

@@ -1,13 +1,13 @@
 /**
- * Takes the clicks on an order that waits: for its form, a confirmation or approvals.
+ * Handles clicks on a pending order: form submissions, confirmations, approvals and cancellations.
  *
- * The cluster can change while people decide. So each confirmation or approval waits for the related work that was
- * started meanwhile, and plans the order again. It counts only if that work has succeeded and the plan is still the one
- * on the card. Otherwise the card asks again.
+ * The cluster can change while users decide. So each confirmation or approval first waits for related work that was
+ * started in the meantime, and then plans the order again. It only takes effect if that work succeeded and the plan
+ * still matches the one on the card. Otherwise the card asks again.
  *
- * Two people can click at once, and a click is delivered again after a crash. So the waiting order has a version, of
- * which only the next can be stored, and it is removed only after its job is queued. A repeated click then queues the
- * same job id, which is still one job.
+ * Two users can click at the same time, and a click can be redelivered after a crash. So a pending order has a version
+ * number, and a write only succeeds for the next version. We remove the order only after its job is queued. A repeated
+ * click then queues the same job ID, which doesn't create a second job.
  */
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ChangePlan } from '../../core/command.ts'
@@ -50,9 +50,9 @@ import { followPlan, planOrWait } from './execute.ts'
 type Decider = Pick<Click, 'identity' | 'target' | 'action'>
 
 /**
- * Takes a click on an order that waits. Of several clicks at once the first counts.
- * @param language of the person who clicked
- * @throws UserError
+ * Handles a click on a pending order. If several users click at the same time, the first click wins.
+ * @param language the language of the user who clicked
+ * @throws UserError if the click isn't allowed or the order can't proceed
  */
 export async function decide(
   click: Click,
@@ -60,13 +60,13 @@ export async function decide(
   language: Language,
   services: DispatchServices,
 ): Promise<void> {
-  // A form that opened as a dialog was stored without the name, and so was an order of an earlier release.
+  // Fill in `requesterName`, which is missing for forms that opened as a dialog and for orders from earlier releases.
   const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
   const pending = { ...stored, order }
 
   if (!services.catalogue.get(pending.order.path)) throw new UserError('nothing-waits')
   if (pending.expiresAt < services.now()) return expire(pending, services)
-  // A click that is delivered again has been stored with the order already.
+  // Ignore a redelivered click that is already stored with the order.
   if (pending.kind === 'wait' && pending.answer?.event === click.event) return
   await checkDecider(click, pending, language, services)
 
@@ -77,6 +77,7 @@ export async function decide(
   await confirmOrApprove(click, pending, services.now(), services)
 }
 
+/** Removes an expired order, closes its cards and throws the `expired` error. */
 async function expire(pending: PendingOrder, services: DispatchServices): Promise<never> {
   const { order } = pending
   if (await services.pendingOrders.remove(pending)) {
@@ -88,7 +89,7 @@ async function expire(pending: PendingOrder, services: DispatchServices): Promis
   throw new UserError('expired', { line: order.line })
 }
 
-/** Ends an order that was cancelled or rejected. Nothing is done, and all its cards say so. */
+/** Removes an order that was cancelled or rejected, and updates all its cards to say that nothing was done. */
 export async function dropOrder(click: Decider, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
   if (pending.hasBegun) throw new UserError('just-begun', { job: jobIdOf(order) })
@@ -109,7 +110,7 @@ export async function dropOrder(click: Decider, pending: PendingOrder, services:
   }))
 }
 
-/** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
+/** Continues an order with its submitted form. Invalid values are shown at their fields, so the user can resubmit. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const filled = fillForm(pending.order, click.values, services)
   try {
@@ -128,37 +129,41 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
   }
 }
 
-/** @param answeredAt when the click has first been handled, in milliseconds */
+/**
+ * Validates a confirmation or approval. Then either defers it until related work has finished, or applies it.
+ * @param answeredAt when the click was first handled, in milliseconds since the epoch
+ */
 async function confirmOrApprove(
   click: Click,
-  asked: PendingOrder,
+  pending: PendingOrder,
   answeredAt: number,
   services: DispatchServices,
 ): Promise<void> {
-  if (click.plan !== undefined && click.plan !== asked.plan) throw new UserError('old-plan')
+  if (click.plan !== undefined && click.plan !== pending.plan) throw new UserError('old-plan')
 
-  const nameFault = asked.nameToType === undefined ? undefined : findNameFault(asked.nameToType, click.values)
+  const nameFault = pending.nameToType === undefined ? undefined : findNameFault(pending.nameToType, click.values)
   if (nameFault) {
-    await showNameFault(nameFault, click, asked.order, services)
+    await showNameFault(nameFault, click, pending.order, services)
     throw nameFault
   }
 
-  // An approval does not replace the requester's own role.
-  await requireRequesterRole(asked.order, services)
+  // The requester must still have the role. An approval doesn't make up for that.
+  await requireRequesterRole(pending.order, services)
 
-  // Neither click orders anything new: the first is delivered again after a crash, and the second is refused or
-  // repeated.
-  if (asked.hasBegun || isEarlyConfirmation(click, asked, services)) return agree(click, asked, {}, services)
+  // Skip the dependency check if the click can't start anything new. With `hasBegun` it is a redelivery after a crash,
+  // and an early confirmation is either rejected or a repeat of the first.
+  if (pending.hasBegun || isEarlyConfirmation(click, pending, services))
+    return applyAgreement(click, pending, {}, services)
 
-  // An open question holds hardly any line back, so related work may have been started since it was asked.
-  const order = { ...asked.order, answeredAt }
+  // An unanswered question rarely blocks other commands, so related work may have started since it was asked.
+  const order = { ...pending.order, answeredAt }
   const { blockers, overtaken } = await findDependencies(order, services)
-  if (blockers.length > 0) return deferAnswer(click, { ...asked, order }, blockers, services)
+  if (blockers.length > 0) return deferAnswer(click, { ...pending, order }, blockers, services)
 
-  await agree(click, asked, await findSecondThoughts(asked, services, overtaken), services)
+  await applyAgreement(click, pending, await findSecondThoughts(pending, services, overtaken), services)
 }
 
-/** Whether a requester has pressed Confirm on a request for approval before they may decide alone. */
+/** Returns whether the requester clicked Confirm on an approval request before being allowed to decide alone. */
 function isEarlyConfirmation(
   { action, event }: Click,
   { kind, solo }: PendingOrder,
@@ -169,8 +174,8 @@ function isEarlyConfirmation(
 }
 
 /**
- * Handles the click on Confirm or Approve again when the order's wait is over, with the roles that people have now.
- * @throws UserError, after which the order is still pending
+ * Replays a deferred Confirm or Approve click once the work it was waiting for has finished. Roles are checked again.
+ * @throws UserError, in which case the order is still pending
  */
 export async function resumeAnswered(
   pending: PendingOrder,
@@ -179,23 +184,26 @@ export async function resumeAnswered(
 ): Promise<void> {
   const { order } = pending
   const click: Click = { ...answer, card: order.card, locales: [order.language] }
-  // After a crash, the order may have moved on from its wait already.
-  const asked = pending.kind === 'wait' ? { ...pending, kind: to } : pending
+  // Restore the kind that the order had before it waited. After a crash, it may have left the `wait` state already.
+  const restored = pending.kind === 'wait' ? { ...pending, kind: to } : pending
 
-  await checkDecider(click, asked, order.language, services)
-  await confirmOrApprove(click, asked, order.answeredAt!, services)
+  await checkDecider(click, restored, order.language, services)
+  await confirmOrApprove(click, restored, order.answeredAt!, services)
 }
 
-/** Plans once more: people decide about the plan on the card, and only that one is carried out. */
-async function agree(
+/**
+ * Plans the order again and applies the click, as long as the plan still matches the one that users saw on the card.
+ * Asks again if the plan has changed, or if `concerns` reports a problem such as related work that failed.
+ */
+async function applyAgreement(
   click: Click,
-  asked: PendingOrder,
-  thoughts: SecondThoughts,
+  stored: PendingOrder,
+  concerns: SecondThoughts,
   services: DispatchServices,
 ): Promise<void> {
-  const order = await locateOrder(await checkWaitingOrder(asked.order, services), services)
-  // What the order has waited for must not be judged again at a later approval.
-  const pending = { ...asked, order, waitsFor: [] }
+  const order = await locateOrder(await checkWaitingOrder(stored.order, services), services)
+  // Clear `waitsFor`, so that a later approval doesn't evaluate the same finished work again.
+  const pending = { ...stored, order, waitsFor: [] }
   const plan = await planOrder(order, services)
   if (plan.kind === 'answer') {
     await services.pendingOrders.remove(pending)
@@ -203,15 +211,15 @@ async function agree(
   }
 
   const isChanged = !isAgreedPlan(plan, pending.plan, order, services)
-  if (isChanged || thoughts.remark || thoughts.question) {
+  if (isChanged || concerns.remark || concerns.question) {
     const describeNewQuestion = (strings: Strings): Message => ({
       title: titleForReaders(plan, order, strings, services),
       state: 'warning',
       text: isChanged ? strings.common.changedText : strings.common.askedAgainText,
     })
-    // The copies of an unchanged plan keep their keys, so they must be able to ask again.
+    // Copies of an unchanged plan keep their keys, so leave them at the `waiting` stage, from which they can ask again.
     await closeCopies(pending, services, describeNewQuestion, isChanged ? CardStage.decided : CardStage.waiting)
-    return askToConfirm(order, plan, services, { ...thoughts, after: pending, isChanged })
+    return askToConfirm(order, plan, services, { ...concerns, after: pending, isChanged })
   }
 
   if (click.countdown) return endCountdown(pending, plan, services)
@@ -220,15 +228,16 @@ async function agree(
   await confirmAgain(click, pending, plan, services)
 }
 
-/** Nobody has confirmed, so neither the card nor the audit trail says so. */
+/** Runs an order whose countdown has expired. Nobody confirmed it, so no confirmation is shown or audited. */
 async function endCountdown(pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
   const { order } = pending
-  // The configuration may have changed with a restart.
+  // The command may need approvals by now, if Quorum was restarted with a different configuration.
   if (approvalsNeeded(order, plan, services) > 0) return askToConfirm(order, plan, services, { after: pending })
 
   await withClaim(pending, services, () => carryOutPlan(order, plan, services))
 }
 
+/** Handles the requester's first confirmation, which either carries out the order or opens the request for approval. */
 async function confirm(
   click: Click,
   pending: PendingOrder,
@@ -237,7 +246,7 @@ async function confirm(
 ): Promise<void> {
   const { order } = pending
 
-  // The team or the configuration may have changed since the card asked.
+  // Ask again if a change to the team or configuration has altered whether the target's name must be typed.
   const hasTypedName = pending.nameToType !== undefined
   if (hasTypedName !== needsTypedName(order, plan, services)) {
     await askToConfirm(order, plan, services, { after: pending })
@@ -255,7 +264,7 @@ async function confirm(
   await waitForApproval(await openApproval(pending, plan, click.event, services), plan, services)
 }
 
-/** Takes the second confirmation of a requester who has nobody to ask. */
+/** Handles the second confirmation of a requester who has no possible approver. */
 async function confirmAgain(
   click: Click,
   pending: PendingOrder,
@@ -264,7 +273,7 @@ async function confirmAgain(
 ): Promise<void> {
   const { order, solo } = pending
 
-  // If the first confirmation is delivered again, the card that asks for the approval may be missing.
+  // If the first confirmation is redelivered, the approval request may not have been shown yet, so show it again.
   const isFirstConfirmation = solo === undefined || solo.event === click.event
   if (isFirstConfirmation) return askForApproval(pending, plan, services)
 
@@ -294,6 +303,7 @@ async function carryOutAlone(
   await carryOut(click, pending, plan, services, { approvedBy: [], alone })
 }
 
+/** Records an approval, and carries out the order if it now has enough approvals. */
 async function approve(
   click: Click,
   pending: PendingOrder,
@@ -309,7 +319,7 @@ async function approve(
     return carryOut(click, pending, plan, services, { approvedBy, approvedIn })
   }
 
-  // Somebody else has approved, so the requester can no longer decide alone.
+  // Drop `solo`. Someone else has approved, so the requester may no longer decide alone.
   const { solo: _solo, ...rest } = pending
   const expiresAt = services.now() + services.decisionTimeoutMs
   const next = { ...rest, approvedBy, approvedIn, expiresAt, version: pending.version + 1 }
@@ -321,7 +331,7 @@ async function waitForApproval(next: PendingOrder, plan: ChangePlan, services: D
   await askForApproval(next, plan, services)
 }
 
-/** Starts the job, or makes the change at once, when everybody has agreed. */
+/** Queues the job, or makes the change directly, once everyone has agreed. */
 async function carryOut(
   click: Click,
   pending: PendingOrder,
@@ -331,7 +341,7 @@ async function carryOut(
 ): Promise<void> {
   const { order } = pending
   const work = async (): Promise<void> => {
-    // A job gets this entry when it is queued, with its id.
+    // Only audit direct changes here. A job gets this audit entry, with its ID, when it is queued.
     if (plan.kind === 'act')
       await auditOrder('ordered', order, services, { changePlan: plan, approvals: agreement.approvedBy })
     await carryOutPlan(order, plan, services, agreement)
@@ -347,18 +357,21 @@ async function carryOut(
   await withClaim(pending, services, work, toDecision(click, services))
 }
 
-/** Shows how it ended, on the requester's card and in the other channels. */
+/** Shows the outcome on the requester's card and on its copies in other channels. */
 async function closeCards(
   pending: PendingOrder,
   services: DispatchServices,
-  messageIn: (strings: Strings) => Message,
+  buildMessage: (strings: Strings) => Message,
 ): Promise<void> {
   const { order } = pending
-  await showChange(order, messageIn(services.strings[order.language]), CardStage.decided, services)
-  await closeCopies(pending, services, messageIn)
+  await showChange(order, buildMessage(services.strings[order.language]), CardStage.decided, services)
+  await closeCopies(pending, services, buildMessage)
 }
 
-/** A plan has its title in one language only. In the other language the typed line stands for it. */
+/**
+ * Returns the title for a card in the readers' language. A plan's title only exists in the order's language, so other
+ * languages get the command line instead.
+ */
 function titleForReaders(
   plan: ChangePlan,
   order: Order,
@@ -373,6 +386,6 @@ const toDecision = ({ identity }: Decider, { now }: DispatchServices): Decision 
 
 const clickedBy = ({ identity, target, action }: Decider) => ({ who: identity, target, action })
 
-/** Two accounts that may belong to one person are one approval. */
+/** Drops accounts that may belong to the same person as an earlier account, so that each person approves only once. */
 const onePerPerson = (access: Access, identities: Identity[]): Identity[] =>
   identities.filter((identity, i) => identities.slice(0, i).every((other) => access.areTwoPeople(other, identity)))

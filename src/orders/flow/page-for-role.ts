@@ -1,8 +1,8 @@
 /**
- * Decides when a request for a missing role ("Ask an admin") also pages somebody, and whom.
+ * Decides whether a request for a missing role ("Ask an admin") also pages someone, and whom.
  *
- * It pages during an incident, if the asker may use `page`. At any other time the request only waits in a channel; see
- * ask-for-role.ts, which handles the button in both cases.
+ * We page during an incident, if the asker may use the `page` command. Otherwise the request is only posted in the
+ * chat. ask-for-role.ts handles the button in both cases.
  */
 import { defineTexts, interpolate } from '../../core/language.ts'
 import { type Action, type ActionId, type Message, opensForm, runAction } from '../../core/message.ts'
@@ -34,16 +34,17 @@ export const askLabels = defineTexts({
 
 export const toAskAction = (role: Role): ActionId => runAction(`ask ${role}`)
 
-/** A command that somebody wants a holder of `role` to run. */
+/** A command that a user wants someone with `role` to run for them. */
 export interface Wish {
-  /** It means the same in every channel. */
+  /** The command line, written so that it means the same in every channel. */
   line: string
   cluster: string | undefined
   role: Role
 }
 
+/** Whom to page for a role request, and about which incident. */
 export interface RolePage {
-  /** A name of `people`, or an account that has none. */
+  /** A name from the `people` configuration, or an account that isn't listed there. */
   person: string
   incident: string
 }
@@ -71,7 +72,8 @@ export async function findRolePage(
 }
 
 /**
- * Returns the incident of the thread, or else the most urgent one. Planned maintenance is no reason to wake anybody.
+ * Returns the open incident of the asker's thread, or else a critical one, or else the first in the list. Skips
+ * incidents during announced maintenance, which are no reason to wake anyone.
  */
 async function findOpenIncident(cluster: string | undefined, asker: Conversation, services: DispatchServices) {
   const { alerts, incidents, oncall } = services
@@ -88,7 +90,7 @@ async function findOpenIncident(cluster: string | undefined, asker: Conversation
   )
 }
 
-/** Returns the first reachable person who holds the role, trying the on-call rotation first. */
+/** Returns the first reachable person, other than the asker, who has the role. Those on call are tried first. */
 async function findHolder(wish: Wish, asker: Conversation, services: DispatchServices): Promise<string | undefined> {
   const { access, alerts, catalogue, channels, pages } = services
   const { line, role, cluster = '' } = wish
@@ -112,24 +114,28 @@ async function findHolder(wish: Wish, asker: Conversation, services: DispatchSer
 }
 
 /**
- * During an incident, adds "Ask an admin" to an answer whose first button needs a role that the reader lacks. This
- * saves the reader from pressing that button only to be refused.
+ * During an incident, adds an "Ask an admin" button to a reply whose first button needs a role that the requester
+ * doesn't have. This saves them from clicking that button only to be rejected.
  */
 export async function withPageButton(answer: Message, order: Order, services: DispatchServices): Promise<Message> {
-  const [step, ...otherActions] = answer.actions ?? []
-  if (!step || answer.abridged) return answer
+  const [firstAction, ...otherActions] = answer.actions ?? []
+  if (!firstAction || answer.abridged) return answer
 
-  const button = await bestEffort(createPageButton(step, order, services), 'only a button is lost')
-  return button ? { ...answer, actions: [step, button, ...otherActions] } : answer
+  const button = await bestEffort(createPageButton(firstAction, order, services), 'only a button is lost')
+  return button ? { ...answer, actions: [firstAction, button, ...otherActions] } : answer
 }
 
+/**
+ * Returns the "Ask" button for `step`, or `undefined` unless the requester lacks its role and asking would page
+ * someone.
+ */
 async function createPageButton(step: Action, order: Order, services: DispatchServices): Promise<Action | undefined> {
   const { access, catalogue, clusterNames } = services
   const { cluster, language, requester: identity, target, thread } = order
   if (step.line === undefined || opensForm(step.id) || cluster === '') return undefined
 
   const command = tryReadLine(step.line, catalogue)?.entry.command
-  const role = command && roles.find((one) => one === roleToRequest(command))
+  const role = command && roles.find((candidate) => candidate === roleToRequest(command))
   if (!role || !isComplete(step.line, catalogue)) return undefined
   if (isRoleAtLeast(await access.roleOf(identity, toRoleScope({ ...command, cluster }, target)), role)) return undefined
 

@@ -1,6 +1,6 @@
 /**
- * Shows the orders that wait for other work (wait.ts) among the jobs, so that `job list`, `job show` and `job cancel`
- * reach them as they reach a job that waits for a lock.
+ * Presents orders that are waiting for other work (see waiting/wait.ts) as jobs, although they aren't queued yet. This
+ * lets `job list`, `job show` and `job cancel` treat them like jobs that are waiting for a lock.
  */
 import { jobIdOf, type PendingOrder } from '../../core/order.ts'
 import type { Jobs } from '../../core/services.ts'
@@ -28,6 +28,7 @@ function toJobView({ order }: PendingOrder): JobView {
   }
 }
 
+/** Wraps `jobs` so that `list`, `get` and `cancel` also cover the waiting orders that are expected to become jobs. */
 export function withWaitingOrders(jobs: Jobs, services: DispatchServices): Jobs {
   const listWaiting = async (): Promise<PendingOrder[]> =>
     (await services.pendingOrders.listWaiting()).filter(({ order }) => findComingJobId(order, services) !== undefined)
@@ -39,16 +40,16 @@ export function withWaitingOrders(jobs: Jobs, services: DispatchServices): Jobs 
       if (filter.scheduled) return jobs.list(filter)
 
       const [waiting, queued] = await Promise.all([listWaiting(), jobs.list(filter)])
-      const coming = waiting
+      const upcoming = waiting
         .map(toJobView)
         .filter(({ id, cluster }) => (filter.cluster ?? cluster) === cluster && !queued.some((job) => job.id === id))
         .sort((a, b) => b.createdAt - a.createdAt)
 
-      // `job cancel` without an id means the first of this list, which must be the newest.
+      // Merge by creation time, newest first, because `job cancel` without an ID picks the first job in this list.
       const merged = [...queued]
-      for (const job of coming) {
-        const place = merged.findIndex(({ createdAt }) => createdAt < job.createdAt)
-        merged.splice(place < 0 ? merged.length : place, 0, job)
+      for (const job of upcoming) {
+        const index = merged.findIndex(({ createdAt }) => createdAt < job.createdAt)
+        merged.splice(index < 0 ? merged.length : index, 0, job)
       }
       return merged.slice(0, filter.limit)
     },
