@@ -1,9 +1,9 @@
 /**
- * Shares the states of one cluster's Proxmox tasks between processes, so that many waiting jobs need only one poller.
+ * Shares the states of one cluster's Proxmox tasks between processes, so that one poller serves all waiting jobs.
  *
- * A job adds the id of its task (UPID) to the hash `tracked`. The process that holds the lease (`TaskPoller`) reads
- * those tasks from Proxmox, writes their signed states into the hash `states`, and publishes a notice that wakes the
- * job. If that process dies, its lease expires and another one takes over.
+ * A job adds its task's ID (UPID) to the Redis hash `tracked`. The `TaskPoller` of the process that holds the lease
+ * queries Proxmox for those tasks, writes their signed states to the hash `states`, and publishes a notification that
+ * wakes the job. If that process dies, its lease expires and another process takes over.
  */
 import { pause } from '../../core/pause.ts'
 import { redact } from '../../core/redact.ts'
@@ -12,7 +12,7 @@ import { capLeaseLua } from '../store/clock-steps.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 
-/** KEYS lease; ARGV holder ttlMs. */
+/** Acquires or renews the polling lease. Returns 0 if another process holds it. KEYS: lease. ARGV: holder, ttlMs. */
 const leaseScript = `
 ${capLeaseLua}
 local holder = redis.call('GET', KEYS[1])
@@ -20,13 +20,16 @@ if holder and holder ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1`
 
-/** Stores nothing for a task that nobody waits for any more. KEYS tracked states notice; ARGV upid sealedState. */
+/**
+ * Stores a task's state and notifies the waiting jobs. Does nothing if the task is no longer tracked. KEYS: tracked,
+ * states, notice. ARGV: upid, sealedState.
+ */
 const publishScript = `
 if redis.call('HEXISTS', KEYS[1], ARGV[1]) == 0 then return 0 end
 redis.call('HSET', KEYS[2], ARGV[1], ARGV[2])
 return redis.call('PUBLISH', KEYS[3], ARGV[1])`
 
-/** How often to check without a notice, as notices are lost while the connection is down. */
+/** How often we check a task without being notified, because notifications are lost while the connection is down. */
 const checkIntervalMs = 2000
 
 export class RedisTaskBoard implements TaskBoard {
@@ -34,10 +37,13 @@ export class RedisTaskBoard implements TaskBoard {
   readonly #base: string
   readonly #holder: string
   readonly #recordCrypto: RecordCrypto
+  /** The callbacks that wake each `follow` call, by UPID. */
   readonly #waiters = new Map<string, Set<() => void>>()
   readonly #onTracked = new Set<() => void>()
 
-  /** `holder` names this process. `subscriber` must be a separate connection, because it listens for notices. */
+  /**
+   * `holder` identifies this process. `subscriber` must be a separate Redis connection, because it is used for pub/sub.
+   */
   constructor(options: {
     redis: Redis
     subscriber: Redis
@@ -53,9 +59,10 @@ export class RedisTaskBoard implements TaskBoard {
 
     const channel = `${this.#base}:notice`
     options.subscriber.subscribe(channel).catch(() => {})
-    options.subscriber.on('message', (from: string, notice: string) => {
-      if (from !== channel) return
+    options.subscriber.on('message', (messageChannel: string, notice: string) => {
+      if (messageChannel !== channel) return
 
+      // The message is either `tracked` (a task was added) or the UPID of a task whose state was published.
       const callbacks = notice === 'tracked' ? this.#onTracked : this.#waiters.get(notice)
       for (const callback of callbacks ?? []) callback()
     })
@@ -66,14 +73,14 @@ export class RedisTaskBoard implements TaskBoard {
   }
 
   async tracked(): Promise<TrackedTask[]> {
-    const all = await this.#redis.hgetall(`${this.#base}:tracked`)
-    return Object.entries(all).map(([upid, wantsLog]) => ({ upid, wantsLog: wantsLog === '1' }))
+    const trackedByUpid = await this.#redis.hgetall(`${this.#base}:tracked`)
+    return Object.entries(trackedByUpid).map(([upid, wantsLog]) => ({ upid, wantsLog: wantsLog === '1' }))
   }
 
   async publish(upid: string, state: TaskState): Promise<void> {
     const keys = [`${this.#base}:tracked`, `${this.#base}:states`, `${this.#base}:notice`]
 
-    // Anyone who may write to a task's log could have written a secret there.
+    // Redact the log, because anyone who can write to a task's log could have put a secret there.
     const redacted: TaskState = { ...state, logTail: state.logTail.map(redact) }
     if (state.exit !== undefined) redacted.exit = redact(state.exit)
 
@@ -86,15 +93,15 @@ export class RedisTaskBoard implements TaskBoard {
   }
 
   /**
-   * Waits for the end of a task and returns its last state, without `exit` if the node no longer knows the task.
-   * Calls `onChange` for every change. Rejects with the reason of the signal when that aborts.
+   * Waits for a task to finish and returns its final state, which has no `exit` if the node no longer knows the task.
+   * Calls `onChange` on every change. If `signal` aborts, rejects with its reason.
    */
   async follow(upid: string, signal: AbortSignal, onChange: (state: TaskState) => void): Promise<TaskState> {
     await this.#track(upid)
 
-    // A notice about the task ends the pause between two reads early.
-    let notice = new AbortController()
-    const callback = () => notice.abort()
+    // A notification about the task aborts this controller, which cuts the pause between two checks short.
+    let wakeUp = new AbortController()
+    const callback = () => wakeUp.abort()
     const waiters = this.#waiters.get(upid) ?? new Set()
     this.#waiters.set(upid, waiters.add(callback))
 
@@ -102,7 +109,7 @@ export class RedisTaskBoard implements TaskBoard {
     try {
       for (;;) {
         signal.throwIfAborted()
-        notice = new AbortController()
+        wakeUp = new AbortController()
 
         const raw = await this.#redis.hget(`${this.#base}:states`, upid)
         const state = raw === lastRaw ? undefined : this.#recordCrypto.unwrap<TaskState>('task', upid, raw)
@@ -112,9 +119,10 @@ export class RedisTaskBoard implements TaskBoard {
           if (!state.running) return state
         }
 
-        await pause(checkIntervalMs, AbortSignal.any([signal, notice.signal]))
-        // A process that was frozen while this one took over its job untracks the task when it continues.
-        if (!notice.signal.aborted) await this.#track(upid)
+        await pause(checkIntervalMs, AbortSignal.any([signal, wakeUp.signal]))
+        // Track the task again in case it was removed. If we took this job over from a frozen process, that process
+        // untracks the task when it wakes up.
+        if (!wakeUp.signal.aborted) await this.#track(upid)
       }
     } finally {
       waiters.delete(callback)

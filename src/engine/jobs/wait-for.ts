@@ -1,16 +1,17 @@
+/** Provides the polling helper that jobs use to wait for something to happen in the cluster. */
 import { Unavailable } from '../../core/errors.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
 import { PveError, TruncatedReply } from '../../proxmox/errors/errors.ts'
 
 /**
- * Reads the cluster every `intervalMs` until `read` returns a value, for at most `timeoutMs`. A failed read means "not yet", because
- * jobs wait exactly when nodes reboot, daemons restart and monitors elect.
+ * Calls `read` every `intervalMs` until it returns a value or `timeoutMs` has passed. A temporary failure is treated as
+ * "not yet", because jobs typically wait while nodes reboot, daemons restart or Ceph monitors hold an election.
  *
- * A slow answer may show the cluster as it was when it was asked. So a read from the first half of the time never has
- * the last word, however late it ends.
- * @returns undefined if the time has passed and the last read showed that it has not happened
- * @throws the error of the last read if that failed, since nobody knows then whether it has happened; the signal's reason
+ * A slow response may reflect the state at the time of the request. So if a read that began in the first half of the
+ * timeout finds nothing, we always read again, even if the deadline has passed.
+ * @returns The value, or `undefined` if the time ran out and the last read found nothing.
+ * @throws The last read's error if it failed, since the result is then unknown, or the signal's abort reason.
  */
 export async function waitFor<T>(
   read: () => Promise<T | undefined>,
@@ -35,7 +36,10 @@ export async function waitFor<T>(
   }
 }
 
-/** Waiting does not help against a missing privilege, an untrusted certificate, a worker's own refusal or a bug. */
+/**
+ * Returns whether the error may go away if we wait. That isn't the case for a missing privilege, an untrusted
+ * certificate, a user error thrown by the worker, or a bug.
+ */
 function isTemporaryFailure(error: unknown): boolean {
   if (error instanceof PveError) return error.method === 'GET' && error.status >= 500 && error.status !== 501
 

@@ -1,19 +1,25 @@
 /**
- * Every background loop of the bot and the workers. A loop cannot be started without a row here.
+ * Lists every background loop of the bot and the workers. A loop needs an entry here before it can be started.
  *
- * Nobody waits for an answer from a loop, so one that has stopped looks like a quiet night. Its row says what people are
- * told then: "Quorum cannot alert the person on call". Names are public, as parts of `/readyz`. Loops that serve one
- * purpose share a name, and so a card.
+ * No user is waiting for a loop's result, so a broken loop could easily go unnoticed. Each entry has the text that we
+ * show when that loop breaks, such as "Quorum cannot alert the person on call". The names are public because they
+ * appear in `/readyz`. Loops with the same purpose share a name, and therefore also a failure card.
  */
 import type { Language } from '../../core/language.ts'
 
-/** Its texts complete the sentence "Quorum cannot …". They name `{cluster}` if each cluster has a loop of its own. */
+/**
+ * Describes a loop. Its text in each language completes the sentence "Quorum cannot …", and contains `{cluster}` if
+ * there is a separate loop for each cluster.
+ */
 interface LoopKind extends Record<Language, string> {
-  /** A round that shows no progress for this long hangs. Loops that ask Proxmox get more, since slow is not down. */
+  /**
+   * How long a round (one iteration) may go without progress before it is considered hanging. Loops that query Proxmox
+   * get more time, because a slow cluster isn't a failure.
+   */
   limitMinutes: number
 }
 
-/** Alerts or the UPS depend on these, so they also fail `/readyz` and stop the heartbeat. */
+/** The loops that alerts or the UPS depend on. If one breaks, `/readyz` also fails and the heartbeat stops. */
 const criticalLoops = {
   watcher: { limitMinutes: 5, en: 'watch {cluster}', es: 'vigilar {cluster}' },
   incidents: { limitMinutes: 3, en: 'update the incidents of {cluster}', es: 'actualizar los incidentes de {cluster}' },
@@ -36,7 +42,7 @@ const criticalLoops = {
   pages: { limitMinutes: 1, en: 'send pages', es: 'enviar avisos a personas' },
   ups: { limitMinutes: 1, en: 'follow the UPS of {cluster}', es: 'vigilar el UPS de {cluster}' },
   'power-cuts': { limitMinutes: 1, en: 'report power cuts in {cluster}', es: 'informar de cortes de luz en {cluster}' },
-  // The shutdown on battery waits for its tasks.
+  // This is critical because the shutdown on battery power waits for its Proxmox tasks.
   tasks: { limitMinutes: 5, en: 'follow the tasks of {cluster}', es: 'seguir las tareas de {cluster}' },
   'store-alarm': { limitMinutes: 1, en: 'notice a failure of Redis', es: 'detectar una falla de Redis' },
   redelivery: { limitMinutes: 1, en: 'resume interrupted messages', es: 'reanudar los mensajes interrumpidos' },
@@ -147,13 +153,14 @@ export interface LoopId {
 
 export const isCritical = ({ name }: LoopId): boolean => name in criticalLoops
 
-/** Such as `oncall` or `watcher:main`. */
+/** Formats a loop's ID, such as `oncall` or `watcher:main`. */
 export const formatLoopId = ({ name, cluster }: LoopId): string => (cluster === undefined ? name : `${name}:${cluster}`)
 
+/** Returns the phrase that completes "Quorum cannot …" for this loop, such as `watch main`. */
 export const describeLoopWork = ({ name, cluster = '' }: LoopId, language: Language): string =>
   loopKinds[name][language].replace('{cluster}', () => cluster)
 
-/** All loops that an installation with these clusters can have. */
+/** Returns the IDs of all loops that an installation with these clusters can have. */
 export function listLoopIds(clusters: readonly string[]): LoopId[] {
   return (Object.keys(loopKinds) as LoopName[]).flatMap((name): LoopId[] => {
     const isForEachCluster = loopKinds[name].en.includes('{cluster}')

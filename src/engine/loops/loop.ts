@@ -1,57 +1,68 @@
 /**
- * Judges one background loop by its rounds: it works, keeps failing, or hangs.
+ * Tracks the health of one background loop. From the results of its rounds (iterations), it determines whether the loop
+ * is working, keeps failing or is hanging.
  *
- * Its time passes only with `tick`, which a process calls while Redis takes writes. So an outage of Redis, which has an
- * alarm of its own, makes no loop fail. Nor does a suspended machine or a clock that is set.
+ * The loop has its own clock, which only advances through `tick`, and the process only advances it while Redis accepts
+ * writes. As a result, a Redis outage (which has its own alarm) doesn't mark loops as broken. Neither does a suspended
+ * machine or a change of the system clock.
  */
 import { randomUUID } from 'node:crypto'
 import { describeLoopWork, formatLoopId, isCritical, type LoopId, loopKinds } from './list.ts'
 
-/** `unproven`: no round has succeeded yet, or a few have just failed. */
+/** `unproven` means that no round has succeeded yet, or that recent rounds failed but not enough for `failing`. */
 export type LoopState = 'working' | 'unproven' | 'failing' | 'hanging'
 
 export interface LoopStatus extends LoopId {
   state: LoopState
-  /** It stays the same during one failure, so that every process names its card alike. */
+  /** Identifies the current failure. It stays the same until the loop recovers, so all processes use the same card. */
   failureId: string
 }
 
+/** The controls that a loop's work function receives for one iteration. */
 export interface Round {
   signal: AbortSignal
-  /** Counts an error after which the round goes on, such as that of one incident among several. */
+  /** Reports an error without ending the round, for example when one of several incidents couldn't be updated. */
   fail(error: unknown, about?: object): void
-  /** Shows that a long round does not hang. */
+  /** Reports progress, so that a long round isn't considered hanging. */
   progress(): void
-  /** The round has not tried its work, so it proves no recovery. */
+  /** Marks the round as not having attempted its work, so that it isn't taken as evidence of a recovery. */
   skip(): void
 }
 
 export type Work = (round: Round) => Promise<unknown>
 
 export interface LoopOptions extends LoopId {
-  /** Replaces the limit in the list of loops. */
+  /** Overrides the loop's `limitMinutes` from list.ts. */
   limitMs?: number
-  /** If the work itself holds back what has failed, rounds succeed for this long without proving anything. */
+  /**
+   * How long the work itself backs off from items that have failed. Rounds that succeed during this time may just have
+   * skipped those items, so they don't prove a recovery.
+   */
   holdsBackMs?: number
 }
 
 export interface LoopPorts {
   log: Record<'debug' | 'warn' | 'error', (about: object, text: string) => void>
-  /** Whether Proxmox or Redis has caused the error. Incidents and alarms report those with their real cause. */
+  /** Returns whether Proxmox or Redis caused the error. Incidents and alarms report those with their real cause. */
   isOutsideFault(error: unknown): boolean
 }
 
-/** A few errors within a moment can be a reconnect, which the next round makes up for. */
+/**
+ * A loop is `failing` once this many rounds have failed over at least this long. A brief burst of errors may just be a
+ * reconnect, which the next round makes up for.
+ */
 const failingAfter = { rounds: 3, ms: 6000 }
-/** A loop that fails on and off gets one card. */
+/** How long a loop must go without errors to recover, so that intermittent failures produce only one card. */
 const recoversAfterMs = 10_000
 
 export class Loop {
   readonly options: LoopOptions
   readonly #ports: LoopPorts
+  /** The rounds that are currently running. */
   readonly #rounds = new Set<{ progressAtMs: number }>()
   #nowMs = 0
   #hasLastRoundSucceeded = false
+  /** The number and times of the rounds that have failed since the last recovery. */
   #errors: { rounds: number; firstAtMs: number; lastAtMs: number } | undefined
   #failure = { id: randomUUID(), hasBegun: false }
 
@@ -60,12 +71,15 @@ export class Loop {
     this.#ports = ports
   }
 
-  /** Runs a round and logs its errors. It never rejects, and rounds may overlap. */
+  /**
+   * Runs one round and logs its errors. It never rejects, and rounds may overlap. Returns `excused` if the round was
+   * skipped or only had errors that don't count against the loop.
+   */
   async run(work: Work, signal: AbortSignal): Promise<'succeeded' | 'failed' | 'excused'> {
     const round = { progressAtMs: this.#nowMs }
-    const verdicts = new Set<'failed' | 'excused'>()
+    const problems = new Set<'failed' | 'excused'>()
     const fail = (error: unknown, about: object = {}): void => {
-      verdicts.add(signal.aborted ? 'excused' : this.#judge(error, about))
+      problems.add(signal.aborted ? 'excused' : this.#judge(error, about))
     }
     const progress = (): void => {
       round.progressAtMs = this.#nowMs
@@ -73,22 +87,25 @@ export class Loop {
 
     this.#rounds.add(round)
     try {
-      await work({ signal, fail, progress, skip: () => void verdicts.add('excused') })
+      await work({ signal, fail, progress, skip: () => void problems.add('excused') })
     } catch (error) {
       fail(error)
     }
     this.#rounds.delete(round)
 
-    this.#hasLastRoundSucceeded = verdicts.size === 0
-    if (verdicts.size === 0) return 'succeeded'
-    if (!verdicts.has('failed')) return 'excused'
+    this.#hasLastRoundSucceeded = problems.size === 0
+    if (problems.size === 0) return 'succeeded'
+    if (!problems.has('failed')) return 'excused'
 
     const { rounds = 0, firstAtMs = this.#nowMs } = this.#errors ?? {}
     this.#errors = { rounds: rounds + 1, firstAtMs, lastAtMs: this.#nowMs }
     return 'failed'
   }
 
-  /** A critical loop has no excuse, since it is needed most while the cluster is down. */
+  /**
+   * Logs an error and decides whether it counts against the loop. Errors caused by Proxmox or Redis are excused, except
+   * in critical loops, which are needed most while the cluster is down.
+   */
   #judge(err: unknown, about: object): 'failed' | 'excused' {
     const { log, isOutsideFault } = this.#ports
     const fields = { loop: formatLoopId(this.options), ...about, err }
@@ -102,12 +119,13 @@ export class Loop {
     return 'failed'
   }
 
+  /** Advances the loop's clock by `elapsedMs` and returns its current status. */
   tick(elapsedMs: number): LoopStatus {
     const { name, cluster, holdsBackMs = 0 } = this.options
     this.#nowMs += elapsedMs
 
-    const quietMs = this.#nowMs - (this.#errors?.lastAtMs ?? 0)
-    if (this.#hasLastRoundSucceeded && quietMs >= holdsBackMs + recoversAfterMs) this.#errors = undefined
+    const msSinceLastError = this.#nowMs - (this.#errors?.lastAtMs ?? 0)
+    if (this.#hasLastRoundSucceeded && msSinceLastError >= holdsBackMs + recoversAfterMs) this.#errors = undefined
 
     const state = this.#findState()
     if (isBroken({ state })) this.#failure.hasBegun = true
@@ -119,7 +137,7 @@ export class Loop {
     const { name, holdsBackMs = 0, limitMs = loopKinds[name].limitMinutes * 60_000 } = this.options
     if ([...this.#rounds].some(({ progressAtMs }) => this.#nowMs - progressAtMs > limitMs)) return 'hanging'
 
-    // What failed before a restart is still held back after it.
+    // Wait for `holdsBackMs` after startup too, because items that failed before a restart are still being skipped.
     const isProven = this.#hasLastRoundSucceeded && this.#nowMs >= holdsBackMs
     if (!this.#errors) return isProven ? 'working' : 'unproven'
 

@@ -1,29 +1,30 @@
 /**
- * Runs the background loops of a process, so that none needs its own timer, stop signal or error handler.
+ * Runs a process's background loops, so that they don't each need their own timer, stop signal and error handler.
  *
  *     runtime.loops.start({ name: 'ups', cluster, intervalMs: 2000 }, () => monitor.poll())
  *
- * A round that hangs is reported but not replaced, because it may still send what it has prepared.
+ * If a round (one iteration) hangs, we report it but don't start another, because the hanging round may still send what
+ * it has prepared.
  */
 import { pause } from '../../core/pause.ts'
 import { Loop, type LoopOptions, type LoopPorts, type LoopStatus, type Work } from './loop.ts'
 
-interface Rhythm {
+interface LoopTiming {
   /** The pause after each round. */
   intervalMs: number
   startDelayMs?: number
 }
 
 export interface RunningLoop {
-  /** Resolves when the current round has ended. */
+  /** Stops the loop, and resolves once the current round has finished. */
   stop(): Promise<void>
 }
 
-/** Runs one round, and never rejects. */
+/** Runs one round of a loop and tracks its result. Never rejects. */
 export type Supervise = (work: Work) => Promise<unknown>
 
 const minPauseAfterErrorMs = 1000
-/** A loop with a long interval tries again sooner, and doubles this pause with each failure. */
+/** The first retry delay after a failed round. It doubles with each failure, up to the loop's regular interval. */
 const firstRetryMs = 5000
 
 export class Loops {
@@ -34,33 +35,35 @@ export class Loops {
     this.#ports = ports
   }
 
-  start(options: LoopOptions & Rhythm, work: Work): RunningLoop {
+  /** Starts a loop that calls `work` repeatedly until it is stopped. */
+  start(options: LoopOptions & LoopTiming, work: Work): RunningLoop {
     const { loop, stopping } = this.#add(options)
-    const ended = repeat(loop, work, options, stopping.signal)
+    const finished = repeat(loop, work, options, stopping.signal)
     return {
       stop(): Promise<void> {
         stopping.abort()
-        return ended
+        return finished
       },
     }
   }
 
-  /** For a loop that times its own rounds, such as the watcher, which a webhook wakes. */
+  /** Registers a loop that schedules its own rounds, such as the cluster watcher, which a webhook can wake up. */
   supervise(options: LoopOptions): Supervise {
     const { loop, stopping } = this.#add(options)
     return (work) => loop.run(work, stopping.signal)
   }
 
-  /** Ends all loops without waiting for them. */
+  /** Stops all loops without waiting for their current rounds to finish. */
   abort(): void {
     for (const stopping of this.#loops.values()) stopping.abort()
   }
 
-  /** `tick` must be called this often. */
+  /** How often the process must call `tick`. */
   get tickIntervalMs(): number {
     return 2000
   }
 
+  /** Advances the clocks of all loops and returns their statuses. */
   tick(elapsedMs: number): LoopStatus[] {
     return [...this.#loops.keys()].map((loop) => loop.tick(elapsedMs))
   }
@@ -74,8 +77,8 @@ export class Loops {
   }
 }
 
-async function repeat(loop: Loop, work: Work, rhythm: Rhythm, signal: AbortSignal): Promise<void> {
-  const { intervalMs, startDelayMs = 0 } = rhythm
+async function repeat(loop: Loop, work: Work, timing: LoopTiming, signal: AbortSignal): Promise<void> {
+  const { intervalMs, startDelayMs = 0 } = timing
   if (startDelayMs > 0) await pause(startDelayMs, signal)
 
   let retryMs = firstRetryMs

@@ -1,7 +1,9 @@
 /**
- * Stores what each running bot and worker says of itself, for the chat, `doctor`, `/readyz` and the heartbeat.
+ * Stores the status that each running bot and worker process reports about itself. The reports are used by the chat,
+ * `doctor`, `/readyz` and the heartbeat.
  *
- * The report of a killed process expires. No report has the text of an error, which could contain a secret.
+ * A report expires unless it is renewed, so killed processes drop out. Reports never include error messages, because
+ * those could contain secrets.
  */
 import type { UnneededSecret } from '../../config/unneeded-secrets.ts'
 import type { Keyspace } from '../store/record-crypto.ts'
@@ -12,15 +14,19 @@ export interface ProcessReport {
   role: 'bot' | 'worker'
   host: string
   loops: LoopStatus[]
+  /** The secrets that this process was given although it doesn't need them. */
   unneededSecrets: UnneededSecret[]
 }
 
 export type BrokenLoop = LoopStatus & Pick<ProcessReport, 'role' | 'host'>
 
-const purpose = 'process'
+const signingPurpose = 'process'
 const lifetimeMs = 30_000
 
-/** An unchanged report is only renewed, which spares Redis' disk. KEYS index report; ARGV process sealed lifetimeMs */
+/**
+ * Stores a report. If it hasn't changed, only renews its expiry, which saves Redis disk writes. KEYS: index, report.
+ * ARGV: process, sealed, lifetimeMs.
+ */
 const postScript = `
 redis.call('SADD', KEYS[1], ARGV[1])
 if redis.call('GET', KEYS[2]) ~= ARGV[2] then redis.call('SET', KEYS[2], ARGV[2]) end
@@ -38,7 +44,7 @@ export class ProcessReports {
 
   async post(process: string, report: ProcessReport): Promise<void> {
     const { redis, recordCrypto } = this.#store
-    const sealed = recordCrypto.wrap(purpose, process, report)
+    const sealed = recordCrypto.wrap(signingPurpose, process, report)
     await redis.eval(postScript, 2, this.#indexKey(), this.#key(process), process, sealed, lifetimeMs)
   }
 
@@ -54,11 +60,16 @@ export class ProcessReports {
     const sealed = await redis.mget(processes.map(this.#key))
     const expired = processes.filter((_process, i) => sealed[i] === null)
     if (expired.length > 0) await redis.srem(this.#indexKey(), expired)
-    return processes.flatMap((process, i) => recordCrypto.unwrap<ProcessReport>(purpose, process, sealed[i]) ?? [])
+    return processes.flatMap(
+      (process, i) => recordCrypto.unwrap<ProcessReport>(signingPurpose, process, sealed[i]) ?? [],
+    )
   }
 }
 
-/** Names each loop once. Those that only a newer version knows are left to its processes. */
+/**
+ * Returns the failing and hanging loops of all processes, without duplicates. Skips loops that this version of Quorum
+ * doesn't know, leaving those for the newer processes to report.
+ */
 export function listBrokenLoops(reports: readonly ProcessReport[]): BrokenLoop[] {
   const loops = reports.flatMap(({ loops, role, host }) => loops.map((loop) => ({ ...loop, role, host })))
   const broken = loops.filter((loop) => isBroken(loop) && loop.name in loopKinds)

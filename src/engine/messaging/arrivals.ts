@@ -1,17 +1,21 @@
 /**
- * Keeps `Arrivals` as one list in Redis. A line is always signed to the same text, by which it is found again.
- * The pastes of each block are a list of the same kind.
+ * Implements `Arrivals`, the list of commands that the bots are currently planning, in the order in which they arrived.
+ *
+ * The entries are kept in one Redis list. Signing the same entry always produces the same string, so we can look it up
+ * by value. A similar list for each pasted block of commands records the times that it was pasted.
  */
 import type { Arrival, Arrivals } from '../../core/work/arrivals.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 
 const keepForSeconds = 3600
-/** A line waits for a day at most, and its job may take another. */
+/** Two days, because a command can wait for up to a day and its job may take another. */
 const keepPastesForSeconds = 2 * 24 * 3600
 const maxPastes = 20
 
-/** KEYS list; ARGV entry seconds */
+/**
+ * Appends an entry unless it is already listed, and returns the entries before it. KEYS: list. ARGV: entry, seconds.
+ */
 const enterScript = `
 local place = redis.call('LPOS', KEYS[1], ARGV[1]) or redis.call('RPUSH', KEYS[1], ARGV[1]) - 1
 redis.call('EXPIRE', KEYS[1], ARGV[2])
@@ -20,14 +24,16 @@ return place > 0 and redis.call('LRANGE', KEYS[1], 0, place - 1) or {}`
 export function openArrivals(redis: Redis, prefix: string, recordCrypto: RecordCrypto): Arrivals {
   const key = `${prefix}:arrivals`
   const seal = (arrival: Arrival): string => recordCrypto.wrap('arrival', '', arrival)
-  // In a burst, each line finds nearly the same hundred lines before it, which are verified once.
-  let known = new Map<string, Arrival | undefined>()
+  // Cache the verified entries, because during a burst each command sees nearly the same hundred entries ahead of it.
+  let verifiedEntries = new Map<string, Arrival | undefined>()
 
   return {
     async enter(arrival) {
       const ahead = (await redis.eval(enterScript, 1, key, seal(arrival), keepForSeconds)) as string[]
-      known = new Map(ahead.map((raw) => [raw, known.get(raw) ?? recordCrypto.unwrap<Arrival>('arrival', '', raw)]))
-      return [...known.values()].filter((earlier) => earlier !== undefined)
+      verifiedEntries = new Map(
+        ahead.map((raw) => [raw, verifiedEntries.get(raw) ?? recordCrypto.unwrap<Arrival>('arrival', '', raw)]),
+      )
+      return [...verifiedEntries.values()].filter((earlier) => earlier !== undefined)
     },
     has: async (arrival) => (await redis.lpos(key, seal(arrival))) !== null,
     leave: async (arrival) => void (await redis.lrem(key, 0, seal(arrival))),

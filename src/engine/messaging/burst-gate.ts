@@ -1,16 +1,16 @@
 /**
- * Lets a burst of messages and clicks be stored and acknowledged before any of them is answered.
+ * Holds back replies during a burst of messages and clicks, so that the events can be stored and acknowledged first.
  *
- * Slack and Discord show an error if an acknowledgement takes more than three seconds. An answer has no such limit, but
- * takes much more of the event loop's time. So the inbox counts each event here, and the code that answers waits while
- * the gate is closed. It closes at the fifth event in 50 ms, and opens after the first calmer window, or after 1.5 s at
- * the latest.
+ * Slack and Discord show an error if an acknowledgement takes more than three seconds. Replies have no such limit, but
+ * use much more event loop time. So the inbox counts each event here, and the code that replies waits while the gate is
+ * closed. The gate closes at the fifth event within a 50 ms window. It reopens after the first window with fewer
+ * events, or after 1.5 seconds at the latest.
  */
 
-/** So many events within one window are a burst: 100 a second, of which one process cannot answer many more. */
+/** How many events per window make a burst. That is 100 per second, close to the most that one process can answer. */
 const eventsPerBurstWindow = 5
 const windowMs = 50
-/** A burst holds other work for at most this many windows, 1.5 s. After that, both run at the same time. */
+/** How many windows the gate stays closed at most (1.5 s). After that, replies run even if the burst continues. */
 const maxHeldWindows = 30
 
 export class BurstGate {
@@ -20,7 +20,7 @@ export class BurstGate {
   #opened: Promise<void> = Promise.resolve()
   #open = (): void => {}
 
-  /** Counts an event that is about to be stored. */
+  /** Counts an event that is about to be stored, and closes the gate if the event starts a burst. */
   countEvent(): void {
     if (this.#windowTimer === undefined) this.#startWindow()
     this.#eventsInWindow += 1
@@ -29,7 +29,9 @@ export class BurstGate {
     if (startsBurst) this.#close()
   }
 
-  /** Resolves at once outside of a burst. Callers go on in the order in which they came. */
+  /**
+   * Resolves when the gate is open, which is immediately outside a burst. Callers resume in the order of their calls.
+   */
   waitUntilOpen(): Promise<void> {
     return this.#opened
   }
@@ -59,5 +61,5 @@ export class BurstGate {
   }
 }
 
-/** There is one gate for the whole process, because everything in it shares one event loop. */
+/** The gate that the whole process shares, because all of its work runs on one event loop. */
 export const burstGate = new BurstGate()

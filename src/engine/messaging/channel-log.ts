@@ -1,12 +1,12 @@
 /**
- * Stores the messages of the web chat in Redis. Each channel keeps its newest 2,000, signed.
+ * Stores the web chat's messages in Redis. The messages are signed, and each channel keeps the newest 2,000.
  *
- * Every message and every edit gets the next number (`seq`) of its channel. A page remembers the highest number that it
- * has seen and asks for what came after it, so an edited message arrives again in its newest state. A number must
- * therefore never go back, even when Redis loses data.
+ * Every new message and every edit gets the channel's next sequence number (`seq`). The browser remembers the highest
+ * number that it has seen and requests everything after it, so an edited message arrives again in its latest state.
+ * Sequence numbers must therefore never decrease, even if Redis loses data.
  *
- * While Redis takes no writes, messages about that failure are held in memory (`HeldMessages`) and listed with the
- * stored ones.
+ * While Redis isn't accepting writes, the messages about that failure are held in memory (`HeldMessages`) and listed
+ * along with the stored ones.
  */
 import type { ListedMessage, Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -17,15 +17,20 @@ import type { Redis } from '../store/redis.ts'
 import { HeldMessages } from './held-messages.ts'
 
 const maxMessages = 2000
-/** With more channels than this, the one that was quiet for longest is forgotten. */
+/** Once there are more channels than this, the one that has been inactive the longest is deleted. */
 const maxChannels = 200
 /** How long a channel is kept after its last message. */
 const keepForSeconds = 90 * 24 * 3600
 
 /**
- * Stores a message or its new state. Does nothing if the state has not changed. After a loss of data the numbers go on
- * from its time, because readers have seen higher ones than Redis remembers. The same goes for `lowestSeq`, after held messages.
- * KEYS counter order bodies revisions times channels loss; ARGV id body keep now channel signedNow keepForSeconds lowestSeq
+ * Stores a new or edited message, trims the channel, and returns the message's sequence number. Returns 0 if the
+ * message is unchanged and no messages are held.
+ *
+ * After a data loss, the numbers continue from the timestamp of the loss, because readers have seen higher numbers than
+ * Redis remembers. `lowestSeq` does the same for readers who have seen held messages.
+ *
+ * KEYS: counter, order, bodies, revisions, times, channels, loss. ARGV: id, body, maxMessages, now, channel, signedNow,
+ * keepForSeconds, lowestSeq.
  */
 const writeScript = `${lossTimeLua}
 if ARGV[8] == '0' and redis.call('HGET', KEYS[3], ARGV[1]) == ARGV[2] then return 0 end
@@ -46,7 +51,10 @@ end
 for i = 1, 5 do redis.call('EXPIRE', KEYS[i], ARGV[7]) end
 return seq`
 
-/** KEYS order bodies revisions times; ARGV after limit. Returns one flat list: id seq revision body time id … */
+/**
+ * Returns the messages after a sequence number as a flat list, with `id, seq, revision, body, time` for each message.
+ * KEYS: order, bodies, revisions, times. ARGV: afterSeq, limit.
+ */
 const readScript = `
 local rows = redis.call('ZRANGEBYSCORE', KEYS[1], '(' .. ARGV[1], '+inf', 'WITHSCORES', 'LIMIT', 0, ARGV[2])
 local out = {}
@@ -59,7 +67,10 @@ for i = 1, #rows, 2 do
 end
 return out`
 
-/** KEYS counter order bodies channels; ARGV channel. Returns the counter, or nil if a listed channel has lost its messages. */
+/**
+ * Returns the channel's sequence counter, or nil if the channel is listed but its messages are missing. KEYS: counter,
+ * order, bodies, channels. ARGV: channel.
+ */
 const revisionScript = `
 if redis.call('HEXISTS', KEYS[4], ARGV[1]) == 1 and redis.call('EXISTS', KEYS[2], KEYS[3]) < 2 then return nil end
 return redis.call('GET', KEYS[1])`
@@ -67,7 +78,7 @@ return redis.call('GET', KEYS[1])`
 /** How many values `readScript` returns for each message. */
 const valuesPerMessage = 5
 
-type Body = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
+type MessageBody = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
 
 export class ChannelLog {
   readonly #redis: Redis
@@ -79,7 +90,7 @@ export class ChannelLog {
   readonly #held: HeldMessages
   readonly #listeners = new Map<string, Set<() => void>>()
 
-  /** @param subscriber a connection of its own: Redis takes no other commands on one that listens */
+  /** @param subscriber A separate connection, because Redis doesn't accept other commands on a subscribed one. */
   constructor(
     redis: Redis,
     subscriber: Redis,
@@ -102,12 +113,13 @@ export class ChannelLog {
     }
     this.#subscriber.on('message', (_channel: string, name: string) => notify(name))
     held.on('added', notify)
-    // Notices are lost while the connection is down.
+    // Notify all listeners after a reconnect, because pub/sub messages are lost while the connection is down.
     this.#subscriber.on('ready', () => {
       for (const listeners of this.#listeners.values()) for (const listener of listeners) listener()
     })
   }
 
+  /** The key of the hash that maps each channel to the time of its newest public message. */
   get #channels(): string {
     return `${this.#prefix}:channel-times`
   }
@@ -123,6 +135,7 @@ export class ChannelLog {
     }
   }
 
+  /** Adds a message, or updates the one with the same ID, and notifies the channel's listeners in all processes. */
   async write(
     channel: string,
     entry: { id: string; author: string; threadId?: string; onlyTo?: string; message: Message },
@@ -131,7 +144,7 @@ export class ChannelLog {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
     const { id, ...body } = entry
     const signedBody = this.#recordCrypto.wrap('message', `${channel}/${id}`, body)
-    // A private message does not change the time that the list of channels shows.
+    // Don't update the time shown in the channel list for a private message.
     const signedNow = entry.onlyTo === undefined ? this.#recordCrypto.wrap('channel', channel, now) : ''
 
     const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix)]
@@ -145,7 +158,7 @@ export class ChannelLog {
     if ((await this.#redis.hlen(this.#channels)) > maxChannels) await this.#forgetOldest()
   }
 
-  /** Moves the held messages to Redis. Rejects while it takes no writes. */
+  /** Moves the held messages from memory to Redis. Rejects if Redis still isn't accepting writes. */
   async storeHeld(): Promise<void> {
     for (const { channel, id, author, message, at } of this.#held.list()) {
       await this.write(channel, { id, author, message }, Date.parse(at))
@@ -157,23 +170,24 @@ export class ChannelLog {
     const [oldest] = (await this.list()).sort((a, b) => a.at.localeCompare(b.at))
     if (!oldest) return
 
-    const { counter, ...messages } = this.#keys(oldest.name)
-    // The counter stays for a while: other processes compare it with the number that they have seen.
+    const { counter, ...messageKeys } = this.#keys(oldest.name)
+    // Keep the counter for a while, because other processes compare it with the last number they saw to detect losses.
     await this.#redis
       .multi()
       .hdel(this.#channels, oldest.name)
-      .del(...Object.values(messages))
+      .del(...Object.values(messageKeys))
       .pexpire(counter, monitorForMs)
       .exec()
   }
 
+  /** Returns the channel's revision for the `RecordMonitor`, or `undefined` if its data is missing. */
   async #readRevision(channel: string): Promise<RecordState | undefined> {
     const { counter, order, bodies } = this.#keys(channel)
     const seq = await this.#redis.eval(revisionScript, 4, counter, order, bodies, this.#channels, channel)
     return seq === null ? undefined : { revision: Number(seq) }
   }
 
-  /** All channels, with the time of the newest message that everybody may see. */
+  /** Returns all channels, each with the time of its newest public message. */
   async list(): Promise<{ name: string; at: string }[]> {
     const times = await this.#redis.hgetall(this.#channels)
     return Object.entries(times).flatMap(([name, sealed]) => {
@@ -186,7 +200,7 @@ export class ChannelLog {
     return (await this.#redis.zscore(this.#keys(channel).order, id)) !== null
   }
 
-  /** The messages that have changed after `seq`, each once in its newest state, oldest change first. */
+  /** Returns the latest state of each message that was added or edited after `seq`, oldest change first. */
   async after(channel: string, seq: number, limit = maxMessages): Promise<ListedMessage[]> {
     const held = this.#held.list().filter((message) => message.channel === channel)
     if (held.length === 0) return this.#readStored(channel, seq, limit)
@@ -204,8 +218,8 @@ export class ChannelLog {
     for (let i = 0; i < flat.length; i += valuesPerMessage) {
       const id = flat[i]!
       const [messageSeq, revision, signedBody, timeMs] = flat.slice(i + 1, i + valuesPerMessage)
-      const body = this.#recordCrypto.unwrap<Body>('message', `${channel}/${id}`, signedBody)
-      // A message without a valid signature was not written by Quorum.
+      const body = this.#recordCrypto.unwrap<MessageBody>('message', `${channel}/${id}`, signedBody)
+      // Skip a message with an invalid signature, because Quorum didn't write it.
       if (!body) continue
 
       messages.push({
@@ -220,7 +234,7 @@ export class ChannelLog {
     return messages
   }
 
-  /** Calls `changed` whenever the channel may have something new. Returns a function that ends that. */
+  /** Calls `changed` whenever the channel may have new or edited messages. Returns a function that unsubscribes. */
   listen(channel: string, changed: () => void): () => void {
     const listeners = this.#listeners.get(channel) ?? new Set()
     this.#listeners.set(channel, listeners.add(changed))

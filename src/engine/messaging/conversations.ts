@@ -1,19 +1,26 @@
-/** Keeps the last turns of each person in each channel in Redis. All keys expire, so nothing needs to be cleaned up. */
+/**
+ * Stores each user's recent turns (typed messages and clicks) per channel in Redis, as context for follow-ups such as
+ * "reboot it". All keys expire, so no cleanup is needed.
+ */
 import { type Conversations, conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
 import type { Speaker } from '../../core/direct-messages.ts'
 import { KeyspaceStore } from '../store/keyspace-store.ts'
 import { eventLifetimeMs } from './inbox.ts'
 
-/** Most turns are added twice. */
+/** How many entries we keep per conversation. Most turns use two, as they are added again once we know more. */
 export const maxConversationEntries = 24
 
-/** KEYS list; ARGV entry count ms */
+/**
+ * Appends an entry, trims the list to the newest entries and renews its expiry. KEYS: list. ARGV: entry, count, ttlMs.
+ */
 const addScript = `
 redis.call('RPUSH', KEYS[1], ARGV[1])
 redis.call('LTRIM', KEYS[1], -tonumber(ARGV[2]), -1)
 redis.call('PEXPIRE', KEYS[1], ARGV[3])`
 
-/** KEYS claim; ARGV event ms */
+/**
+ * Claims an offer for an event unless it is already claimed, and returns the owner. KEYS: claim. ARGV: event, ttlMs.
+ */
 const claimScript = `
 redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2])
 return redis.call('GET', KEYS[1])`

@@ -1,21 +1,22 @@
 /**
- * Notices messages that stay undelivered although their chat platform is connected.
+ * Detects messages that remain undelivered even though their chat platform is connected.
  *
- * It reads the outbox, so the cause does not matter: errors, a rate limit, or a delivery that never runs. A message
- * that the platform has refused for good, as for a deleted channel, has left the outbox and does not count.
+ * It only looks at the outbox, so it works whatever the cause is: errors, a rate limit, or a delivery that never runs.
+ * A message that the platform has permanently rejected, for example because its channel was deleted, is no longer in
+ * the outbox and isn't reported.
  */
 
 import { steadyNow } from '../../core/time.ts'
 import { isProgressEdit } from './delivery.ts'
 import type { CardStore, StoredCard } from './outbox.ts'
 
-/** This is longer than the longest pause between two attempts, and than the takeover from a dead process. */
+/** This is longer than both the longest pause between delivery attempts and a takeover from a dead process. */
 const overdueAfterMs = 40_000
 
-interface Waiting {
+interface WaitingMessage {
   target: string
   sinceMs: number
-  /** How many messages the platform had accepted when this one became overdue. */
+  /** How many messages this process had sent to the platform when this one became overdue. Unset until then. */
   sentCountWhenOverdue?: number
 }
 
@@ -23,7 +24,7 @@ export class DeliveryMonitor {
   readonly platform: string
   readonly #cards: CardStore
   readonly #now: () => number
-  #waiting = new Map<string, Waiting>()
+  #waiting = new Map<string, WaitingMessage>()
 
   constructor(platform: string, cards: CardStore, now: () => number = steadyNow) {
     this.platform = platform
@@ -31,25 +32,30 @@ export class DeliveryMonitor {
     this.#now = now
   }
 
-  /** The channels and people for which a message is overdue. */
+  /** The channels and users that have an overdue message. */
   get overdueTargets(): string[] {
     const overdue = [...this.#waiting.values()].filter((waiting) => waiting.sentCountWhenOverdue !== undefined)
     return [...new Set(overdue.map(({ target }) => target))]
   }
 
-  /** A message is overdue, and no other has arrived since. So one that can never be sent does not count for ever. */
+  /**
+   * Whether a message is overdue and nothing else has been delivered since. The second condition keeps a single
+   * undeliverable message from marking the platform as stuck forever.
+   */
   get isStuck(): boolean {
     const sentCount = this.#cards.countSent(this.platform)
     return [...this.#waiting.values()].some((waiting) => waiting.sentCountWhenOverdue === sentCount)
   }
 
+  /** Updates the waiting messages from the outbox's lanes. A lane holds unsent cards that must appear in order. */
   async check(): Promise<void> {
-    const stillWaiting = new Map<string, Waiting>()
+    const stillWaiting = new Map<string, WaitingMessage>()
     for (const lane of await this.#cards.lanes(this.platform)) {
       const card = await this.#findRequiredCard(lane)
       if (!card) continue
 
-      // A card that changes often is always in its lane, but the version that was sent rises.
+      // Include the last sent version in the ID, so that each delivery restarts the timer. A card that changes often is
+      // always in its lane, even though its updates are getting through.
       const id = `${card.key} ${card.sent}`
       const waiting = this.#waiting.get(id) ?? { target: card.target, sinceMs: this.#now() }
       const isOverdue = this.#now() - waiting.sinceMs >= overdueAfterMs
@@ -59,7 +65,10 @@ export class DeliveryMonitor {
     this.#waiting = stillWaiting
   }
 
-  /** Edits that only show progress are held back on purpose while the platform is busy. */
+  /**
+   * Returns the lane's first card that isn't just a progress update. We delay those on purpose while the platform is
+   * busy.
+   */
   async #findRequiredCard(lane: string): Promise<StoredCard | undefined> {
     for (const key of await this.#cards.listWaiting(lane)) {
       const card = await this.#cards.get(key)

@@ -1,6 +1,8 @@
 /**
- * The web chat lives in Redis, so a message about Redis' failure cannot be stored. It is held in the bot's memory,
- * where `ChannelLog` lists it with the stored ones, until it can be stored under the same id.
+ * Holds web chat messages in the bot's memory while Redis is failing.
+ *
+ * The web chat is stored in Redis, so a message about a Redis failure can't be saved there. `ChannelLog` lists the held
+ * messages along with the stored ones until it can save them under the same IDs.
  */
 import { EventEmitter } from 'node:events'
 import type { ListedMessage, Message } from '../../core/message.ts'
@@ -9,7 +11,7 @@ export class HeldMessages extends EventEmitter<{ added: [channel: string] }> {
   readonly #messagesById = new Map<string, ListedMessage>()
   #lastSeq = 0
 
-  /** Its number is the time, which is above all that Redis has given out. */
+  /** Holds a message. Its sequence number is the current time, which is higher than any that Redis has assigned. */
   add(channel: string, id: string, message: Message, atMs: number): void {
     this.#lastSeq = Math.max(Date.now(), this.#lastSeq + 1)
     const at = new Date(atMs).toISOString()
@@ -25,7 +27,10 @@ export class HeldMessages extends EventEmitter<{ added: [channel: string] }> {
     this.#messagesById.delete(id)
   }
 
-  /** A message that is stored with a lower number would be missed by readers who have seen a held one. */
+  /**
+   * The lowest sequence number that a stored message may get, or 0 if no messages are held. Readers who have seen a
+   * held message would miss one with a lower number.
+   */
   get lowestFreeSeq(): number {
     return this.#messagesById.size === 0 ? 0 : Math.max(Date.now(), this.#lastSeq + 1)
   }

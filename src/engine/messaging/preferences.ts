@@ -1,9 +1,10 @@
+/** Stores users' personal settings in Redis. Currently the only setting is the language. */
 import { type Language, pickLanguage } from '../../core/language.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Preferences } from '../../core/services.ts'
 import type { Redis } from '../store/redis.ts'
 
-/** What people have set for themselves. One setting for all accounts of a person that the configuration names. */
+/** If the configuration lists several chat accounts for one person, those accounts share their settings. */
 export class RedisPreferences implements Preferences {
   readonly #redis: Redis
   readonly #prefix: string
@@ -21,7 +22,7 @@ export class RedisPreferences implements Preferences {
   }
 
   async language(identity: Identity): Promise<Language | undefined> {
-    // Somebody may have chosen a language before their account got a name.
+    // Fall back to the account's own setting, which may date from before the account was linked to a person.
     const [personLanguage, accountLanguage] = await this.#redis.hmget(
       `${this.#prefix}:languages`,
       this.#getHashField(identity),

@@ -1,9 +1,9 @@
 /**
- * Keeps pictures that only one person may see, such as the screen of a VM, encrypted and for an hour.
+ * Stores pictures that only one user may see, such as a VM's screen. They are encrypted and expire after an hour.
  *
- * Cards are stored readable and for weeks. So a card holds only a reference, `picture:ID`, which `insertInto` replaces
- * when the card is sent to Slack or Discord, or read in the web chat. A private text, such as a guest's Notes, is
- * kept in the same way, and becomes the card's `quote`.
+ * Cards are stored unencrypted for weeks, so a card only contains a reference of the form `picture:ID`. `insertInto`
+ * resolves it when the card is sent to Slack or Discord or is read in the web chat. Private text, such as a guest's
+ * Notes, is stored the same way and becomes the card's `quote`.
  */
 import { randomBytes } from 'node:crypto'
 import type { Message } from '../../core/message.ts'
@@ -12,10 +12,10 @@ import { KeyspaceStore } from '../store/keyspace-store.ts'
 import type { Redis } from '../store/redis.ts'
 
 export interface PrivatePicture {
-  /** A `data:` URL. */
+  /** The content, as a `data:` URL. */
   url: string
   owner: Identity
-  /** What it shows, such as `main/100`. */
+  /** What the picture shows, such as the guest `main/100`. */
   subject: string
   takenAtMs: number
 }
@@ -26,15 +26,16 @@ const referencePrefix = 'picture:'
 const textPrefix = 'data:text/plain;base64,'
 const idBytes = 6
 
+/** Encodes private text as a `data:` URL, so that it can be stored like a picture. */
 export const toTextUrl = (text: string): string => `${textPrefix}${Buffer.from(text).toString('base64')}`
 
-/** The `url` of a card's image that stands for this picture. */
+/** Returns the placeholder to use as the `url` of a card's image. */
 export const referenceTo = (id: string): string => `${referencePrefix}${id}`
 
 export class PrivatePictures extends KeyspaceStore<Pick<Redis, 'get' | 'setex'>> {
   #key = (id: string): string => `${this.prefix}:picture:${id}`
 
-  /** Returns the picture's id. */
+  /** Encrypts and stores the picture, and returns its ID. */
   async save(picture: PrivatePicture): Promise<string> {
     const id = `p-${randomBytes(idBytes).toString('hex')}`
     await this.redis.setex(
@@ -45,13 +46,16 @@ export class PrivatePictures extends KeyspaceStore<Pick<Redis, 'get' | 'setex'>>
     return id
   }
 
-  /** Finds nothing once the hour is over. */
+  /** Returns the picture, or `undefined` once it has expired. */
   async find(id: string): Promise<PrivatePicture | undefined> {
     const json = this.recordCrypto.decrypt(encryptionPurpose, id, await this.redis.get(this.#key(id)))
     return json === undefined ? undefined : JSON.parse(json)
   }
 
-  /** Of a picture that has expired, only the description is left. */
+  /**
+   * Replaces the message's picture reference with the stored picture or text. If that has expired, the image gets an
+   * empty `url` and only its description remains.
+   */
   async insertInto(message: Message): Promise<Message> {
     const { image, ...rest } = message
     if (!image?.url.startsWith(referencePrefix)) return message

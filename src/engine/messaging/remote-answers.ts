@@ -1,21 +1,22 @@
 /**
- * Lets one process ask another a question through Redis, when only the other one holds the secret that the answer
- * takes.
+ * Lets one process ask another a question through Redis, for cases where only the other process has the secret that is
+ * needed to answer it.
  *
- * For example, the bot does not have root's password, so it asks a worker whether root can log in on a node. The
- * question goes into a BullMQ queue. The answer is signed and stored under a key that follows from the question, where
- * the asking process polls for it, and where it is reused until it expires.
+ * For example, the bot doesn't have root's password, so it asks a worker whether root can log in on a node. The
+ * question goes into a BullMQ queue. The answer is signed and stored under a key derived from the question. The asking
+ * process polls that key, and the answer is reused until it expires.
  */
 import { pause } from '../../core/pause.ts'
 import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
 import type { Keyspace } from '../store/record-crypto.ts'
 
+/** The settings for one kind of question, shared by the asking and the answering process. */
 export interface Topic {
-  /** The BullMQ queue in which the questions wait. */
+  /** The name of the BullMQ queue for these questions. */
   queue: string
-  /** How long an answer is used again. */
+  /** How long an answer is cached. */
   freshMs: number
-  /** How long the process that asks waits for an answer. */
+  /** How long the asking process waits for an answer. */
   waitMs: number
   checkIntervalMs: number
 }
@@ -34,13 +35,16 @@ interface DatedAnswer<A> {
 }
 
 /**
- * Where in Redis the answer to a question is. It follows from the question, so that nobody can have the answer to one question
- * stored as the answer to another.
+ * Returns the Redis key for a question's answer. The key is derived from the question, so that nobody can get the
+ * answer to one question stored as the answer to another.
  */
 const answerKey = ({ queue }: Topic, { prefix, recordCrypto }: RemoteStore, question: unknown): string =>
   `${prefix}:answer:${recordCrypto.name([queue, question])}`
 
-/** Answers the questions of other processes. Answers are signed, so that nobody else who reaches Redis can give one. */
+/**
+ * Starts a queue worker that answers other processes' questions. The answers are signed, so that someone with access to
+ * Redis can't forge them.
+ */
 export function answerQuestions<Q, A>(
   topic: Topic,
   installation: RemoteStore,
@@ -52,7 +56,7 @@ export function answerQuestions<Q, A>(
     topic.queue,
     installation,
     async ({ data: { question }, timestamp }) => {
-      // The process that asked has stopped waiting.
+      // Skip the question if the asking process has already stopped waiting.
       if (now() - timestamp > topic.waitMs) return
       const key = answerKey(topic, installation, question)
       const dated: DatedAnswer<A> = { at: now(), answer: await answer(question) }
@@ -63,12 +67,15 @@ export function answerQuestions<Q, A>(
   return { close: () => worker.close(true) }
 }
 
-/** An answer that is further ahead was given before the clock was set back, so its age is unknown. */
+/**
+ * How far in the future an answer's timestamp may be, to allow for clock differences between hosts. Beyond that, the
+ * answer must predate a clock change, so its age is unknown.
+ */
 const maxHostSkewMs = 5 * 60_000
 
 const questionOptions = { removeOnComplete: true, removeOnFail: true, attempts: 3, backoff: 500 }
 
-/** Asks another process, or uses its last answer while that is fresh. */
+/** The asking side: sends questions to another process, and reuses its answers while they are fresh. */
 export class RemoteAnswers<Q, A> {
   readonly #topic: Topic
   readonly #installation: RemoteStore
@@ -79,16 +86,19 @@ export class RemoteAnswers<Q, A> {
     this.#installation = installation
   }
 
-  /** Undefined when no process has answered in time. `limit` replaces the topic's own. */
+  /**
+   * Returns the answer, or `undefined` if no process answered in time or `signal` aborted. If `limit` is passed, it
+   * replaces the topic's `waitMs` timeout.
+   */
   async ask(question: Q, signal?: AbortSignal, limit?: AbortSignal): Promise<A | undefined> {
     const key = answerKey(this.#topic, this.#installation, question)
     const cached = await this.#read(key)
     if (cached) return cached.answer
 
-    // Many processes never ask, so the queue is opened with the first question.
+    // Open the queue lazily, because many processes never ask a question.
     this.#queue ??= openQueue(this.#topic.queue, this.#installation, questionOptions)
 
-    // The same question of several processes is answered once.
+    // Deduplicate by key, so that a question that several processes ask is answered only once.
     await this.#queue.add('ask', { question }, { deduplication: { id: key } })
 
     const signals = [limit ?? AbortSignal.timeout(this.#topic.waitMs)]

@@ -1,11 +1,11 @@
 /**
- * Keeps the files of the private Redis readable when its program is replaced, as when a distribution changes from Redis
- * to Valkey. Used by redis-process.ts.
+ * Keeps the data files of the private Redis (the server that Quorum runs itself) readable when the server program is
+ * replaced, for example when a distribution switches from Redis to Valkey. Used by redis-process.ts.
  *
- * By default, an append-only file begins with a binary snapshot (RDB), whose format differs between the two servers and
- * their versions. Quorum has the server write plain commands instead. Folders of Quorum 0.5.0 and earlier still have a
- * snapshot, which is replaced at the first start. The server switches to the new file only when it is complete, so an
- * interrupted replacement loses nothing and is repeated at the next start.
+ * By default, an append-only file (AOF) begins with a binary snapshot (RDB), whose format differs between the two
+ * servers and between versions. Quorum configures the server to write plain commands instead. Data folders from Quorum
+ * 0.5.0 and earlier still have a snapshot, which we replace at the first startup. The server only switches to the new
+ * file once it is complete, so an interrupted replacement loses nothing and is repeated at the next startup.
  */
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
@@ -15,11 +15,11 @@ import { bestEffort } from '../../core/observed.ts'
 import { listAofFiles } from './aof-repair.ts'
 import { findServer } from './redis-server.mjs'
 
-/** Enough for a snapshot's signature and the version of the server that wrote it. */
+/** How much of the file we read. This covers a snapshot's signature and the version of the server that wrote it. */
 const headerBytes = 64
 const probeIntervalMs = 25
 
-/** What a server logs about intact data in a format, or with a command, that it does not know. */
+/** Matches what a server logs when the data is intact but uses a format or command that it doesn't know. */
 const foreignDataPattern = /Can't handle|Wrong signature|Unknown RDB|Unknown command|Bad file format .*\.rdb/
 
 async function readHeader(folder: string): Promise<string> {
@@ -36,8 +36,9 @@ export async function beginsWithSnapshot(folder: string): Promise<boolean> {
 }
 
 /**
- * Returns the arguments with which a server also tries a snapshot of a newer Redis. Valkey 9 then loads one that has
- * only the types of data that it knows, and refuses any other. Other servers would not start with this setting.
+ * Returns the command-line arguments that make the server try to load a snapshot from a newer Redis. Valkey 9 then
+ * loads the snapshot if it knows all of the data types in it, and rejects it otherwise. Other servers get no arguments,
+ * because they wouldn't start with this setting.
  */
 export function listSnapshotArguments(binary: string): string[] {
   const server = findServer([binary])
@@ -46,7 +47,8 @@ export function listSnapshotArguments(binary: string): string[] {
 }
 
 /**
- * Has the running server rewrite its file, and waits for that. A failure is only a warning: the old file still works.
+ * Tells the running server to rewrite its append-only file, and waits until it is done. If the snapshot is still there
+ * afterwards, we only warn, because the old file still works.
  */
 export async function replaceSnapshot(folder: string, socketPath: string, warn: (line: string) => void): Promise<void> {
   await bestEffort(rewriteAof(socketPath), 'the file itself shows whether it was rewritten')
@@ -69,12 +71,13 @@ async function rewriteAof(socketPath: string): Promise<void> {
 }
 
 /**
- * Explains a failed start if the server's log shows that another server wrote the data. Otherwise returns undefined.
+ * Returns an explanation for a failed startup if the server's log shows that a different server wrote the data, and
+ * `undefined` otherwise.
  */
 export async function describeForeignData(folder: string, binary: string, log: string): Promise<string | undefined> {
   if (!foreignDataPattern.test(log)) return undefined
 
-  const writer = nameWriter(await readHeader(folder))
+  const writer = identifyWritingServer(await readHeader(folder))
   return [
     `The private Redis cannot start: ${binary} cannot read the data in ${folder}, which ${writer} wrote. Nothing is lost.`,
     'Install that server again, or put it first on the PATH under the name redis-server, and run: quorum backup',
@@ -83,8 +86,11 @@ export async function describeForeignData(folder: string, binary: string, log: s
   ].join('\n')
 }
 
-/** A snapshot's first field is `redis-ver` or `valkey-ver`, followed by one byte of length and the version. */
-function nameWriter(header: string): string {
+/**
+ * Returns the name and version of the server that wrote a snapshot, such as `Redis 7.2.4`. A snapshot's first field is
+ * `redis-ver` or `valkey-ver`, followed by a length byte and the version.
+ */
+function identifyWritingServer(header: string): string {
   const [, product, version] = /(redis|valkey)-ver.(\d+\.\d+\.\d+)/s.exec(header) ?? []
   if (version === undefined) return 'another server'
   return `${product === 'valkey' ? 'Valkey' : 'Redis'} ${version}`

@@ -1,9 +1,11 @@
 /**
- * Repairs the append-only file of the private Redis before the server starts.
+ * Repairs the append-only file (AOF) of the private Redis, the server that Quorum runs itself, before that server
+ * starts.
  *
- * After a power cut, a file can be longer than what reached the disk, and then ends in zeros or garbage. Redis refuses such a
- * file, so nothing would start the cluster again. Cutting that end off loses nothing that could still be read. Cutting at
- * damage anywhere else would, so a person decides about that.
+ * After a power cut, the file can be longer than the data that actually reached the disk, so it ends in zeros or
+ * garbage. Redis refuses to load such a file, and Quorum then couldn't start the cluster again. Truncating a damaged
+ * end loses nothing that was still readable, so we do that automatically. Truncating at damage anywhere else would lose
+ * data, so we leave that decision to the user.
  */
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
@@ -12,15 +14,19 @@ import { bestEffort } from '../../core/observed.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { type AofState, scanAof } from './aof-scan.ts'
 
+/** `refused` means that there is damage that we didn't repair. `message` is meant for the user. */
 export type RepairResult = { kind: 'untouched' } | { kind: 'repaired' | 'refused'; message: string }
 
 /**
- * An empty marker file with this suffix lies next to the copy until the repair has been announced in the chat. It is a
- * file because the repair may be made by a Quorum command that is connected to no chat.
+ * The suffix of an empty marker file that sits next to the backup copy until the repair has been announced in the chat.
+ * We use a file because the repair may be made by a CLI command that isn't connected to any chat.
  */
 const unannouncedSuffix = '.unannounced'
 
-/** No server may be running in the folder. */
+/**
+ * Truncates the last append-only file if only its end is damaged, after saving a copy of it. No server may be running
+ * in the folder.
+ */
 export async function repairAof(folder: string): Promise<RepairResult> {
   const paths = await listAofFiles(folder)
   const path = paths.at(-1)
@@ -31,6 +37,7 @@ export async function repairAof(folder: string): Promise<RepairResult> {
   if (state.kind === 'damaged-middle') return { kind: 'refused', message: describeDamage(path, state) }
   if (state.kind !== 'damaged-end') return { kind: 'untouched' }
 
+  // Don't change anything if one of the earlier files is damaged as well.
   const otherDamage = await describeFirstDamage(paths.slice(0, -1))
   if (otherDamage !== undefined) return { kind: 'refused', message: otherDamage }
 
@@ -52,12 +59,12 @@ export async function repairAof(folder: string): Promise<RepairResult> {
   return { kind: 'repaired', message }
 }
 
-/** For a server that did not start: names a damaged file and the command for it, if there is one. */
+/** Describes the first damaged file and how to deal with it, if there is one. Used when the server fails to start. */
 export async function describeAofDamage(folder: string): Promise<string | undefined> {
   return describeFirstDamage(await listAofFiles(folder))
 }
 
-/** Calls `announce` with the copy of each repair, unless such a call has succeeded before. */
+/** Calls `announce` with the backup copy's path for each repair that hasn't been announced successfully yet. */
 export async function announceRepairs(folder: string, announce: (copyPath: string) => Promise<void>): Promise<void> {
   const markerFiles = (await readdir(folder)).filter((name) => name.endsWith(unannouncedSuffix))
   for (const markerFile of markerFiles) {
@@ -67,8 +74,8 @@ export async function announceRepairs(folder: string, announce: (copyPath: strin
 }
 
 /**
- * Lists the files in the order in which Redis loads them. Redis 6.2 has one file. Later versions list a base and its
- * increments in a manifest.
+ * Returns the paths of the append-only files in the order in which Redis loads them. Redis 6.2 has a single file, while
+ * later versions have a manifest that lists a base file and incremental files.
  */
 export async function listAofFiles(folder: string): Promise<string[]> {
   const partsFolder = join(folder, 'appendonlydir')
@@ -76,6 +83,7 @@ export async function listAofFiles(folder: string): Promise<string[]> {
   if (!existsSync(manifestPath)) return [join(folder, 'appendonly.aof')]
 
   const manifest = String(await readOrEmpty(manifestPath))
+  // Match the base (`b`) and incremental (`i`) entries, such as `file appendonly.aof.1.incr.aof seq 1 type i`.
   return [...manifest.matchAll(/^file (\S+) seq \d+ type [bi]\b/gm)].map(([, name]) => join(partsFolder, name!))
 }
 
@@ -83,7 +91,7 @@ function readOrEmpty(path: string): Promise<Buffer> {
   return bestEffort(readFile(path), 'Redis reports a file that it needs and cannot read', Buffer.alloc(0))
 }
 
-/** The power may fail again, so the copy must be on the disk before the original is cut. */
+/** Writes a new file and syncs it. The power may fail again, so the copy must be on disk before we truncate. */
 async function writeToDisk(path: string, content: Buffer): Promise<void> {
   const file = await open(path, 'wx', 0o600)
   try {

@@ -1,8 +1,9 @@
 /**
- * Gets the locks of a job, such as `main:guest:100`, so that two jobs never change the same thing at once.
+ * Acquires a job's locks, such as `main:guest:100`, so that two jobs never change the same thing at the same time.
  *
- * Nothing here blocks. A job that meets a held lock keeps those that it has, and the runner tries again shortly. A
- * holder can share its locks with certain kinds of job: `node reboot` lets some run while its node is away.
+ * These functions don't wait. A job that runs into a held lock keeps the locks it already has, and the runner tries
+ * again shortly. A holder can also share its locks with certain kinds of job. For example, `node reboot` lets some jobs
+ * run while its node is down.
  */
 import type { Catalogue } from '../../../syntax/catalogue.ts'
 import type { JobService } from '../job-service.ts'
@@ -17,41 +18,44 @@ export interface LockDependencies {
   runs: Runs
 }
 
-/** Acquires these locks for a job. Returns the first one that it does not get, with the job that is in front. */
+/**
+ * Tries to acquire the locks for a job. Returns `undefined` on success, or else the first lock that it couldn't get and
+ * the ID of the job that holds it or is first in line.
+ */
 export async function acquireLocks(
   sortedLocks: Iterable<string>,
   record: JobRecord,
   dependencies: LockDependencies,
 ): Promise<{ lock: string; holder: string } | undefined> {
-  // All jobs acquire their locks in alphabetical order, so that no two jobs can wait for each other.
+  // All jobs acquire their locks in alphabetical order, so that two jobs can't deadlock.
   for (const lock of sortedLocks) {
     const holder = await acquireLock(lock, record, dependencies)
     if (holder === undefined || (await sharesLocks(holder, record, dependencies))) continue
 
-    // Locks are not signed, and the holder is shown to people.
+    // The holder is shown to users, but locks aren't signed. So report `?` unless it is the ID of a real job.
     return { lock, holder: (await dependencies.runs.record(holder)) ? holder : '?' }
   }
   return undefined
 }
 
-/** Extends a lock of a running job. False if the job neither holds it nor shares it with its holder any more. */
+/** Extends a running job's lock. Returns `false` if the job no longer holds the lock or shares it with the holder. */
 export async function keepLock(lock: string, record: JobRecord, dependencies: LockDependencies): Promise<boolean> {
   if (await dependencies.locks.extend(lock, record.id)) return true
   const holder = await dependencies.locks.holderOf(lock)
   return holder !== undefined && sharesLocks(holder, record, dependencies)
 }
 
-/** Whether the holder of a lock lets this job run at the same time. */
+/** Returns whether the job that holds a lock allows the job in `record` to run at the same time. */
 async function sharesLocks(holder: string, record: JobRecord, { catalogue, runs }: LockDependencies): Promise<boolean> {
   if ((await judgeHolder(record, holder, { catalogue, runs })) === 'run-beside') return true
 
   const holderRecord = await runs.record(holder)
-  const listWorkers = holderRecord && catalogue.worker(holderRecord.worker)?.sharesLocksWith
-  if (!listWorkers) return false
-  return listWorkers(await runs.results(holder)).includes(record.worker)
+  const listAllowedWorkers = holderRecord && catalogue.worker(holderRecord.worker)?.sharesLocksWith
+  if (!listAllowedWorkers) return false
+  return listAllowedWorkers(await runs.results(holder)).includes(record.worker)
 }
 
-/** Returns the job that holds the lock or is first in line, if that is another one. */
+/** Tries to acquire one lock. Returns `undefined` on success, or the other job that holds it or is first in line. */
 async function acquireLock(
   lock: string,
   record: JobRecord,
@@ -60,12 +64,12 @@ async function acquireLock(
   const { id } = record
   const { locks } = dependencies
   for (;;) {
-    // Redis runs the commands of a connection in order, so both take one round trip.
+    // Send both commands in one round trip. That is safe because Redis runs a connection's commands in order.
     const [, isAcquired] = await Promise.all([locks.joinLine(lock, id, lockRankOf(record)), locks.acquire(lock, id)])
     if (isAcquired) return undefined
 
     const holder = (await locks.holderOf(lock)) ?? (await locks.firstInLine(lock))
-    // If no other job is in front, the lock was released between the two requests, and the loop tries again.
+    // If no other job is ahead of us, the lock was released between the two requests, so try again.
     if (holder !== undefined && holder !== id) {
       if (await hasEnded(holder, dependencies)) await locks.release(lock, holder)
       return holder
@@ -73,7 +77,10 @@ async function acquireLock(
   }
 }
 
-/** A job that was removed, or whose process crashed right after its end, must not hold up others. */
+/**
+ * Returns whether a job has finished or left the queue. Such a job can still hold locks if it was removed or its
+ * process crashed right after it finished, and it must not block others.
+ */
 async function hasEnded(id: string, { jobs, runs }: LockDependencies): Promise<boolean> {
   return (await runs.view(id)).endedAt !== undefined || !(await jobs.isQueued(id))
 }

@@ -1,9 +1,9 @@
 /**
- * Lets a job on many guests hold only the guests that it is working on. That applies to the parallel parts of
- * run-parts.ts, and to a job that migrates guests one by one.
+ * Lets a job on many guests lock only the guests that it is currently working on. Used for parallel child jobs (see
+ * run-parts.ts) and for jobs that migrate guests one by one.
  *
- * The job stores how far it has come, which core/work/held-guests.ts reads for the lines and jobs that come after it.
- * A guest counts as current from the moment that the guest before it has ended, so that no line slips in between.
+ * The job stores its progress, which core/work/held-guests.ts uses to decide whether later commands and jobs must wait.
+ * A guest is marked as current as soon as the previous one is finished, so that no command can slip in between.
  */
 import { interpolate } from '../../../core/language.ts'
 import { pause } from '../../../core/pause.ts'
@@ -15,8 +15,9 @@ import type { RunScope } from '../run-options.ts'
 const lockCheckIntervalMs = 250
 
 /**
- * Calls `work` for each guest in order, and holds that guest's lock only during its call. After a crash this starts
- * again at the first guest, so `work` must keep its changes in stored steps, which are not repeated.
+ * Calls `work` for each guest in order, holding that guest's lock only during the call. After a crash it starts over at
+ * the first guest, so `work` must make its changes in stored steps, which aren't repeated.
+ * @param part The number of the child job that is calling, or `wholeJob` for a top-level job.
  */
 export async function forEachGuest(
   scope: RunScope,
@@ -24,7 +25,7 @@ export async function forEachGuest(
   vmids: readonly number[],
   work: (index: number) => Promise<void>,
 ): Promise<void> {
-  // When a drain runs inside another job, such as `node update`, that job keeps the locks.
+  // Skip the per-guest locking in a child job, such as a drain within `node update`. The parent job keeps the locks.
   if (part !== wholeJob) {
     for (const index of vmids.keys()) await work(index)
     return
@@ -39,17 +40,18 @@ export async function forEachGuest(
   }
 }
 
-/** Tracks a job's turns. A turn is the work on one guest, and turns are numbered from 1. */
+/** Tracks a job's turns and their locks. A turn is the work on one guest, and turns are numbered from 1. */
 export class GuestTurns {
   readonly #scope: RunScope
   readonly #atOnce: number
   readonly #beganAt: number
   /** Maps the number of each unfinished turn to its locks. The first `atOnce` entries are the current turns. */
   readonly #unfinished = new Map<number, string[]>()
+  /** The lock names of the turns that have failed. */
   readonly #failed: string[] = []
   readonly #locksByTurn: readonly string[][]
 
-  /** @param findStoredResult returns the result of a turn that an earlier run of the job has finished */
+  /** @param findStoredResult Returns a turn's result if an earlier run of the job has already finished that turn. */
   constructor(
     scope: RunScope,
     { locksByTurn, atOnce }: { locksByTurn: readonly string[][]; atOnce: number },
@@ -67,15 +69,15 @@ export class GuestTurns {
     }
   }
 
-  /** Records that the job has begun, and unlocks the guests whose turn comes later, so that other jobs can use them. */
+  /** Stores the initial progress, and releases the locks of all but the current guests for other jobs to use. */
   async begin(): Promise<void> {
     const current = new Set((await this.#storeProgress()).current)
     await this.#scope.locks.release(this.#locksByTurn.flat().filter((lock) => !current.has(lock)))
   }
 
   /**
-   * Waits until the job holds the guest of this turn.
-   * @param part the part of the job that works on the guest
+   * Waits until the job has acquired the locks for this turn. In the meantime, the card shows which job is blocking it.
+   * @param part The number of the child job that works on the guest, or `wholeJob`.
    * @throws Cancelled, LostJob
    */
   async waitForTurn(turn: number, part: number): Promise<void> {
@@ -104,8 +106,8 @@ export class GuestTurns {
   }
 
   /**
-   * Marks a turn as finished and releases the lock of its guest. Call it only after the result is stored, so that work
-   * which is interrupted keeps the lock.
+   * Marks a turn as finished and releases its guest's lock. Call this only after the turn's result is stored, so that
+   * interrupted work keeps the lock.
    */
   async endTurn(turn: number, result?: PartResult): Promise<void> {
     const locks = this.#unfinished.get(turn)

@@ -1,18 +1,18 @@
 /**
- * The locks that one run of a job needs at the moment. `JobRunner` acquires them, and `RunningJobs` extends them.
+ * Tracks which locks a job run currently needs. `JobRunner` acquires them, and `RunningJobs` extends them.
  *
- * Most jobs need all of their locks until they end. A job on many guests needs the locks of all guests only while
- * it is planned again. Afterwards guest-turns.ts releases them, and acquires each when that guest's turn has come.
+ * Most jobs need all of their locks until they finish. A job on many guests only needs every guest's lock while it is
+ * being planned again. After that, guest-turns.ts releases them and reacquires each one when it is that guest's turn.
  */
 
 import type { JobRecord, StoredRun } from '../runs.ts'
 import { acquireLocks, type LockDependencies } from './acquire-locks.ts'
 
-/** Whether a full lock name belongs to a guest: true for `main:guest:100`, false for `main:ha`. */
+/** Returns whether a fully qualified lock name refers to a guest: true for `main:guest:100`, false for `main:ha`. */
 export const isGuestLock = (lock: string): boolean => /^[^:]+:guest:/.test(lock)
 
 export class RunLocks {
-  /** Sorted, and with the cluster in front: `main:guest:100`. */
+  /** The fully qualified lock names, such as `main:guest:100`. The initial ones are in sorted order. */
   readonly needed: Set<string>
   readonly #record: JobRecord
   readonly #dependencies: LockDependencies
@@ -20,15 +20,16 @@ export class RunLocks {
   constructor(record: JobRecord, stored: StoredRun, dependencies: LockDependencies) {
     this.#record = record
     this.#dependencies = dependencies
-    // After a crash such a job is not planned again, and other jobs may be working on some of its guests by now.
+    // Leave out the guest locks when resuming a job that locks its guests one at a time. It isn't planned again after a
+    // crash, and other jobs may be working on some of its guests by now.
     const locksEachGuest = stored.hasBegun && stored.read('guests') !== undefined
     const allLocks = dependencies.jobs.lockNames(record)
     this.needed = new Set(locksEachGuest ? allLocks.filter((lock) => !isGuestLock(lock)) : allLocks)
   }
 
   /**
-   * Tries once to acquire these locks, such as `guest:100`. Returns the first one that it does not get, with the job
-   * that is in front.
+   * Makes one attempt to acquire locks such as `guest:100`. Returns `undefined` on success, or else the first lock that
+   * it couldn't get and the ID of the blocking job.
    */
   async acquire(names: readonly string[]): Promise<{ lock: string; holder: string } | undefined> {
     const locks = this.#qualify(names)
