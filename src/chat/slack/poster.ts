@@ -1,10 +1,11 @@
 /**
- * Makes the calls of Slack's Web API that show a card, within the rate limits. sender.ts decides where the card goes.
+ * Makes the Slack Web API calls that show a card, within the rate limits. sender.ts decides where the card goes.
  *
- * A post can succeed although its response is lost, or the process can crash before its place is stored. So each message
- * carries the card's key as metadata, and a retry searches for that key before posting again.
+ * A post can succeed even though we lose the response, or crash before storing the message's location. So every posted
+ * card carries its key as metadata, and a retry searches for that key before posting again.
  *
- * Nothing here sleeps or loops on an error: after `Throttled`, the delivery waits and calls again with the newest state.
+ * This file never sleeps or loops to retry. It throws `Throttled`, and the outbox delivery waits and calls again with
+ * the card's latest state.
  */
 import { pushTitleOf } from '../../core/cards/push.ts'
 import { isTransientState, Throttled } from '../../core/cards/sending.ts'
@@ -36,13 +37,14 @@ interface ListedMessage {
 }
 
 const searchedMessageCount = 50
+/** The maximum length of a message's `text`, which Slack shows in push notifications. */
 const maxPushLength = 300
 
 export class SlackPoster {
   readonly #clients: SlackClients
   readonly #pace: RateLimiter
   readonly #getStyle: GetCardStyle
-  /** Makes an unknown error code count as temporary a few times, so that the delivery retries before it gives up. */
+  /** Treats an unknown error code as temporary a few times, so that the delivery retries before giving up. */
   readonly #retries = new Retries()
 
   constructor({ clients, pace, getStyle }: PosterOptions) {
@@ -51,7 +53,7 @@ export class SlackPoster {
     this.#getStyle = getStyle
   }
 
-  /** Posts an ordinary message to the card's target. If its thread is deleted or locked, it goes to the channel. */
+  /** Posts a regular message to the card's target. If the thread is deleted or locked, posts in the channel instead. */
   async post(card: ShownCard, { thread, isRetry }: ThreadAttempt): Promise<MessageLocation> {
     const earlier = await this.findEarlierPost(card, { thread, isRetry })
     if (earlier) return earlier
@@ -73,11 +75,15 @@ export class SlackPoster {
       this.#clients.main.chat.postMessage({ channel, ...body, ...settings }),
     )
 
-    // A message to a person lands in their direct messages, and can be edited only by the id of that channel.
+    // Prefer the channel from the response. A message sent to a user ID can only be edited through the ID of its DM
+    // channel.
     return { channel: posted.channel ?? channel, ts: posted.ts!, root: thread, isPrivate: false }
   }
 
-  /** Slack hides an ephemeral message in a thread without replies, so only a thread that the person has used counts. */
+  /**
+   * Posts a message that only `user` can see. It only goes into a thread that the user has typed or clicked in, because
+   * Slack hides an ephemeral message in a thread that has no replies.
+   */
   async postEphemeral(card: ShownCard, user: string): Promise<MessageLocation> {
     const channel = idOf(card.target)
     const root = threadOf(card.thread, undefined) ?? this.#clients.responses.threadOfClick(card.key)
@@ -93,7 +99,8 @@ export class SlackPoster {
   }
 
   async update(card: ShownCard, { channel, ts }: MessageLocation): Promise<void> {
-    // The whole workspace shares one limit for edits, so progress (a transient state) yields to results and questions.
+    // The whole workspace shares one rate limit for edits, so results and questions take priority over progress
+    // updates.
     const waitMs = this.#pace.edit(card.key, isTransientState(card))
     if (waitMs > 0) throw new Throttled(waitMs)
 
@@ -117,7 +124,8 @@ export class SlackPoster {
     const { health, main } = this.#clients
     const uploads = listUploads(card.message)
 
-    // An earlier picture of the same screen has the same title, so only messages after the card count.
+    // On a retry, skip the upload if the file is already there. Only check messages after the card, because an earlier
+    // screenshot of the same screen has the same title.
     const laterMessages = isRetry ? await this.#readMessages(channel, thread, ts) : []
     if (laterMessages.some(({ files }) => files?.some(({ title }) => title === uploads[0]!.title))) return
 
@@ -126,14 +134,20 @@ export class SlackPoster {
     )
   }
 
-  /** sender.ts deletes a superseded message only if it heads no thread. So a thread that cannot be read counts as replies. */
+  /**
+   * Returns whether the message has replies, or `true` if we can't read its thread. sender.ts only deletes a superseded
+   * message if it has none.
+   */
   async mayHaveReplies({ channel, ts, root }: MessageLocation): Promise<boolean> {
     if (root !== undefined) return false
     const thread = await tryCall(this.#readMessages(channel, ts), ['missing-scope', 'gone'])
     return thread.kind === 'rejected' || thread.value.some((message) => message.ts !== ts)
   }
 
-  /** Finds nothing where the bot may post but not read, because a duplicate is better than no message. */
+  /**
+   * On a retry, searches for a message that an earlier attempt posted for this card. Returns `undefined` if the bot may
+   * post but not read there, because a duplicate is better than no message.
+   */
   async findEarlierPost(card: ShownCard, { thread, isRetry }: ThreadAttempt): Promise<MessageLocation | undefined> {
     if (!isRetry) return undefined
     const search = await tryCall(this.#search(card, thread), ['missing-scope', 'gone'])
@@ -142,13 +156,16 @@ export class SlackPoster {
 
   async #search({ key, target, replaced }: ShownCard, thread?: string): Promise<MessageLocation | undefined> {
     const channel = await this.#findChannel(idOf(target))
-    // A message that could not be edited (`replaced`) has the same key, and must not be mistaken for its replacement.
+    // Only search after the `replaced` message. It has the same key, and must not be mistaken for its replacement.
     const messages = await this.#readMessages(channel, thread, replaced && parsePlace(replaced.posted).ts)
     const ts = messages.find(({ metadata }) => metadata?.event_payload?.key === key)?.ts
     return ts === undefined ? undefined : { channel, ts, root: thread, isPrivate: false }
   }
 
-  /** Slack posts to a person by their id (`U…` or `W…`), but lists messages only by the id of the conversation. */
+  /**
+   * Resolves a user ID (`U…` or `W…`) to their DM channel, and returns other IDs as is. Slack accepts a user ID for
+   * posting, but not for listing messages.
+   */
   async #findChannel(id: string): Promise<string> {
     if (!/^[UW]/.test(id)) return id
     const { health, main } = this.#clients
@@ -156,7 +173,7 @@ export class SlackPoster {
     return opened.channel!.id!
   }
 
-  /** Of the messages after `afterTs`, the newest in a channel or the first in a thread. */
+  /** Returns a page of the messages after `afterTs`: the newest in a channel, or the oldest in a thread. */
   async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<ListedMessage[]> {
     const { health, main } = this.#clients
     const page = { channel, limit: searchedMessageCount, include_all_metadata: true }
@@ -174,7 +191,7 @@ export class SlackPoster {
     return withMentions({ ...render(message, key, this.#getStyle(card)), text }, mentions)
   }
 
-  /** Sends a card. If Slack refuses its content, simpler forms follow, down to plain text. */
+  /** Renders and sends a card. If Slack rejects the content, tries simpler versions, down to plain text. */
   async #send<T>(card: ShownCard, method: Method, channel: string, call: (body: Rendered) => Promise<T>): Promise<T> {
     const send = (body: Rendered): Promise<T> => this.#call(card, method, channel, () => call(body))
     const full = await tryCall(send(this.render(card)), ['refused'])
@@ -188,7 +205,10 @@ export class SlackPoster {
     return send(fallbacks.at(-1)!)
   }
 
-  /** `health.watch` logs a refusal for the operator and rethrows it. A rate limit pauses the other cards too. */
+  /**
+   * Makes an API call through `health.watch`, which logs a rejection for the operator and rethrows it. If we hit a rate
+   * limit, pauses the other cards too.
+   */
   async #call<T>({ key }: ShownCard, method: Method, channel: string, call: () => Promise<T>): Promise<T> {
     const { health } = this.#clients
     try {

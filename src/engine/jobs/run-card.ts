@@ -1,14 +1,16 @@
 /**
- * The card of a running job: its current step, its percentage, the fields that the worker adds, and the last lines of
- * its Proxmox task. run.ts and its helpers update it; job-end.ts calls `end` and writes the result in its place.
+ * The chat card of a running job. It shows the current step, the percentage, any fields that the worker adds, and the
+ * last log lines of the Proxmox task. run.ts and its helpers update it, and job-end.ts calls `end` and replaces it with
+ * the result.
  *
- * Updates are throttled: callers change the state as often as they like, and a timer sends the newest to the outbox.
- * After a crash, the worker rebuilds the state as it passes through its steps again.
+ * Updates are throttled: callers can change the state as often as they like, and a timer sends the latest state to the
+ * outbox. After a crash, the state is rebuilt as the worker passes through its steps again.
  *
- * The progress never goes backwards. When a worker repeats a step, returns to an earlier one or is replayed, only the
- * label changes. The bar stays where it was, even across processes, until the job gets further.
+ * Progress never goes backwards. If a worker repeats a step, returns to an earlier one or is replayed, only the label
+ * changes. The bar stays where it was, even across processes, until the job gets further.
  *
- * A job can consist of parts (child jobs). The card shows the steps of the current part, or a count of parallel parts.
+ * If a job consists of parts (child jobs), the card shows the steps of the current part, or a count if they run in
+ * parallel.
  */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../core/cards/replies.ts'
@@ -19,25 +21,28 @@ import { parseStep } from './journal.ts'
 import type { RunPorts } from './run-options.ts'
 import { type JobRecord, jobCard, type View } from './runs.ts'
 
-/** The card of a running job changes at most this often. Chat platforms have limits of their own. */
+/** The minimum time between two updates of the card. The chat platforms apply their own rate limits on top. */
 const updateIntervalMs = 400
 const shownLogLines = 5
-/** The outbox ignores an edit with a lower `order` than the stored one, and earlier releases stored a timestamp there. */
+/**
+ * An `order` value with which the latest write always wins. The outbox ignores an edit whose `order` is lower than the
+ * stored one, and earlier releases stored a timestamp there.
+ */
 const lastCallWins = Number.MAX_SAFE_INTEGER
 
 export class RunCard {
-  /** The part that runs now, counted from 1, while parts run one after the other. */
+  /** The current part, numbered from 1. Only set while parts run sequentially. */
   part: { n: number; of: number; strings: WorkerStrings } | undefined
-  /** The texts of the parts that have begun, so that the leftovers can name the steps of an earlier part. */
+  /** The texts of each part that has started, so that a report of leftovers can label the steps of earlier parts. */
   readonly stringsByPart = new Map<number, WorkerStrings>()
-  /** The round that runs now, counted from 1, in a job that goes through its steps once for each node or guest. */
+  /** The current round, numbered from 1, in a job that repeats its steps for each node or guest. */
   round: { n: number; of: number } | undefined
   readonly #record: JobRecord
   readonly #strings: WorkerStrings
   readonly #ports: RunPorts
   readonly #addedFields = new Map<string, Field>()
   #progress: Progress | undefined
-  /** The percentage of the current step's own position, which can be behind the one that is shown. */
+  /** The job's percentage according to the step that is actually running. It can be lower than the one shown. */
   #currentPercent: number | undefined
   #log: string[] = []
   #note: string | undefined
@@ -47,7 +52,7 @@ export class RunCard {
   #hasEnded = false
   #hasParallelParts = false
 
-  /** @param shownProgress what an earlier attempt at this job has shown last */
+  /** @param shownProgress the last progress that an earlier attempt at this job showed */
   constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts, shownProgress?: Progress) {
     this.#progress = shownProgress
     this.#record = record
@@ -55,7 +60,7 @@ export class RunCard {
     this.#ports = ports
   }
 
-  /** The texts for refusals, with those of the current part first. */
+  /** The texts for user errors. Those of the current part override the job's. */
   get errors(): WorkerStrings['errors'] {
     return { ...this.#strings.errors, ...this.part?.strings.errors }
   }
@@ -64,7 +69,7 @@ export class RunCard {
     return this.#progress
   }
 
-  /** One line of text under the title. */
+  /** A line of text shown under the title. */
   get note(): string | undefined {
     return this.#note
   }
@@ -74,23 +79,23 @@ export class RunCard {
     this.#scheduleUpdate()
   }
 
-  /** Replaces the button Cancel with what the cancel does. */
+  /** Replaces the Cancel button with a notice that says what the cancellation will do. */
   showCancel(notice: string): void {
     this.#cancelNotice = notice
     this.#scheduleUpdate()
   }
 
-  /** The label of a stored step, such as `2/apply#3`. */
+  /** Returns the display label for a stored step ID such as `2/apply#3` (part 2, step `apply`, iteration 3). */
   labelOf = (step: string): string => {
     const { part, name } = parseStep(step)
     return (this.stringsByPart.get(part) ?? this.#strings).steps[name] ?? name
   }
 
-  /** Shows how many parallel parts have ended. Until all have, their own steps are hidden, or the card would flicker. */
-  showCount(step: string, ended: number, of: number): void {
-    this.#hasParallelParts = ended < of
+  /** Shows how many parallel parts have finished. Their own steps stay hidden until all have, to avoid flicker. */
+  showCount(step: string, finishedCount: number, of: number): void {
+    this.#hasParallelParts = finishedCount < of
     const label = this.#strings.steps[step] ?? step
-    this.#advance({ step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label })
+    this.#advance({ step: Math.min(finishedCount + 1, of), of, percent: Math.round((finishedCount / of) * 100), label })
     this.#scheduleUpdate()
   }
 
@@ -102,7 +107,7 @@ export class RunCard {
     this.#scheduleUpdate()
   }
 
-  /** Shows how far the Proxmox task of a step is. */
+  /** Shows the progress and the last log lines of a step's Proxmox task. */
   showTask(step: string, percent: number | undefined, log: string[]): void {
     if (this.#hasParallelParts) return
     const earlierPercent = this.#currentPercent
@@ -110,27 +115,28 @@ export class RunCard {
     if (percent !== undefined && percent < 100) progress.stepPercent = percent
     this.#advance(progress)
     this.#log = log.slice(-shownLogLines)
-    // A job fails after five starts without progress. A long task that advances must survive more restarts than that.
+    // Reset the start counter whenever the task advances. A job fails after five starts without progress, and a long
+    // task must survive more restarts than that.
     if (progress.percent !== earlierPercent) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
     this.#scheduleUpdate()
   }
 
-  /** Adds fields, or changes those of the same name. */
+  /** Adds fields to the card, replacing any that were added before under the same name. */
   addFields(fields: Field[]): void {
     for (const field of fields) this.#addedFields.set(field.name, field)
     this.#scheduleUpdate()
   }
 
-  /** The result of a finished part refreshes the fields that it has shown while it ran, and adds no others. */
+  /** Updates the fields that have already been added and ignores the rest. Used for the result of a finished part. */
   updateFields(fields: Field[]): void {
     this.addFields(fields.filter(({ name }) => this.#addedFields.has(name)))
   }
 
-  /** All fields: those of the plan, then those of the run. A field of the same name is changed in its place. */
-  fields(more: Field[] = []): Field[] {
-    // A map by name would lose all but one of the plan's warnings, which share a name.
+  /** Returns the plan's fields, then the added ones and `extraFields`. A repeated name replaces the earlier field. */
+  fields(extraFields: Field[] = []): Field[] {
+    // Use an array, because the plan's warnings all share one name and a map would keep only one of them.
     const fields = [...this.#record.shows]
-    for (const field of [...this.#addedFields.values(), ...more]) {
+    for (const field of [...this.#addedFields.values(), ...extraFields]) {
       const index = fields.findIndex(({ name }) => name === field.name)
       if (index < 0) fields.push(field)
       else fields[index] = field
@@ -138,10 +144,10 @@ export class RunCard {
     return fields
   }
 
-  /** Posts a reply to the card. Its key contains `name`, so a second call, as after a crash, edits the same reply. */
+  /** Posts a reply in the card's thread. Calling it again with the same `name`, as after a crash, edits that reply. */
   async postInThread(name: string, message: Reply, { isReminder = false } = {}): Promise<void> {
     const { id, card, target, thread = card, language, requester } = this.#record
-    const line: Card = {
+    const replyCard: Card = {
       key: `${card}.${id}.${name}`,
       target,
       thread,
@@ -149,20 +155,21 @@ export class RunCard {
       order: lastCallWins,
       message: { ...message, job: id, thread },
     }
-    if (message.state === 'waiting' && !isReminder) line.mentions = [requester]
+    if (message.state === 'waiting' && !isReminder) replyCard.mentions = [requester]
 
-    // Slack and Discord get no reply that is only for programs, and there replies with one `topic` share a message.
-    const routed = routeReply(line)
+    // For Slack and Discord, drop replies that are only meant for scripts, and let replies with the same `topic` share
+    // a message.
+    const routed = routeReply(replyCard)
     if (routed) await this.#ports.outbox.put(routed)
   }
 
-  /** Stops all updates, even a scheduled one, which could show a job as running after it has gone back to waiting. */
+  /** Stops all updates, including a pending one that could show the job as running when it is waiting again. */
   end(): void {
     this.#hasEnded = true
     clearTimeout(this.#timer)
   }
 
-  /** Shows `next`, but keeps the step number and the percentage that are shown if `next` is behind them. */
+  /** Shows `next`, but keeps the displayed step number and percentage if `next` is behind them. */
   #advance(next: Progress): void {
     const shown = this.#progress
     this.#currentPercent = next.percent
@@ -173,32 +180,33 @@ export class RunCard {
     }
   }
 
-  /** Returns the job's progress when a step is `stepPercent` done. All steps, parts and rounds weigh the same. */
+  /** Returns the job's progress when a step is `stepPercent` done. Steps, parts and rounds are weighted equally. */
   #progressAt(step: string, stepPercent: number): Progress {
     const { part } = this
-    // A worker lists the labels of its steps in their order. The steps of part 2 arrive as `2/name`.
+    // A worker lists its step labels in execution order. The steps of a part have its number as a prefix, as in
+    // `2/name`.
     const labels = (part?.strings ?? this.#strings).steps
     const name = part ? step.slice(step.indexOf('/') + 1) : step
     const label = labels[name] ?? name
 
     const names = Object.keys(labels)
     const index = Math.max(0, names.indexOf(name))
-    const share = (index + stepPercent / 100) / names.length
+    const doneFraction = (index + stepPercent / 100) / names.length
     const section = part ?? this.round
-    if (!section) return { step: index + 1, of: names.length, percent: Math.round(share * 100), label }
+    if (!section) return { step: index + 1, of: names.length, percent: Math.round(doneFraction * 100), label }
 
-    const percent = Math.round(((section.n - 1 + share) / section.of) * 100)
+    const percent = Math.round(((section.n - 1 + doneFraction) / section.of) * 100)
     return { step: section.n, of: section.of, percent, label }
   }
 
-  /** A timer that is already set will send this change too, since it reads the state only when it fires. */
+  /** Schedules a throttled update. A timer that is already set reads the state when it fires, so it is enough. */
   #scheduleUpdate(): void {
     if (this.#hasEnded || this.#timer) return
     const delayMs = Math.max(0, this.#updatedAtMs + updateIntervalMs - steadyNow())
     this.#timer = setTimeout(() => {
       this.#timer = undefined
       this.#updatedAtMs = steadyNow()
-      this.#publish().catch(() => {}) // The next update or the result makes up for a lost one.
+      this.#publish().catch(() => {}) // The next update or the result will replace a lost update.
     }, delayMs)
   }
 
@@ -211,7 +219,7 @@ export class RunCard {
     if (this.#progress) message.progress = this.#progress
     if (this.#log.length > 0) message.log = this.#log
 
-    // `job list` and `job show` read the view, not the card.
+    // Also store the progress in the job's view, which is what `job list` and `job show` read.
     const view: View = { state: 'running' }
     if (this.#progress) view.progress = this.#progress
 
@@ -220,7 +228,7 @@ export class RunCard {
   }
 }
 
-/** Two positions can be rounded to the same percentage, so the step numbers decide in that case. */
+/** Returns whether `next` is behind `shown`. If both round to the same percentage, compares the step numbers. */
 function isBehind(next: Progress, shown: Progress): boolean {
   const gainedPercent = (next.percent ?? 0) - (shown.percent ?? 0)
   if (gainedPercent !== 0) return gainedPercent < 0

@@ -1,12 +1,13 @@
 /**
- * Delivers the cards in the outbox to one chat platform. The bot starts one delivery for each platform.
+ * Delivers the cards in the outbox to one chat platform. The bot calls `startDelivery` once for each platform.
  *
- * Cards that must appear in order, such as those of one thread, form a lane. Each lane is one BullMQ job, which takes the
- * first card, posts or edits its message, marks it as sent, and goes on to the next. An error retries the lane with a
- * backoff. Under a rate limit the lane waits, but edits that only show progress are skipped, so that results overtake them.
+ * Cards that must appear in order, such as those of one thread, form a "lane". One BullMQ job works through each lane:
+ * it takes the first card, posts or edits its message, marks it as sent, and continues with the next. After an error,
+ * the lane is retried with a backoff. A rate limit makes the lane wait, but rate-limited progress edits are skipped so
+ * that results can overtake them.
  *
- * A process can die after the platform has accepted a post and before its id is stored. So a card is marked as
- * `posting` first, and the next attempt asks the sender to search for the message before it posts another.
+ * A process can die after the platform has accepted a post but before we have stored the message ID. So we first mark
+ * the card as `posting`, and the next attempt asks the sender to search for the message before posting another.
  */
 
 import { DelayedError } from 'bullmq'
@@ -21,18 +22,21 @@ import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
 import { type BullOutbox, type CardStore, deliveryQueue, laneOf, type StoredCard } from './outbox.ts'
 
-/** `isRetry`: an earlier attempt may have succeeded, so the sender must search for its message before sending again. */
+/**
+ * Sends cards to one chat platform. `isRetry` means that an earlier attempt may have succeeded, so the sender must
+ * search for its message before sending again.
+ */
 export interface ChatSender {
   readonly platform: string
-  /** Returns the platform's id of the new message. A retry ignores messages up to `card.replaced`. */
+  /** Posts a card and returns the platform's message ID. A retry's search ignores messages up to `card.replaced`. */
   post(card: StoredCard, isRetry: boolean, threadRoot: string | undefined): Promise<string>
-  /** Returns the platform's id if the message has got a new one. */
+  /** Edits the card's message. Returns the message's new ID if it has changed. */
   edit(card: StoredCard, posted: string, threadRoot: string | undefined): Promise<void> | Promise<string>
-  /** Shows the files of a posted card, on platforms where they do not travel with its text. */
+  /** Uploads the files of a posted card, on platforms that can't send them together with the text. */
   attach?(card: StoredCard, posted: string, isRetry: boolean): Promise<void>
-  /** Returns the address of a posted card, unless only one person can see it. */
+  /** Returns the URL of a posted card, or `undefined` if only one user can see it. */
   linkTo?(posted: string): Promise<string | undefined>
-  /** Called when the platform has refused a post for good. The bot reports that elsewhere, or an alert could go unseen. */
+  /** Called if the platform permanently rejects a post. The bot reports it elsewhere, or an alert could go unseen. */
   onRefused?(card: StoredCard, reason: string): Promise<void>
 }
 
@@ -43,9 +47,9 @@ export interface DeliveryOptions {
   outbox: BullOutbox
   loops: Loops
   sender: ChatSender
-  /** The bot adapts the message to the platform here, and inserts private pictures, of which a card stores only an id. */
+  /** Adapts the message to the platform, and inserts private images, which cards only store by ID. */
   present?(card: StoredCard): Promise<Message>
-  /** Waits are so many times shorter, for tests that play hours. @default 1 */
+  /** Divides retry and rate-limit delays by this factor, for tests that simulate hours. Defaults to 1. */
   tempo?: number
   log: Pick<Log, 'warn' | 'error'>
 }
@@ -53,8 +57,9 @@ export interface DeliveryOptions {
 const sweepIntervalMs = 5_000
 const maxParallelDeliveries = 50
 
-/** A lane whose cards have new states, or a card whose files are to be shown. */
+/** The data of a delivery job: either a lane with unsent cards, or the key of a card whose files need uploading. */
 type Delivery = { lane: string } | { filesOf: string }
+/** `progress-throttled` means that the only cards left in the lane are rate-limited progress edits. */
 type Outcome = { kind: 'done' } | { kind: 'throttled' | 'progress-throttled'; retryAfterMs: number }
 type SendFailure = { kind: 'throttled'; retryAfterMs: number } | { kind: 'gone'; reason: string }
 type SendResult = { kind: 'done' } | SendFailure
@@ -71,7 +76,8 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
     log.warn({ ...job?.data, error: error.message }, 'delivery failed, will be tried again'),
   )
 
-  // A crash between storing a card and queueing its delivery leaves a lane that nobody delivers.
+  // Regularly queue every open lane. A crash between storing a card and queueing its delivery would otherwise strand
+  // it.
   const sweeping = options.loops.start({ name: 'redelivery', intervalMs: sweepIntervalMs }, async () => {
     for (const lane of await cards.lanes(sender.platform)) await outbox.queueLane(lane)
   })
@@ -87,27 +93,29 @@ async function runDelivery(job: Job<Delivery>, token: string | undefined, option
 
   await job.moveToDelayed(Date.now() + outcome.retryAfterMs / (options.tempo ?? 1), token)
   if (outcome.kind === 'progress-throttled' && 'lane' in data) await holdLane(data.lane, job.id!, options)
-  // BullMQ requires this error from a job that has delayed itself. It does not count as a failure.
+  // BullMQ requires this error from a job that has delayed itself. It doesn't count as a failure.
   throw new DelayedError()
 }
 
-/** Marks a delayed lane in which only progress waits, so that the outbox resumes it as soon as a result is stored. */
+/** Marks a delayed lane that has only progress edits, so that the outbox resumes it as soon as a result is stored. */
 async function holdLane(lane: string, jobId: string, { cards, outbox }: DeliveryOptions): Promise<void> {
   await cards.hold(lane)
-  // A result that was stored just before the mark has not resumed the lane, and would sit out the delay.
+  // Check for a result that was stored just before we set the mark. It didn't resume the lane, and would have to wait.
   for (const key of await cards.listWaiting(lane)) {
     const card = await cards.get(key)
     if (card && !isProgressEdit(card)) await outbox.resumeHeldLane(lane, jobId)
   }
 }
 
+/** Sends the lane's cards in order, until none are left or a rate limit makes the lane wait. */
 async function deliverLane(lane: string, options: DeliveryOptions): Promise<Outcome> {
   const { cards, redis } = options
-  // A sent card leaves the lane, but a skipped one stays at its front. This has the wait of each skipped card.
+  // The retry delay of each skipped card. Skipped cards stay at the front of the lane, so the length is also our
+  // offset.
   const skippedWaitsMs: number[] = []
 
   while (true) {
-    // During a burst of incoming events, sending would delay their acknowledgements, which have a deadline.
+    // Wait out any burst of incoming events. Sending would delay their acknowledgements, which have a deadline.
     await burstGate.waitUntilOpen()
     const key = await cards.first(lane, skippedWaitsMs.length)
     if (key === undefined) break
@@ -119,7 +127,8 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Outc
     const result = await sendCard(card, options)
     switch (result.kind) {
       case 'done':
-        // A restarted Redis may have lost the web chat's message, or have given the sent version to a newer state.
+        // Send the card again if Redis may have restarted. It could have lost the web chat's message, or reused the
+        // version number that we sent for a newer state.
         if (hasReconnected()) await cards.requeue(lane, key)
         break
       case 'throttled':
@@ -136,7 +145,10 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Outc
   return { kind: 'done' }
 }
 
-/** A card that has expired, is forged or is in the wrong lane is taken out, or it would block the lane forever. */
+/**
+ * Returns the card. If it has expired, is forged or is in the wrong lane, removes it so that it doesn't block the lane
+ * forever, and returns `undefined`.
+ */
 async function readOrDiscard(lane: string, key: string, { cards, log }: DeliveryOptions) {
   const card = await cards.get(key)
   if (card && laneOf(card) === lane) return card
@@ -169,19 +181,20 @@ async function postCard(card: StoredCard, root: string | undefined, options: Del
   if (!mayBePosted) await cards.markPosting(card.key)
 
   const post = await trySend(sender.post(card, card.posting, root))
-  // A throttled attempt has posted nothing. Noting that spares the next attempt the extra edit below.
+  // A rate-limited attempt posted nothing. Record that, so that the next attempt can skip the extra edit described
+  // below.
   if (post.kind === 'throttled' && !mayBePosted) await cards.markPosting(card.key, 'throttled')
   if (post.kind !== 'done') return post
 
-  // The sender may have found the message of an earlier attempt, which shows an older state. Marking only the first
-  // version as sent keeps the card in its lane, so that it is edited next.
+  // The sender may have found a message from an earlier attempt, which shows an older state. In that case, mark only
+  // the first version as sent, so that the card stays in its lane and is edited next.
   const firstVersion = card.replaced?.version ?? 1
   if (mayBePosted && card.version > firstVersion) await cards.markSent({ ...card, version: firstVersion }, post.value)
   else await finishCard(card, post.value, options)
   return post
 }
 
-/** The files are queued before the card counts as sent, so that a crash in between loses no file. */
+/** Queues the card's files and then marks it as sent. In that order, a crash in between can't lose the files. */
 async function finishCard(card: StoredCard, posted: string, { cards, sender, outbox }: DeliveryOptions): Promise<void> {
   const { image, files = [] } = card.message
   const hasFiles = image?.url.startsWith('data:') || files.length > 0
@@ -189,7 +202,10 @@ async function finishCard(card: StoredCard, posted: string, { cards, sender, out
   await cards.markSent(card, posted)
 }
 
-/** A result whose message was deleted, for example, gets a new message. Progress and a refused post are given up. */
+/**
+ * Handles a card whose message can't be edited or posted. A result whose message is gone (deleted, for example) is
+ * posted again. We give up on progress updates and on rejected posts.
+ */
 async function repostOrGiveUp(card: StoredCard, reason: string, { cards, sender, log }: DeliveryOptions) {
   const { key, target, posted } = card
   if (posted !== undefined && !isTransientState(card)) {
@@ -201,7 +217,7 @@ async function repostOrGiveUp(card: StoredCard, reason: string, { cards, sender,
   if (posted === undefined) await sender.onRefused?.(card, reason)
   await cards.removeFromLane(laneOf(card), key)
 
-  // A state that was stored meanwhile has just left the lane too. It may be the result, so it gets its own attempt.
+  // Requeue the card if a newer state was stored in the meantime. That may be the result, so it needs its own attempt.
   const newestVersion = (await cards.get(key))?.version ?? 0
   if (newestVersion > card.version) await cards.requeue(laneOf(card), key)
 }
@@ -211,7 +227,8 @@ async function deliverFiles(key: string, { attemptsStarted }: Job, options: Deli
   const card = await cards.get(key)
   if (!card || card.attached) return { kind: 'done' }
   if (card.posted === undefined) {
-    // While the card waits in its lane, its files are retried. If it has been given up, so are they.
+    // Throw to retry while the card is still waiting in its lane. If we've given up on the card, give up on its files
+    // too.
     if ((await cards.listWaiting(laneOf(card))).includes(key)) throw new Error('the text of the card is not sent yet')
     return { kind: 'done' }
   }
@@ -224,7 +241,7 @@ async function deliverFiles(key: string, { attemptsStarted }: Job, options: Deli
   return { kind: 'done' }
 }
 
-/** Names the two failures of a sender that a plain retry would not fix. */
+/** Awaits a sender call. Returns the two errors that a plain retry wouldn't fix as results, and throws others. */
 async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T> } | SendFailure> {
   try {
     return { kind: 'done', value: await sending }
@@ -235,11 +252,15 @@ async function trySend<T>(sending: T): Promise<{ kind: 'done'; value: Awaited<T>
   }
 }
 
+/** Returns the card as it should be shown, with its hidden buttons and the `present` option applied. */
 async function presentCard(stored: StoredCard, { present }: DeliveryOptions): Promise<StoredCard> {
   const { message, hiddenActions } = stored
   const card = hiddenActions ? { ...stored, message: withHiddenActions(message, hiddenActions) } : stored
   return present ? { ...card, message: await present(card) } : card
 }
 
-/** A first post is never skipped, even if it shows progress: later cards would appear above it or outside its thread. */
+/**
+ * Returns whether sending this card would only update the progress in an existing message, so that it can be skipped. A
+ * first post never qualifies, because later cards would appear above it or outside its thread.
+ */
 export const isProgressEdit = (card: StoredCard): boolean => card.posted !== undefined && isTransientState(card)

@@ -1,14 +1,18 @@
 /**
- * The outbox. Any process stores a card in Redis with `BullOutbox.put`, and the process that is connected to the chat
- * sends it (delivery.ts). Only the newest state is kept: 10 %, 20 % and 30 % during a rate limit cause one edit.
+ * The outbox for chat cards. Any process can store a card in Redis with `BullOutbox.put`, and the process that is
+ * connected to the chat sends it (see delivery.ts). Only the latest state is kept, so updates to 10%, 20% and 30%
+ * during a rate limit result in a single edit.
  *
- *     card:KEY         hash: the signed content (`sealed`), and the fields of `StoredCard`, and `hidden:ID` for each
- *                      button that is no longer offered
- *     lane:LANE        sorted set: the unsent cards of one thread or pasted block, which must appear in order
- *     lanes:PLATFORM   set: the lanes with unsent cards, so that they are found again after a crash
- *     lanes-held       set: the lanes whose delivery is delayed because only progress waits in them
+ * Cards that must appear in order (those of one thread, or of one pasted block of commands) form a "lane". The Redis
+ * keys are:
  *
- * Each check and its write are one Lua script, so that a state that is stored during a delivery is not lost.
+ *     card:KEY         hash: the signed content (`sealed`), the fields of `StoredCard`, and `hidden:ID` for each
+ *                      hidden button
+ *     lane:LANE        sorted set: the lane's unsent cards, in order
+ *     lanes:PLATFORM   set: the lanes that have unsent cards, so that we can find them after a crash
+ *     lanes-held       set: the lanes whose delivery is delayed and that contain only progress updates
+ *
+ * Each check runs in the same Lua script as its write, so that a state stored during a delivery isn't lost.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { Card, Outbox, PutCondition } from '../../core/cards/outbox.ts'
@@ -20,38 +24,40 @@ import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 
-/** A card as it is stored: its newest state, and which version people see. */
+/** A card as stored in Redis: its latest state, plus how far its delivery has got. */
 export interface StoredCard extends Card {
-  /** Goes up with each new state. */
+  /** Incremented with each new state. */
   version: number
-  /** The version that was sent last, 0 if none was. */
+  /** The last version that was sent, or 0 if none has been. */
   sent: number
-  /** The platform's own id of the message, once it is posted. */
+  /** The chat platform's ID for the message. Undefined until the card has been posted. */
   posted?: string
-  /** Posting has begun. After a crash the message may exist although its id is not stored. */
+  /** Whether posting has started. After a crash, the message may exist even though its ID wasn't stored. */
   posting: boolean
-  /** Every attempt to post it has met a rate limit, so no message exists in spite of `posting`. */
+  /** Set if every attempt to post was rate-limited, so no message exists even though `posting` is true. */
   wasThrottled?: boolean
-  /** The message that could not be edited any more, and the version of the card at that time. */
+  /** An earlier message that could no longer be edited, and the card's version at that time. */
   replaced?: { posted: string; version: number } | undefined
-  /** Its files have been shown. */
+  /** Whether the delivery of the card's files has finished. */
   attached: boolean
-  /** The buttons that people no longer see. `message` keeps them, so that a click which is under way still works. */
+  /** Buttons that users no longer see. They stay in `message` so that a click that is already in flight still works. */
   hiddenActions?: ActionId[]
 }
 
 type PutResult = 'stored' | 'unchanged' | 'outdated'
 type ButtonVisibility = 'hidden' | 'offered'
 
-/** How long a card is kept after its last change, or after its `neededAtMs`. Buttons of older cards do nothing. */
+/** How long a card is kept after its last change or its `neededAtMs`. Once it expires, its buttons do nothing. */
 const keepForSeconds = 14 * 24 * 3600
-/** Files need the id of their card's message, which is usually stored by then. */
+/** How long to delay a file upload. It needs the ID of the card's message, which is usually stored by then. */
 const filesDelayMs = 250
-/** Attempts are practically unlimited, so that the newest state of each card is sent even after an outage of hours. */
+/** Retry practically forever, so that each card's latest state is sent even after an outage that lasts hours. */
 const jobOptions = { attempts: 100_000, backoff: { type: 'delivery' }, removeOnComplete: true, removeOnFail: true }
 
+/** Returns the ID of the card's lane, in the form `TARGET|KEY`. */
 export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) =>
   `${card.target}|${firstCardOfBlock(card.thread ?? card.key)}`
+/** Returns the platform prefix of a target or lane ID, such as `slack`. */
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
 export const deliveryQueue = (platform: string) => `deliver-${platform}`
 
@@ -66,12 +72,12 @@ export class BullOutbox implements Outbox {
     this.#installation = { redis, prefix }
   }
 
-  /** Returns false if a later state of the card is stored already. */
+  /** Stores a card and queues its delivery. Returns `false` if a later state of the card is already stored. */
   async put(card: Card, condition?: PutCondition): Promise<boolean> {
     const result = await this.#cards.put(card, condition)
     if (result === 'stored') {
       const jobId = await this.queueLane(laneOf(card))
-      // Queued, running and stale cards are transient. Any other, such as a result or a question, is urgent.
+      // Deliver results and questions without delay. Only the transient states (queued, running, stale) can wait.
       if (!isTransientState(card)) await this.resumeHeldLane(laneOf(card), jobId)
     }
     return result !== 'outdated'
@@ -95,24 +101,30 @@ export class BullOutbox implements Outbox {
     await this.queueLane(laneOf(card))
   }
 
-  /** At most one delivery of a lane runs, which keeps the order. One more waits, for states that the first has missed. */
+  /**
+   * Queues a delivery job for the lane and returns its ID. Only one job per lane runs at a time, which preserves the
+   * order. One more can wait behind it, to pick up states that the running job missed.
+   */
   async queueLane(lane: string): Promise<string> {
     const queue = this.#queue(platformOf(lane))
     const { id } = await queue.add('lane', { lane }, { deduplication: { id: lane, keepLastIfActive: true } })
     return id!
   }
 
-  /** Files have a delivery of their own, so that a failing upload does not hold up the lane. */
+  /** Queues the upload of a card's files as a separate job, so that a failing upload doesn't block the lane. */
   async queueFiles({ key, target }: Card): Promise<void> {
     const queue = this.#queue(platformOf(target))
     await queue.add('files', { filesOf: key }, { deduplication: { id: `files-${key}` }, delay: filesDelayMs })
   }
 
-  /** A result must not sit out a delay that was meant for progress. Any other delay, such as a backoff, stays. */
+  /**
+   * Ends a lane's delay early if it was only holding back progress updates, so that a result doesn't have to wait.
+   * Other delays, such as a retry backoff, are left alone.
+   */
   async resumeHeldLane(lane: string, jobId: string): Promise<void> {
     if ((await this.#cards.releaseHold(lane)) === 'not-held') return
     const job = await this.#queue(platformOf(lane)).getJob(jobId)
-    // Promoting fails if the delay has ended by itself meanwhile.
+    // `promote` fails if the delay has expired in the meantime, which is fine.
     await job?.promote().catch(() => {})
   }
 
@@ -128,9 +140,12 @@ export class BullOutbox implements Outbox {
 }
 
 /**
- * KEYS card lane lanes counter; ARGV key sealed order laneName seconds ifVersion actionIds. A lower `order` is a late
- * write, such as "running" after "done", and is dropped. A card that waits already keeps its position in the lane (NX).
- * A hidden button stays hidden only while each new state has it. `actionIds` has a space before and after each id.
+ * Stores a new state of a card and adds the card to its lane. A write with a lower `order` is late (such as "running"
+ * after "done") and is dropped. A card that is already in the lane keeps its position (`NX`). A hidden button stays
+ * hidden only as long as each new state includes it.
+ *
+ * KEYS: card, lane, lanes, counter. ARGV: key, sealed, order, laneName, seconds, ifVersion, actionIds (with a space
+ * before and after each ID).
  */
 const putScript = `
 local order = redis.call('HGET', KEYS[1], 'order')
@@ -152,9 +167,11 @@ redis.call('SADD', KEYS[3], ARGV[4])
 return {'stored', version}`
 
 /**
- * KEYS card lane lanes counter; ARGV key field mark laneName. An empty `mark` removes the field. A change makes a new
- * version of the card. It is queued only if there is a message to edit: a card that Slack could show only through a
- * response URL would appear a second time.
+ * Hides a button, or restores it if `mark` is empty. A change creates a new version of the card. The card is only
+ * queued if it has a message to edit, because a card that Slack could only show through a response URL would appear
+ * twice.
+ *
+ * KEYS: card, lane, lanes, counter. ARGV: key, field, mark, laneName.
  */
 const buttonScript = `
 if redis.call('HEXISTS', KEYS[1], 'sealed') == 0 then return end
@@ -165,12 +182,14 @@ if redis.call('HEXISTS', KEYS[1], 'posted') == 0 then return end
 redis.call('ZADD', KEYS[2], 'NX', redis.call('INCR', KEYS[4]), ARGV[1])
 redis.call('SADD', KEYS[3], ARGV[4])`
 
-/** KEYS card; ARGV seconds. Redis 6.2 has no EXPIRE that only extends. */
+/** Extends a card's TTL but never shortens it, which `EXPIRE` can't do in Redis 6.2. KEYS: card. ARGV: seconds. */
 const keepScript = `if redis.call('TTL', KEYS[1]) < tonumber(ARGV[1]) then redis.call('EXPIRE', KEYS[1], ARGV[1]) end`
 
 /**
- * KEYS card lane; ARGV key version posted. The card leaves its lane unless a newer state was stored meanwhile. A forged
- * version such as "01" never equals the number that was parsed from it, so its card leaves too, or it would be sent forever.
+ * Marks a version as sent and removes the card from its lane, unless a newer state was stored in the meantime. A card
+ * with a forged version such as "01" is removed too. It would never equal the parsed number, so we'd resend it forever.
+ *
+ * KEYS: card, lane. ARGV: key, version, posted.
  */
 const sentScript = `
 redis.call('HSET', KEYS[1], 'sent', ARGV[2], 'posted', ARGV[3])
@@ -179,13 +198,16 @@ local version = redis.call('HGET', KEYS[1], 'version') or ''
 local isForged = #version > 15 or not string.match(version, '^[1-9]%d*$')
 if version == ARGV[2] or isForged then redis.call('ZREM', KEYS[2], ARGV[1]) end`
 
-/** KEYS card lane; ARGV key sealed. Removes a card that cannot be read, unless a new state was stored meanwhile. */
+/** Deletes an unreadable card, unless a new state was stored in the meantime. KEYS: card, lane. ARGV: key, sealed. */
 const dropScript = `
 if (redis.call('HGET', KEYS[1], 'sealed') or '') ~= ARGV[2] then return 0 end
 redis.call('DEL', KEYS[1])
 return redis.call('ZREM', KEYS[2], ARGV[1])`
 
-/** Cards are signed, so that somebody who can write to Redis cannot show people another text above a button. */
+/**
+ * Reads and writes cards and lanes in Redis. Cards are signed, so that someone with write access to Redis can't change
+ * the text that users see above a button.
+ */
 export class CardStore {
   readonly #redis: Redis
   readonly #prefix: string
@@ -197,7 +219,7 @@ export class CardStore {
     this.#redis = redis
     this.#prefix = prefix
     this.#recordCrypto = recordCrypto
-    // The monitor compares the versions that this process wrote with those in Redis, to notice lost writes.
+    // Register with the monitor, which detects lost writes by comparing the versions we wrote with those in Redis.
     this.#track = recordCrypto.monitor.register('card', (key) => this.#readRevision(key))
   }
 
@@ -206,18 +228,20 @@ export class CardStore {
   #heldLanesKey = () => `${this.#prefix}:lanes-held`
   #lanesKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
 
-  /** Lists the keys that a script needs to store a version of the card and queue it in its lane. */
+  /** Returns the Redis keys that a script needs to store a version of the card and queue it in its lane. */
   #listScriptKeys(card: Card): string[] {
     const lanesKey = this.#lanesKey(platformOf(card.target))
     return [this.#cardKey(card.key), this.#laneKey(laneOf(card)), lanesKey, `${this.#prefix}:lane-counter`]
   }
 
   async put(card: Card & Pick<StoredCard, 'hiddenActions'>, { ifVersion }: PutCondition = {}): Promise<PutResult> {
-    // Callers often put a changed copy of a stored card. Its hidden buttons have fields of their own.
+    // Leave out `hiddenActions`, which is stored in separate fields. Callers often pass a modified copy of a stored
+    // card.
     const { key, order, neededAtMs = 0, hiddenActions: _hiddenActions, ...content } = card
     const lane = laneOf(card)
 
-    // The card of a change that is scheduled for next month must last until then, and so must the head of its thread.
+    // Keep the card until it is needed, such as for a change scheduled for next month. Do the same for its thread's
+    // root.
     const waitSeconds = Math.max(0, Math.ceil((neededAtMs - Date.now()) / 1000))
     const keepSeconds = keepForSeconds + waitSeconds
     if (waitSeconds > 0 && card.thread !== undefined) {
@@ -248,7 +272,7 @@ export class CardStore {
     return hasText ? { revision: Number(version) } : undefined
   }
 
-  /** Undefined for a card that is not stored, or that this installation has not signed. */
+  /** Returns the stored card, or `undefined` if it doesn't exist or wasn't signed by this installation. */
   async get(key: string): Promise<StoredCard | undefined> {
     const hash = await this.#redis.hgetall(this.#cardKey(key))
     const content = this.#recordCrypto.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
@@ -274,7 +298,7 @@ export class CardStore {
     return card
   }
 
-  /** The card that has waited longest in this lane, after the first `skipped` ones. */
+  /** Returns the key of the first card in the lane, after skipping `skipped` cards. */
   async first(lane: string, skipped = 0): Promise<string | undefined> {
     return (await this.#redis.zrange(this.#laneKey(lane), String(skipped), String(skipped)))[0]
   }
@@ -283,6 +307,7 @@ export class CardStore {
     return this.#redis.zrange(this.#laneKey(lane), '0', '-1')
   }
 
+  /** Marks a lane as delayed with only progress updates waiting. See `BullOutbox.resumeHeldLane`. */
   async hold(lane: string): Promise<void> {
     await this.#redis.sadd(this.#heldLanesKey(), lane)
   }
@@ -300,7 +325,7 @@ export class CardStore {
     await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platformOf(lane)), lane)
   }
 
-  /** Called before a post, so that after a crash the sender searches for the message instead of posting a second one. */
+  /** Marks a post as started, so that after a crash the sender searches for the message instead of posting twice. */
   async markPosting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
     await this.#redis.hset(this.#cardKey(key), 'posting', state)
   }
@@ -309,7 +334,7 @@ export class CardStore {
     await this.#redis.hset(this.#cardKey(key), 'attached', '1')
   }
 
-  /** Gives up the message of a card, so that the card is posted again with its files. */
+  /** Abandons the card's current message, so that the card and its files are posted again. */
   async replaceMessage({ key, version }: StoredCard, posted: string): Promise<void> {
     await this.#redis
       .multi()
@@ -318,7 +343,10 @@ export class CardStore {
       .exec()
   }
 
-  /** Posts and edits by this process. delivery-monitor.ts calls a chat stuck if this stands still while a card is overdue. */
+  /**
+   * Returns how many posts and edits this process has sent. delivery-monitor.ts considers a chat stuck if this number
+   * stops growing while a card is overdue.
+   */
   countSent(platform: string): number {
     return this.#sentCounts.get(platform) ?? 0
   }
@@ -332,7 +360,7 @@ export class CardStore {
     await this.#redis.eval(sentScript, keys.length, ...keys, ...args)
   }
 
-  /** Puts a card back at the front of its lane, when it has left the lane and its newest state may not have been shown. */
+  /** Puts a card back at the front of its lane, for when its latest state may not have been shown. */
   async requeue(lane: string, key: string): Promise<void> {
     await this.#redis
       .multi()
@@ -341,7 +369,10 @@ export class CardStore {
       .exec()
   }
 
-  /** Removes a card that `get` cannot read. `readable`: a valid state was stored meanwhile, and stays. */
+  /**
+   * Removes a card that `get` couldn't read, and returns why it was unreadable. If a valid state has been stored in the
+   * meantime, keeps the card and returns `readable`.
+   */
   async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
     const sealed = (await this.#redis.hget(this.#cardKey(key), 'sealed')) ?? ''
     if (this.#recordCrypto.unwrap('card', key, sealed)) return 'readable'

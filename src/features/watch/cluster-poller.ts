@@ -1,12 +1,13 @@
 /**
- * Takes a snapshot of a Proxmox cluster for the watcher, with a number of requests that does not grow with the guests.
+ * Takes a snapshot of a Proxmox cluster for the watcher. The number of requests doesn't grow with the number of guests.
  *
- * 1. Ask one node for the cluster's members and the status of high availability (HA).
- * 2. Confirm bad news with another node, because each reports only its own view. If pve1 is cut off from pve2 and pve3,
- *    it says that both are offline and that quorum (the majority of votes) is lost. A node with quorum overrules it.
- * 3. Add what `BackgroundPoller` has read since the last poll, such as guests and tasks.
+ * 1. Query one node for the cluster's members and the HA status.
+ * 2. Confirm bad news with a second node (a "witness"), because each node only reports its own view. If pve1 is cut off
+ *    from pve2 and pve3, it reports that both are offline and that quorum is lost. A node that has quorum overrules it.
+ * 3. Add whatever `BackgroundPoller` has fetched since the last poll, such as guests and tasks.
  *
- * A failed request does not throw: its part is missing from the snapshot. Nothing is stored, so a crash repeats only reads.
+ * A failed request doesn't throw, but leaves its part out of the snapshot. Nothing is stored here, so a crash only
+ * causes reads to be repeated.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors/errors.ts'
@@ -33,26 +34,27 @@ export class ClusterPoller {
     this.#background = new BackgroundPoller(options)
   }
 
-  /** @param state what was known before, to recognise bad news that another node must confirm */
+  /** Takes a snapshot. `state` is what we knew before, used to recognize bad news that needs confirming. */
   async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
     const first = await this.#askNode(time, {})
-    // Bad news is lost quorum, half of the nodes lost at once, or an answer from a node outside the cluster.
+    // Double-check if quorum is lost, half of the nodes went offline together, or the node isn't a cluster member.
     const snapshot = needsSecondWitness(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
 
     const isCurrent = isQuorate(snapshot) && !isAnswerFromNonMember(state, snapshot)
     if (isCurrent) return this.#background.poll(snapshot, state)
 
-    // Without quorum a node's lists are stale, so none is requested. Earlier answers would be stale after the outage.
+    // Skip the background requests, because a node without quorum has stale lists. Also discard earlier responses,
+    // which would be stale by the end of the outage.
     this.#background.discardAnswers()
     return snapshot
   }
 
-  /** Requests all parts at once. The client picks the node, and takes one in `options.avoid` only as a last resort. */
+  /** Requests all parts in parallel. The client picks the node, using one in `options.avoid` as a last resort. */
   async #askNode(time: PollTime, options: CallOptions): Promise<ClusterSnapshot> {
     const snapshot: ClusterSnapshot = { ...time }
     const outcomes = await Promise.all(parts.map((part) => this.#addPart(snapshot, part, options)))
 
-    // The client fails over when a node is down. An answer that cannot be parsed is retried here, once, on another node.
+    // Retry unparsable responses once, preferably on another node. The client already fails over if a node is down.
     const unparsable = parts.filter((_, index) => outcomes[index] === 'unparsable')
     const node = answeredBy(snapshot)
     const retryOptions = node === undefined ? options : { ...options, avoid: [node] }
@@ -76,7 +78,10 @@ export class ClusterPoller {
     }
   }
 
-  /** Returns the answer to believe. With two `witnesses` a loss of quorum is reported at once, with one a poll later. */
+  /**
+   * Queries a second node and returns the snapshot to trust. With two `witnesses`, a loss of quorum is reported
+   * immediately. With only one, it is reported a poll later.
+   */
   async #confirmWithOtherNode(
     first: ClusterSnapshot,
     state: WatchState | undefined,
@@ -87,11 +92,11 @@ export class ClusterPoller {
 
     const second = await this.#askNode(time, { avoid: [firstNode] })
     const secondNode = answeredBy(second)
-    const hasOtherAnswered = secondNode !== undefined && secondNode !== firstNode
-    if (!hasOtherAnswered) return { ...first, witnesses: [firstNode] }
+    const hasOtherNodeAnswered = secondNode !== undefined && secondNode !== firstNode
+    if (!hasOtherNodeAnswered) return { ...first, witnesses: [firstNode] }
 
     const witnesses = [firstNode, secondNode]
-    // A node outside the cluster is not listed as a witness, because it cannot confirm a loss of quorum.
+    // Don't list a node outside the cluster as a witness, because it can't confirm a loss of quorum.
     switch (compareWitnesses(first, second, state)) {
       case 'only-first-is-member':
         return { ...first, witnesses: [firstNode] }
@@ -106,7 +111,10 @@ export class ClusterPoller {
     }
   }
 
-  /** Two of five nodes can be cut off while the other three have quorum. Asks nodes that no minority sees, one by one. */
+  /**
+   * Looks for a node that has quorum, by querying nodes that none of the `minorities` can see, one at a time. For
+   * example, two of five nodes can be cut off while the other three have quorum. Returns `undefined` if it finds none.
+   */
   async #findMajority(minorities: readonly ClusterSnapshot[], time: PollTime): Promise<ClusterSnapshot | undefined> {
     const members = minorities.flatMap(({ status }) => status?.members ?? [])
     const minorityNodes = [...new Set(listUpNodes(members))]
@@ -123,18 +131,23 @@ export class ClusterPoller {
   }
 }
 
+/** Decides which of two nodes' snapshots to trust, based on cluster membership and quorum. */
 export function compareWitnesses(first: ClusterSnapshot, second: ClusterSnapshot, state: WatchState | undefined) {
-  // Membership comes first: a node that has left the cluster stands alone, and so counts as having quorum.
+  // Check membership first, because a node that has left the cluster is standalone and therefore counts as having
+  // quorum.
   const isFirstMember = !isAnswerFromNonMember(state, first)
   const isSecondMember = !isAnswerFromNonMember(state, second)
   if (isFirstMember !== isSecondMember) return isFirstMember ? 'only-first-is-member' : 'only-second-is-member'
 
-  // If both claim quorum, the second wins: the first may be cut off and not have noticed yet.
+  // If both claim quorum, prefer the second. The first may be cut off and not have noticed yet.
   if (isQuorate(second)) return 'second-has-quorum'
   return isQuorate(first) ? 'first-has-quorum' : 'neither-has-quorum'
 }
 
-/** Lets the alert name a revoked token or a changed certificate, which would otherwise look like a cluster that is down. */
+/**
+ * Returns the cause if the error is a rejected token or an untrusted certificate, so that the alert can name it.
+ * Otherwise a revoked token or a changed certificate would look like a cluster that is down.
+ */
 function findRefusal(error: unknown): ClusterSnapshot['refusal'] {
   if (error instanceof PveError && error.status === 401) return 'token-refused'
   if (error instanceof PveError && error.status === 403) return 'token-forbidden'

@@ -1,13 +1,15 @@
 /**
- * The loop that watches one Proxmox cluster. Every worker process runs it, but only the holder of a lease in Redis
- * polls. When the holder dies, its lease expires and another process continues from the stored state.
+ * The loop that watches one Proxmox cluster for changes. Every worker process runs it, but only the one that holds a
+ * lease in Redis polls. If that process dies, its lease expires and another continues from the stored state.
  *
  * Each round acquires or renews the lease, takes a snapshot of the cluster, compares it with the stored state, and
- * appends the differences to the event log, from which incidents are made. It is no repeating BullMQ job, because a
- * poll needs the connections and the state of the previous one, and a crashed watcher must be replaced within seconds.
+ * appends the differences to the event log, from which incidents are built. We don't use a repeating BullMQ job,
+ * because a poll needs the previous poll's connections and state, and a crashed watcher must be replaced within
+ * seconds.
  *
- * State and events are stored atomically. If a process sees pve2 go offline and dies before `append`, its successor
- * still has pve2 as online and reports the loss itself. After `append`, the successor reports nothing.
+ * The state and the events are stored atomically. For example, if a process sees pve2 go offline and dies before
+ * `append`, its successor still has pve2 as online and reports the failure itself. If it dies after `append`, the
+ * successor doesn't report it again.
  */
 import { pause } from '../../core/pause.ts'
 import type { Supervise } from '../../engine/loops/loops.ts'
@@ -28,22 +30,22 @@ interface WatcherOptions {
   clock: Clock
   poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
   compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
-  /** Tells people of a period in which no watcher ran. Unset in the lab, whose cluster stands still meanwhile. */
+  /** Reports a period in which no watcher ran. Omitted in the lab, whose simulated cluster pauses in the meantime. */
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
-  /** Logs that the state in Redis has an invalid signature. The watcher goes on with a new state. */
+  /** Called to log that the state in Redis has an invalid signature. The watcher continues with a fresh state. */
   onForged(): void
 }
 
-/** After a crash of the watcher, another process takes over within this time. */
+/** How long the lease lasts without renewal. After a crash, another process can take over after this time. */
 const leaseMs = 10_000
-/** How often the holder renews the lease during a poll, and how often the other processes try to get it. */
+/** How often the holder renews the lease during a poll, and how often the other processes try to acquire it. */
 const leaseRetryMs = leaseMs / 3
-/** The rate limit for polls, however many webhooks wake the watcher. */
+/** The minimum time between polls, however many webhooks wake the watcher. */
 const minPollIntervalMs = 1_000
-/** A restart or a takeover delays a poll by less than this, and is not worth a message. */
+/** How late a poll must be before we report the gap. A restart or takeover is shorter and not worth a message. */
 const unwatchedAfterMs = 3 * 60_000
 
-/** What this process caches from Redis for as long as it holds the same lease. */
+/** The data that this process caches from Redis for as long as it holds the same lease. */
 interface Session {
   lease: Lease
   stored: StoredState<WatchState>
@@ -54,7 +56,7 @@ export class Watcher {
   readonly #options: WatcherOptions
   readonly #pollClock: PollClock
   readonly #stop = new AbortController()
-  /** Aborted to end the sleep after the current round. */
+  /** Aborting this ends the sleep that follows the current round. */
   #wake = new AbortController()
   #loop: Promise<void> | undefined
   #session: Session | undefined
@@ -69,7 +71,7 @@ export class Watcher {
     return this
   }
 
-  /** Finishes the current poll, then releases the lease so that a successor need not wait for its expiry. */
+  /** Finishes the current poll, then releases the lease so that a successor doesn't have to wait for its expiry. */
   async stop(): Promise<void> {
     this.#stop.abort()
     this.#wake.abort()
@@ -82,44 +84,47 @@ export class Watcher {
 
   async #runLoop(supervise: Supervise): Promise<void> {
     const { clock, log, pollMs } = this.#options
-    // A webhook from Proxmox wakes the watcher, which then polls before its regular time.
+    // Poll early when a webhook arrives from Proxmox.
     const unsubscribe = log.onWake(() => this.#wake.abort())
 
     while (!this.#stop.signal.aborted) {
-      // Replaced before the poll and not after it: a webhook that arrives during the poll must skip the sleep too.
+      // Replace the controller before polling, so that a webhook that arrives during the poll also skips the next
+      // sleep.
       this.#wake = new AbortController()
       const startedAt = clock.steady()
       let intervalMs = pollMs
-      // `supervise` never rejects: a round that throws, as when Redis is down, does not end the loop.
+      // `supervise` never rejects, so the loop continues if a round throws, such as when Redis is down.
       await supervise(async () => {
         if ((await this.pollOnce()) === 'standby') intervalMs = leaseRetryMs
       })
 
       const remainingMs = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))
+      // Sleep until the next poll is due or a webhook wakes us, then wait out the rest of the minimum interval.
       await pause(remainingMs(intervalMs), this.#wake.signal)
       await pause(remainingMs(Math.min(minPollIntervalMs, pollMs)), this.#stop.signal)
     }
     unsubscribe()
   }
 
-  /** One round. The result is `standby` while another process holds the lease. */
+  /** Runs one round. Returns `standby` without polling if another process holds the lease. */
   async pollOnce(): Promise<'polled' | 'standby'> {
     const { log, holder } = this.#options
     const lease = await log.acquireLease(holder, leaseMs)
     if (!lease) {
       this.#session = undefined
-      // Follow the holder's polls, to know at a takeover how long the cluster has gone unwatched.
+      // Track the holder's polls, so that if we take over we know how long the cluster has gone unwatched.
       this.#pollClock.trackStoredPoll(await log.lastPolledAt())
       return 'standby'
     }
 
-    // With a new token, another process may have held the lease in between, so the cached state is stale.
+    // Reload the state if the lease token has changed, because another process may have held the lease in between.
     if (this.#session?.lease.token !== lease.token) this.#session = await this.#loadSession(lease)
 
-    // A poll of nodes that time out can outlast the lease. A failed renewal is safe: Redis then rejects the writes.
+    // Keep renewing the lease, since a poll can outlast it if nodes time out. Ignoring a failed renewal is safe,
+    // because Redis rejects our writes once the lease is lost.
     const renewal = setInterval(() => void log.acquireLease(holder, leaseMs).catch(() => {}), leaseRetryMs)
     try {
-      // After a conflict, Redis has a newer state or another holder, so the next round must load the state again.
+      // A conflict means that Redis has a newer state or another holder, so make the next round reload the state.
       if ((await this.#pollAndStore(this.#session)) === 'conflict') this.#session = undefined
       return 'polled'
     } finally {
@@ -132,7 +137,8 @@ export class Watcher {
     const [stored, lastPoll] = await Promise.all([log.loadState(), log.lastPoll()])
     if (stored.isForged) onForged()
 
-    // Timeouts run on the total time watched. A poll without changes stores no state, so its total can be the newer one.
+    // Resume the total time watched, on which timeouts are based. The last poll's total can be newer than the state's,
+    // because a poll without changes doesn't store the state.
     const watchedMs = stored.state ? Math.max(stored.state.watchedMs, lastPoll?.watchedMs ?? 0) : 0
     this.#pollClock.trackStoredPoll(lastPoll?.at)
     this.#pollClock.resume(watchedMs, pollMs)
@@ -145,18 +151,18 @@ export class Watcher {
     const steadyAt = clock.steady()
     const time = this.#pollClock.measure(steadyAt)
     const { at, watchedMs, gapMs } = time
-    // With this flag, `compare` sets `state.unwatched` and looks for what has restarted during the gap.
+    // After a long gap, tell `compare` to set `state.unwatched` and look for anything that restarted in the meantime.
     if (onUnwatched && gapMs > pollMs + unwatchedAfterMs) time.followsUnwatchedTime = true
 
     const snapshot = await poll(stored.state, time)
     const { state, events, view } = compare(stored.state, snapshot, stored.lastCursor)
 
-    // A running drill reads this snapshot instead of sending the same requests.
+    // Share the snapshot with any running drill, so that the drill doesn't have to send the same requests.
     await log.shareSnapshotIfWanted(snapshot)
-    // This comes before `append`, so that a crash repeats the report instead of losing it.
+    // Report the gap before `append`, so that a crash repeats the report instead of losing it.
     if (state.unwatched && state.unwatched !== stored.state?.unwatched) await onUnwatched?.(state.unwatched)
 
-    // `compare` returns the same object if nothing changed, which saves writing a large state with every poll.
+    // Skip writing the large state if nothing changed, in which case `compare` returns the same object.
     if (state !== stored.state || events.length > 0) {
       const datedEvents = events.map((event) => ({ ...event, seenAt: at }))
       const appended = await log.append(lease, stored, state, datedEvents)
@@ -164,13 +170,15 @@ export class Watcher {
       session.stored = appended
     }
 
-    // Commands need these two, because Proxmox may list a lost storage as available, and a failed node's template as a guest.
+    // Record these for commands, because Proxmox may list a lost storage as available, and a failed node's template as
+    // a regular guest.
     const lostStorages = listStaleStorages(state)
     const templateVmids = listTemplateVmids(snapshot, session.templateVmids)
     session.templateVmids = templateVmids
-    // Even a poll without changes is recorded, or open incidents would take the watcher for stopped and turn stale.
+    // Record every poll, even without changes. Otherwise open incidents would assume the watcher has stopped and go
+    // stale.
     const result = await log.recordPoll(lease, { at, watchedMs, view, lostStorages, templateVmids })
-    // A poll that was not stored has told nobody anything, so its time counts as unwatched.
+    // Only count the poll if it was stored. Otherwise nobody learned anything from it, so its time counts as unwatched.
     if (result === 'stored') this.#pollClock.recordOwnPoll(at, steadyAt)
     return result
   }
