@@ -1,12 +1,17 @@
 /**
- * Plans `cluster join`, and changes nothing itself. In Proxmox the new host performs the join: it logs in on a member with
- * root's password, and its own users, tokens and storages are replaced by the cluster's. It needs an address for each
- * corosync link (a network over which the nodes vote). There are three cases:
+ * The `cluster join` command, which plans adding a host to the cluster. It only reads; a worker makes the change.
  *
- * - A member already: nothing to do, unless its join failed halfway and left it without a certificate.
- * - A host that quorum.yaml lists: the worker cluster-join joins it.
- * - A typed address: the worker cluster-join-address joins it. It could be anybody's machine and receives root's password,
- *   so the plan shows the fingerprint of its certificate and needs an approval.
+ * In Proxmox, the new host performs the join. It logs in to an existing member with root's password, and its own users,
+ * tokens and storages are replaced with the cluster's. It also needs an address on each corosync link (a network that
+ * the nodes vote over).
+ *
+ * There are three cases:
+ *
+ * - The host is already a member. There is nothing to do, unless its join failed halfway and left it without a
+ *   certificate.
+ * - The host is listed in quorum.yaml. The `cluster-join` worker joins it.
+ * - The user typed an address. The `cluster-join-address` worker joins it. That could be anyone's machine, and it will
+ *   receive root's password, so the plan shows its certificate fingerprint and requires an approval.
  */
 import { z } from 'zod'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
@@ -50,7 +55,7 @@ const argsSchema = z.object({
   fingerprint: arg.text({ longest: 95 }).optional(),
 })
 
-/** An address for each corosync link, as far as it is known. */
+/** The host's address on each corosync link. An entry is `undefined` if that address isn't known yet. */
 type LinkAddresses = readonly (string | undefined)[]
 
 const text = defineTexts({
@@ -154,14 +159,15 @@ export default defineCommand({
   aliases: { es: ['unir'] },
   role: 'admin',
   risk: 'endangers',
-  // Commands that depend on the members or on this host wait for the join, and so does a second join.
+  // Make other joins, and commands that depend on the member list or on this host, wait until this join has finished.
   subjects: { changes: [members, 'member:{host}', 'guests-on:{host}'] },
-  // Only the help reads this. The approval is enforced by `approval` in `planJoinByAddress`.
+  // This is only shown in the help. The approval itself is enforced by `approval` in `planJoinByAddress`.
   somePlansNeed: ['approval'],
-  // The job may ask for a password, so it cannot be scheduled with `at:`.
+  // The job may prompt the user for a password, so it can't be scheduled with `at:`.
   needsPerson: true,
   permissions: [readPermissions.cluster, readPermissions.nodes],
-  // The privileges that a command needs are derived from the workers in its examples, and no example here plans a job.
+  // A command's required privileges are normally derived from the workers that its examples use. None of the examples
+  // below plans a job, so we list the workers explicitly.
   workers: [clusterJoin, clusterJoinAddress],
   args: argsSchema,
   positionals: ['host'],
@@ -185,7 +191,7 @@ export default defineCommand({
       en: '{node}, part, ready, both, become, pending, back, go, next, out, start',
       es: 'parte, forme, entre, dentro, sea, sean, formen',
     },
-    // Corosync takes one new member at a time, so "join all nodes" becomes a command for each host.
+    // Corosync accepts one new member at a time, so turn a request such as "join all nodes" into one command per host.
     settle(values, { inventory }) {
       const unjoined = inventory.listed?.host ?? []
       const meansAll = values.host === 'all' || (values.host === undefined && unjoined.length === 1)
@@ -205,7 +211,7 @@ export default defineCommand({
     const isAddress = !findConfiguredHost(context, host) && !isNodeName(host)
     if (isAddress) return planJoinByAddress(context)
 
-    // `avoid` asks the host last: until it has joined, it would describe itself and not the cluster.
+    // Query the other nodes first. Until the host has joined, it would describe itself instead of the cluster.
     const viaOtherNodes = { signal, avoid: [host] }
     const membership = await readMembership(proxmox, host, viaOtherNodes)
     if (!isMember(membership)) return planJoinByName(context, host, viaOtherNodes)
@@ -218,11 +224,13 @@ export default defineCommand({
 
 const findConfiguredHost = ({ services }: Context, host: string) => services.hosts.find(({ name }) => name === host)
 
+/** Plans the join of a host that is listed in quorum.yaml. Throws a `UserError` if the host isn't listed there. */
 async function planJoinByName(context: Context, host: string, viaOtherNodes: CallOptions): Promise<Plan> {
   const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
   const { fingerprint, ...joinOptions } = args
 
-  // This hook exists only with several clusters, where a name may fit two machines and root could log in on the wrong one.
+  // Reject a name that could refer to two machines, or the job might log in as root on the wrong one. This hook is only
+  // defined when there are several clusters.
   services.refuseAmbiguousHost?.(host, 'new-host')
   const configuredHost = findConfiguredHost(context, host)
   if (!configuredHost) {
@@ -238,26 +246,31 @@ async function planJoinByName(context: Context, host: string, viaOtherNodes: Cal
   ])
   const typedLinks = linkNames.map((name) => args[name])
   services.refuseAmbiguousHost?.(target.member, 'member')
-  // These throw, so that nobody confirms a join that must fail, such as without quorum or with a taken link address.
+  // Throw now if the join is bound to fail, so that the user isn't asked to confirm it. For example, the cluster may
+  // have no quorum, or a link address may be taken.
   refuseUnfitCluster(target)
   refuseUnfitLinks(host, target, typedLinks)
 
-  // A host that corosync lists already may be a member that is only offline, which needs no new addresses.
+  // Don't inspect the network of a host that corosync already lists. It may just be an offline member, which needs no
+  // new addresses.
   const isInCorosync = target.members.includes(host)
   const measurements = isInCorosync ? undefined : await services.measureHosts(cluster, [host], signal)
   const addresses = planAddresses(host, target, typedLinks, measurements)
 
   const { plan, summary } = describeJoin(context, { host, target, info, addresses })
-  const reassurance = translate('looks', { host, member: target.member })
+  const precheckNotice = translate('looks', { host, member: target.member })
   const planned = planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
     fields: [asDetail({ name: translate('endpoint'), value: configuredHost.endpoint }), ...plan.fields],
-    warnings: [reassurance, ...plan.warnings, ...qdeviceWarnings],
+    warnings: [precheckNotice, ...plan.warnings, ...qdeviceWarnings],
   })
-  return withSummary(planned, { ...summary, replacedWarnings: [reassurance] })
+  return withSummary(planned, { ...summary, replacedWarnings: [precheckNotice] })
 }
 
-/** The address and the fingerprint are in the payload, so the agreement holds only for this certificate. */
+/**
+ * Plans the join of a host that the user specified by address. The address and the certificate fingerprint go into the
+ * job's payload, so a confirmation or approval is only valid for that certificate.
+ */
 async function planJoinByAddress(context: Context): Promise<Plan> {
   const { args, translate } = context
   const { fingerprint, ...joinOptions } = args
@@ -270,7 +283,7 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
 
   const { plan, summary, memberFingerprint } = describeJoin(context, { host, target, info, addresses })
   const values = { host, member: target.member }
-  // The member's own fingerprint is left out, so that nobody compares the wrong one.
+  // Omit the existing member's fingerprint, so that the user can't compare the wrong one.
   const otherFields = plan.fields.filter((field) => field !== memberFingerprint)
 
   const planned = planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
@@ -282,16 +295,19 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
   return withSummary(planned, summary)
 }
 
-/** Proxmox's manual demands that a QDevice is removed before a join, but its API does not check that. */
+/**
+ * Returns a warning if the cluster has a QDevice. The Proxmox manual says that it must be removed before a join, but
+ * the API doesn't check for it.
+ */
 async function warnOfQdevice({ proxmox, translate }: Context, options: CallOptions): Promise<string[]> {
   const { qdevice } = await readVoters(proxmox, options)
   return qdevice ? [translate('qdevice')] : []
 }
 
-/** The host already has a vote but no certificate, so the job only creates the certificate. */
+/** Plans the repair of a member that has a vote but no certificate. The job only has to create the certificate. */
 async function planRepair(context: Context, host: string, { cluster, by: member }: NodeMembership): Promise<Plan> {
   const { proxmox, translate, services } = context
-  // A join that is still running has no certificate yet either, and needs no repair.
+  // Throw if the join is still in progress. The certificate is missing then too, but nothing needs repairing.
   await refuseIfStillJoining(host, proxmox, services.work)
   // The repair restarts pveproxy as root, which needs the host's address and password from quorum.yaml.
   if (!findConfiguredHost(context, host)) throw new UserError('join-without-certificate', { host, cluster })
@@ -315,7 +331,12 @@ interface Join {
   addresses: LinkAddresses
 }
 
-/** What both kinds of join show. People read the summary in place of its `replacedFields`. `--explain` shows `explain`. */
+/**
+ * Builds the parts of the plan that joining by name and joining by address have in common.
+ *
+ * Users see the summary's `sentences` instead of its `replacedFields`. `explain` holds the equivalent manual steps,
+ * which are shown for `--explain`.
+ */
 function describeJoin({ args, translate }: Context, { host, target, info, addresses }: Join) {
   const { name: cluster, member, members } = target
   const memberInfo = info?.members.find(({ name }) => name === member)
@@ -329,7 +350,7 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
 
   const warnings: string[] = []
   if (!args.lose) warnings.push(translate('loses', { host }))
-  // A lone node loses quorum from the moment that corosync expects a second vote until that vote arrives.
+  // A single-node cluster has no quorum between the moment corosync starts expecting a second vote and its arrival.
   if (members.length === 1) warnings.push(translate('readOnly', { host }))
 
   const memberAddress = memberInfo?.address ?? memberInfo?.links[0] ?? ''
@@ -350,16 +371,19 @@ function describeJoin({ args, translate }: Context, { host, target, info, addres
       shell: [`pvecm add ${memberInfo?.address ?? member}${linkFlags} --fingerprint ${fingerprint}   # ${host}`],
       clicks: [translate('clickInfo', { member }), translate('clickJoin', { host })],
     },
-    // A confirmation holds while `state` is unchanged. With the members in it, each join would void those queued behind it.
+    // A confirmation stays valid as long as `state` doesn't change. Leave the member list out, or each join would
+    // invalidate the confirmations of the joins queued behind it.
     state: { cluster },
   }
   return { plan, summary: { sentences, replacedFields: [joinsThrough, memberFingerprint, nodes] }, memberFingerprint }
 }
 
 /**
- * Chooses the host's address for each link of the cluster. Its interfaces are measured only if a worker process has its
- * root password. Otherwise the plan shows just the typed addresses, and the job chooses the others.
- * @throws UserError if the host's certificate is not the trusted one, or if it has no address that fits a link
+ * Chooses the host's address for each of the cluster's corosync links.
+ *
+ * `measurements` only includes the host's network interfaces if a worker process has its root password. Without them,
+ * we return just the addresses that the user typed, and the job chooses the rest.
+ * @throws UserError if the host's certificate isn't the trusted one, or if the host has no suitable address for a link
  */
 function planAddresses(
   host: string,
@@ -371,7 +395,8 @@ function planAddresses(
   const facts = measuredHosts?.find(({ name }) => name === host)
   if (facts?.standalone === 'other-certificate') throw new UserError('root-untrusted', { node: host })
 
-  // Only IPv4 addresses are measured, so a valid IPv6 address or host name would be refused. The job checks those.
+  // The measurements only contain IPv4 addresses, so `chooseLinks` would reject a valid IPv6 address or host name.
+  // Leave those for the job to check.
   const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)
   const isComparable = typedLinks.every(isIpv4) && target.links.every(({ address }) => isIpv4(address))
   if (!facts?.interfaces || !isComparable) return target.links.map(({ number }, index) => typedLinks[number ?? index])

@@ -1,9 +1,10 @@
 /**
- * Breaks a node on purpose, measures how its guests recover, and puts everything back.
+ * The `drill run` command, which deliberately takes a node down, measures how its guests recover, and then restores
+ * everything.
  *
- * The plan predicts where high availability (HA) will restart each guest, and is refused if one of the drill's checks
- * fails; `drill plan` shows them all. Another person must approve it. workers/drills/drill.ts causes the fault, and
- * compares what happens with the prediction.
+ * The plan predicts where HA will restart each guest. The command is rejected if any of the drill's preflight checks
+ * fails (`drill plan` lists them all), and a second user must approve it. The worker in workers/drills/drill.ts then
+ * causes the fault and compares the result with the prediction.
  */
 
 import { z } from 'zod'
@@ -30,16 +31,16 @@ export default defineCommand({
   aliases: { es: ['ejecutar'] },
   role: 'operator',
   risk: 'endangers',
-  // HA may restart guests anywhere, so the line waits for earlier work in the whole cluster. Its job holds back only
-  // what would spoil it: see `drilled` in the plan.
+  // HA may restart guests on any node, so wait for earlier work anywhere in the cluster. The job itself only blocks
+  // later work that would interfere with the drill (see `drilled` in the plan).
   subjects: { changes: wholeNode.changes, uses: [everything] },
-  // The job starts only with as many approvals as quorum.yaml sets for drills, one by default.
+  // The job only starts once it has the number of approvals that quorum.yaml requires for drills (one by default).
   approval: 'drill',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),
   positionals: ['node'],
   mainArguments: ['kind', 'accept'],
-  // The form asks for `storage` with `kind:storage`, and hides that field for the other kinds.
+  // Make the form require `storage` for `kind:storage`, and hide that field for the other kinds.
   dependentArguments: requiredArguments,
   text: {
     en: {
@@ -138,12 +139,12 @@ export default defineCommand({
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
 
-    // `planTypedDrill` returns failed checks without throwing, since `drill plan` lists them. Only a run is refused.
+    // `planTypedDrill` doesn't throw on failed checks, because `drill plan` has to list them. We reject the run here.
     const failure = describeFailure(plan.checks, order, strings)
     if (failure) throw userError('checks-failed', failure)
 
     const fields = drillFields(plan, order, strings)
-    // HA does not react to a lost storage, so that drill has no time limit for a recovery.
+    // HA doesn't react to a lost storage, so a storage drill has no recovery time limit to show.
     if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
 
     // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
@@ -151,8 +152,9 @@ export default defineCommand({
     const job = planJob(drillWorker.job(order), {
       title: translate(`title-${fault}`, { node, storage: order.storage ?? '' }),
       running: translate('running', { node }),
-      // This node's clock dates the job, so it must be one that stays up.
+      // The job takes its timestamps from this node's clock, so use a node that stays up.
       node: otherNode,
+      // The nodes and guests that other work must leave alone until the drill has finished.
       drilled: listDrillTargets([plan]),
       fields,
       warnings: describeChecks(plan.checks, 'warn', order, strings),
@@ -160,8 +162,8 @@ export default defineCommand({
         shell: shellCommands(order, storages),
         clicks: [translate(`click-${fault}`, { node })],
       },
-      // The drill is planned again before it starts, and needs a new approval if `state` has changed. The exception is
-      // an approval of one of `riskierStates`: the same plan with a warning that has since gone.
+      // The drill is replanned just before it starts, and needs a new approval if `state` has changed. An approval for
+      // one of the `riskierStates` stays valid, because those are the same plan with a warning that no longer applies.
       state: selectApprovedPart(plan),
       riskierStates: listRiskierStates(plan),
     })
@@ -170,16 +172,17 @@ export default defineCommand({
 })
 
 /**
- * Fills in the arguments that a sentence such as "test the failover of web1" leaves out. The result is only an offer,
- * which the person must agree to. An exact command line does not come through here.
+ * Fills in the arguments that a free-text request such as "test the failover of web1" leaves out. The result is only a
+ * suggestion that the user has to accept. This isn't called for exact commands.
  */
 function completeSentence(given: Readonly<Record<string, string>>, { inventory }: { inventory: Inventory }) {
-  // `of` is the guest whose node is meant. What the person gave is always spread last, so that it wins.
+  // `of` specifies a guest whose node should be drilled. The user's own values are spread last, so they take
+  // precedence.
   const host = inventory.guests.find(({ name }) => name === given.of)?.node
   const values = host === undefined ? given : { node: host, ...given }
 
-  // Guests without HA stay down during the drill, and the plan is refused unless `accept` names them. They are filled
-  // in only for a clean shutdown, and only if the list is short enough to be read.
+  // Guests without HA stay down during the drill, so the plan is rejected unless `accept` lists them. Fill them in for
+  // the user, but only for a clean shutdown and only if the list is short enough to read.
   const running = inventory.guests.filter(({ node, status }) => node === values.node && status === 'running')
   const withoutHa = running.filter(({ haState }) => haState === undefined)
   const isShutdown = (values.kind ?? 'shutdown') === 'shutdown'
@@ -187,7 +190,7 @@ function completeSentence(given: Readonly<Record<string, string>>, { inventory }
   if (!isShutdown || !isShortList) return { values }
 
   const defaults: Record<string, string> = { accept: withoutHa.map(({ name }) => name).join() }
-  // A drill in which HA has no guest to move is refused, unless it expects that.
+  // A drill in which HA has no guests to move is rejected unless it specifies `expect:nothing`.
   if (withoutHa.length === running.length) defaults.expect = 'nothing'
   return { values: { ...defaults, ...values } }
 }

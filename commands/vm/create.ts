@@ -1,13 +1,15 @@
 /**
- * Plans `vm create`. Everything but the name has a default. It only reads the cluster, and returns a job for one of three
- * workers, by where the VM's system comes from:
+ * The `vm create` command, which plans a new VM. Only the name is required. The command just reads the cluster and
+ * returns a job for one of three workers, depending on where the VM's operating system comes from:
  *
- * - `template:` vm-from-template clones an installed VM.
- * - `image:` guest-provision imports a cloud image, official or from a storage, which cloud-init configures.
- * - Otherwise vm-create makes an empty disk, on which somebody installs from `iso:`. This file has that plan.
+ * - With `template:`, `vm-from-template` clones an installed VM.
+ * - With `image:`, `guest-provision` imports a cloud image (an official one, or a file on a storage) that cloud-init
+ *   then configures.
+ * - Otherwise, `vm-create` creates an empty disk, on which the user can install from `iso:`. That case is planned in
+ *   this file.
  *
- * A preset chooses the virtual hardware. Windows has no drivers for Proxmox's VirtIO disks, so it gets a second CD-ROM
- * drive with them, and Windows 11 also needs UEFI and a TPM.
+ * `preset:` selects the virtual hardware. Windows doesn't include drivers for VirtIO disks, so it gets a second CD-ROM
+ * drive with the drivers. Windows 11 also needs UEFI and a TPM.
  */
 
 import { z } from 'zod'
@@ -55,7 +57,10 @@ const argsSchema = z.object({
   ...newGuestArgs,
 })
 
-/** Only a template or a cloud image has cloud-init. An empty VM would silently ignore these, so they are refused there. */
+/**
+ * The arguments that need cloud-init, which only templates and cloud images have. We reject them for an empty VM, which
+ * would silently ignore them.
+ */
 const cloudInitArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 
 const text = defineTexts({
@@ -208,21 +213,23 @@ export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
   risk: 'changes',
-  // Waits for earlier work on its node or storage, such as the requester's `storage add`, instead of being refused.
+  // Wait for earlier work on the VM's node or storage, such as the user's `storage add`, instead of rejecting the
+  // command.
   subjects: newGuest,
-  // A role that is limited to pools may name only its own pool, and only a template in its pools.
+  // A user whose role is limited to certain pools may only specify one of those pools, and only a template in them.
   pools: ['pool', 'template'],
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: argsSchema,
   positionals: ['name'],
-  // The form shows these optional arguments at once, and the others behind "More".
+  // The optional arguments that the form shows right away. The rest are behind its "More" button.
   mainArguments: ['template', 'iso', 'memory', 'disk', 'cores', 'image'],
-  // The form hides the fields that `plan` would refuse beside those already given.
+  // Hide the form fields that `plan` would reject in combination with the values entered so far.
   dependentArguments(values) {
     if ('template' in values) return { required: [], hidden: ['image', 'iso', 'preset'] }
     if ('image' in values) return { required: [], hidden: ['template', 'iso', 'preset'] }
     if ('iso' in values) return { required: [], hidden: ['template', 'image', ...cloudInitArgs] }
-    // The form offers a template. A complete line needs none, also from a role that is limited to pools.
+    // Once there is a name, mark `template` as hidden so that users who are limited to pools don't have to specify one.
+    // The form calls this without `name`, so it still offers a template.
     return { required: [], hidden: 'name' in values ? ['template'] : [] }
   },
   text,
@@ -248,7 +255,7 @@ export default defineCommand({
       en: 'give, put, use, off, out, base, os, lts, desktop, running, go, name, attach, mount, test, lab, specs, workstation, pc',
       es: 'usar, úsala, úsalo, tenga, quede, sea, equipo, práctica',
     },
-    // A sentence such as "create a vm from Win11.iso" names no preset, so it is guessed from the file's name.
+    // Free text such as "create a vm from Win11.iso" doesn't mention a preset, so guess one from the ISO's file name.
     settle(values) {
       const preset = values.preset ?? suggestPreset(values.iso ?? '')
       return { values: preset === undefined ? values : { ...values, preset } }
@@ -276,28 +283,31 @@ export default defineCommand({
   async plan(context) {
     const { args } = context
     const source = chooseSource(context)
-    // A clone inherits the template's hardware, so the preset's defaults below must not apply to it.
+    // Return early for a clone. It inherits the template's hardware, so the preset's defaults mustn't be applied.
     if (source.kind === 'template') return planFromTemplate(context, source.template, vmFromTemplate)
 
     const defaults = presetDefaults[args.preset]
     const image = source.kind === 'image' ? await findImage(context, source.image) : undefined
-    const stored = image?.kind === 'stored' ? image : undefined
+    const storedImage = image?.kind === 'stored' ? image : undefined
     const planned = await planNewGuest(context, 'qemu', {
       cores: args.cores ?? defaults.cores,
       memory: args.memory ?? defaults.memoryMiB * MiB,
-      disk: args.disk ?? { bytes: Math.max(defaults.diskGiB * GiB, stored?.bytes ?? 0) },
+      disk: args.disk ?? { bytes: Math.max(defaults.diskGiB * GiB, storedImage?.bytes ?? 0) },
       iso: args.iso ?? defaults.iso,
-      nodes: stored?.nodes,
+      nodes: storedImage?.nodes,
     })
     if (image) return planFromImage(context, planned, image, guestProvision)
     return planEmptyVm(context, planned)
   },
 })
 
-/** Decides where the VM's system comes from. @throws UserError if the arguments belong to different sources */
+/**
+ * Determines whether the VM is based on a template, a cloud image or an empty disk.
+ * @throws UserError if the arguments belong to different sources, such as `template:` together with `iso:`
+ */
 function chooseSource({ args, userError }: Context) {
   const { template, image } = args
-  // `linux` is the default preset, so it is no sign that the requester wants to install a system.
+  // `linux` is the default preset, so only the other presets indicate that the user wants to install a system.
   const wantsInstallation = args.iso !== undefined || args.preset !== 'linux'
 
   if (template !== undefined) {
@@ -314,6 +324,7 @@ function chooseSource({ args, userError }: Context) {
   return { kind: 'empty-disk' } as const
 }
 
+/** Plans a VM with an empty disk, adding the ISO image, Windows drivers and firmware to the common plan. */
 async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Plan> {
   const { args, proxmox, translate } = context
   const { name, pool, preset } = args
@@ -328,7 +339,7 @@ async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Pla
   if (drivers) fields.push({ name: translate('drivers'), value: drivers.volid })
   if (isWindows11(preset)) fields.push({ name: translate('firmware'), value: 'UEFI (Secure Boot), TPM 2.0, q35' })
 
-  // `--explain` shows how to do the same by hand. These lines are never run.
+  // These shell commands are never run. `--explain` displays them to show how to create the VM by hand.
   const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
@@ -340,6 +351,7 @@ async function planEmptyVm(context: Context, planned: PlannedGuest): Promise<Pla
   })
 }
 
+/** Returns warnings about the VM's installation media and about Windows requirements that it doesn't meet. */
 function collectWarnings(
   { translate, services, caller }: Context,
   { node, storages, iso }: PlannedGuest,
@@ -348,11 +360,12 @@ function collectWarnings(
 ): string[] {
   const warnings = warnOfWindowsImage({ iso: iso?.volid, preset }, services.strings[caller.language])
 
-  // Snapshots on a file storage need every volume in qcow2, and before Proxmox VE 9.1 the TPM's state is always raw.
+  // Snapshots on file-based storage require every volume to be qcow2, but before Proxmox VE 9.1 the TPM state is always
+  // stored in raw format.
   const hasRawTpmFile = prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
   if (isWindows11(preset) && hasRawTpmFile) warnings.push(translate('rawTpm', { storage }))
 
-  // While a disc from a local storage is inserted, the VM cannot migrate or be recovered on another node.
+  // While an ISO image from local storage is inserted, the VM can't be migrated or recovered on another node.
   if (iso && !iso.shared) warnings.push(translate('isoLocal', { storage: iso.storage, node }))
   if (drivers && !drivers.shared) warnings.push(translate('driversLocal', { storage: drivers.storage, node }))
 
@@ -373,7 +386,7 @@ function collectWarnings(
   return warnings
 }
 
-/** The steps that create the same VM in the "Create VM" wizard of the web interface. */
+/** Lists the steps for creating the same VM with the "Create VM" wizard in the Proxmox web interface. */
 function listWizardClicks({ translate }: Context, node: string, spec: VmSpec): string[] {
   const { name, preset, iso, drivers, storage, cores, bridge } = spec
   const options = vmOptions(spec)

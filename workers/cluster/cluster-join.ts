@@ -1,12 +1,14 @@
 /**
- * The worker of `cluster join`: joins one host to the cluster, or repairs a member whose join failed halfway.
+ * The worker for `cluster join`. It joins one host to the cluster, or repairs a member whose join failed halfway.
  *
- * 1. Read the cluster. Unless the host is a member already, check the host and start Proxmox's join task on it.
- * 2. Wait until another member sees its vote. The task is no proof, since the host restarts its services meanwhile.
- * 3. Wait until the other nodes can use its API. If its certificate is missing, restart pveproxy, which creates it.
+ * 1. Read the cluster. If the host isn't a member yet, check it and start the Proxmox join task on it.
+ * 2. Wait until another member sees the host's vote. We can't rely on the task's result, because the host restarts its
+ *    services during the join.
+ * 3. Wait until the other nodes can use the host's API. If its certificate is missing, restart pveproxy to create one.
  *
- * After a crash the stored step `cluster` still says that the host had to join. `startJoin` sends no second request if
- * the cluster lists the host by now or its join task is found, and an unfinished wait starts over.
+ * After a crash, the stored result of the `cluster` step still says that the host has to join, so `startJoin` is called
+ * again. It doesn't resend the request if the cluster now lists the host or if it finds the join task. An interrupted
+ * wait starts over.
  */
 
 import { z } from 'zod'
@@ -24,16 +26,20 @@ export default defineWorker({
   payload: z.object({
     host: z.string(),
     ...forEachLink(() => z.string().optional()),
-    /** The requester agreed that data which only this host has is lost. */
+    /** Whether the user has agreed to lose the users, tokens and storages that exist only on this host. */
     lose: z.boolean(),
-    /** A blueprint sets this if another host joins right afterwards, which makes the warning about two nodes pointless. */
+    /**
+     * Suppresses the warning about a two-node cluster. A blueprint (a file that describes a whole cluster) sets this if
+     * another host will join right afterwards.
+     */
     more: z.boolean().optional(),
   }),
-  // Without a `rootOnly` entry, `context.root` throws. Proxmox accepts a join only from root@pam, never from a token.
+  // Proxmox only accepts a join from root@pam, never from an API token. `context.root` throws unless the worker
+  // declares a `rootOnly` permission.
   permissions: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],
-  // A second join or a drill waits for this job, since the number of votes is changing.
+  // The number of votes is about to change, so make other joins and drills wait for this job.
   locks: () => ['cluster'],
-  // A join that is cancelled halfway leaves a member without a vote, which can cost the cluster its quorum.
+  // Cancelling a join halfway leaves a member without a vote, which can make the cluster lose quorum.
   unstoppable: true,
   text: {
     en: {
@@ -104,17 +110,18 @@ export default defineWorker({
     const { task, lostStorages = [] } = wasMember ? {} : await startJoin(context, clusterToJoin, names)
 
     try {
-      // A missing vote throws and fails the job. `waitUntilComplete` returns a silent API as a result, for the repair.
+      // If the vote never arrives, `waitForVote` throws and the job fails. An unresponsive API doesn't throw:
+      // `waitUntilComplete` returns `answers: false`, and we try to repair the node.
       const membership = await runStep('vote', () => waitForVote(context, names, task))
 
       const afterJoin = await runStep('complete', () => waitUntilComplete(context, 'clusterjoin', { wasMember }))
       const { failure } = afterJoin
       const needsRepair = !afterJoin.answers
       const node = needsRepair ? await createCertificate(context, names, { task, failure }) : afterJoin
-      // An API that is about to restart still answers, but the requester's next command would fail on it.
+      // Also fail if the API is about to restart. It still responds now, but the user's next command would fail.
       if (!node.answers || node.isRestarting) throw new UserError('join-no-api', names, { raw: node.failure })
 
-      // Lets Quorum's client fail over to the new node at once.
+      // Refresh the Proxmox client's node list, so that it can fail over to the new node immediately.
       await bestEffort(proxmox.learnNodes(), 'it is repeated every minute')
       const fingerprint = { name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }
       await addCardFields([fingerprint])
@@ -127,21 +134,22 @@ export default defineWorker({
       if (!needsRepair && failure) warnings.push(translate('taskFailed', { host, failure }))
       if (!needsRepair && wasMember) warnings.push(translate('wasThere'))
       if (!node.shown) warnings.push(translate('unproven', { host }))
-      // The join has replaced the host's certificate, so a fingerprint that quorum.yaml pins is stale.
+      // The join replaced the host's certificate, so a fingerprint that is pinned in quorum.yaml is now out of date.
       if (root.isPinned({ host, cluster: job.cluster })) warnings.push(translate('pin', { host, by: membership.by }))
 
       const values = { host, cluster: membership.cluster, by: membership.by }
       return { verified: known({ membership, node }), values, warnings, summary: { fields: [asDetail(fingerprint)] } }
     } finally {
-      // `startJoin` leaves root's connection to the host open, for reading the task and for the repair.
+      // Close the root connection to the host, which `startJoin` left open for reading the task and for the repair.
       await task?.client.close()
     }
   },
+  /** Reports what a failed join has left behind in the cluster, for display on the job's card. */
   async leftovers({ payload: { host }, proxmox, translate }) {
     const membership = await readMembership(proxmox, host)
-    // If no other member answers, nothing is known, and the failed job's card keeps listing the join as sent.
+    // No other member responded, so we can't tell. The card will keep listing the join request as sent.
     if (!membership) return []
-    // Corosync does not list the host, so nothing is left in the cluster. `undone` takes the join off that list.
+    // Corosync doesn't list the host, so nothing was left behind. `undone` removes the join request from the card.
     if (!membership.listed) return [{ undone: 'join' }]
 
     const state = translate(membership.online ? 'on' : 'off')
@@ -149,7 +157,10 @@ export default defineWorker({
   },
 })
 
-/** Running jobs have stored these keys. `look` is the cluster before the join, and is absent if the host is a member. */
+/**
+ * Returns the name of the cluster and of one existing member. `look` describes the cluster before the join, and is
+ * omitted if the host is already a member. Don't rename these keys, because running jobs have stored them.
+ */
 async function readCluster({ payload: { host }, proxmox }: JoinContext) {
   const membership = await readMembership(proxmox, host)
   if (isMember(membership)) return { name: membership.cluster, member: membership.by }

@@ -1,14 +1,14 @@
 /**
- * Runs an approved drill: breaks a node on purpose, measures how HA recovers its guests, and puts everything back.
- * `drill run`, a schedule or `blueprint validate` orders it. Its phases: prepare, inject the fault, measure, restore the
- * node, verify and report.
+ * The worker that runs an approved drill. It deliberately takes a node down, measures how HA recovers the guests, and
+ * then restores everything. Drills are started by `drill run`, a schedule or `blueprint validate`. The phases are:
+ * prepare, inject the fault, measure, restore the node, verify and report.
  *
- * A node must not stay broken because a job was interrupted. So this worker declares `restores`: a cancel does not
- * abort it, but asks it to restore the node early. Ceph's flag `noout`, which keeps Ceph from rebuilding the node's
- * data elsewhere, is cleared at the end.
+ * An interrupted job must never leave the node broken. The worker therefore declares `restores`, which turns a
+ * cancellation into a request to restore the node early. At the end it also clears Ceph's `noout` flag, which stops
+ * Ceph from rebuilding the node's data elsewhere during the drill.
  *
- * Each phase stores its result. After a crash the job continues with the interrupted phase, and never causes the fault
- * a second time.
+ * Each phase stores its result. After a crash, the job resumes at the interrupted phase and never causes the fault a
+ * second time.
  */
 import { cleanUpNoout, listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -38,35 +38,40 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
   restores: true,
-  // No job may change HA or the cluster's members meanwhile, and a second drill could cost the quorum.
+  // Block jobs that change HA or the cluster's membership. This includes other drills, since taking down a second node
+  // could make the cluster lose quorum.
   locks: () => ['ha', 'cluster'],
   text: drillJobTexts,
 
   async run(context) {
     const drill = await prepareDrill(context).catch(async (error) => {
-      // If Redis has lost the journal, the checks run again and refuse a node that this very drill has taken down.
+      // If Redis has lost the job's journal, the checks run again and may reject a node that this same drill has
+      // already taken down. Restore the node in that case.
       if (error instanceof UserError) await undoUnrecordedFault(context)
       throw error
     })
 
     try {
+      // Keep the drill's card up to date with what the cluster watcher observes.
       drill.liveCard.followWatcher()
       const result = await breakAndRestore(drill)
-      // `restore` does not throw if the node stays down. The job fails here, after the report, so that it has one too.
+      // Write the report before failing on a node that stayed down (`restore` doesn't throw for that), so that the
+      // failed drill has a report too.
       const { report, image } = await reportDrill(drill, result)
       if (result.restored?.node === 'still-down') throw createStillDownError(context)
 
-      // This first waits for Ceph to recover. A Ceph that stays degraded gives a warning, and does not fail the job.
+      // Wait for Ceph to recover, then release `noout`. If Ceph stays degraded, we warn but don't fail the job.
       const ceph = await releaseNoout(context, drill.nooutOwner)
       return { ...describeResult(context, report, ceph), image }
     } finally {
-      // The probes poll the guests in the background since `prepareDrill`, and would outlive the job.
+      // Stop the probes that `prepareDrill` started. They poll the guests in the background and would outlive the job.
       drill.probes.stop()
       drill.liveCard.stop()
     }
   },
 
-  // Runs when the job has failed. `noout` is cleaned up even if the report throws, or Ceph would never rebuild lost copies.
+  // Called when the job has failed. Clean up `noout` even if the report throws, or Ceph would never rebuild lost
+  // copies.
   async cleanUp(context, upids, results, failure) {
     try {
       await reportFailedJob(context, results, failure)
@@ -75,9 +80,11 @@ export default defineWorker({
     }
   },
 
-  // The card of a failed job shows these lines: whether the node is back, which guests are off, and if `noout` is still set.
+  // Returns the lines for a failed job's card: whether the node is back, which guests are off, and whether `noout` is
+  // still set.
   async leftovers({ results, ...context }) {
-    // Before the step `inject` nothing was broken, so there is no baseline to compare with and no report to point to.
+    // If the job failed before the `inject` step, nothing was broken, so there is no baseline to compare with and no
+    // report to refer to.
     const prepared = results.has('inject') ? results.get(checkStep) : undefined
     const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
     const lines = await listDrillLeftovers(context, prepared)
@@ -86,15 +93,17 @@ export default defineWorker({
   },
 })
 
+/** Runs the main phases of the drill: injects the fault, measures the recovery, restores the node and verifies it. */
 async function breakAndRestore(drill: Drill): Promise<DrillResult> {
-  // A drill that was aborted before its fault breaks nothing, and gets an empty report.
+  // If the drill was aborted before the fault, leave the node alone and return an empty result for the report.
   const stop = await findEarlyStop(drill)
   if (stop) {
     const { at } = drill.baseline
     return { measurements: { guests: {}, timeline: [], stop }, verification: { at, missing: [], ends: {} } }
   }
 
-  // This restores the node if Redis fails. It is armed first, because Redis could fail right after the fault.
+  // The dead man's switch restores the node if Redis goes down. Arm it first, because that could happen right after the
+  // fault.
   await armDeadManSwitch(drill)
   const fault = await injectFault(drill)
   const measurements = await measure(drill, fault)
@@ -103,7 +112,7 @@ async function breakAndRestore(drill: Drill): Promise<DrillResult> {
     const verified = await verifyRecovery(drill, measurements, restored)
     return { restored, ...verified }
   } catch (error) {
-    // The samples of the probes are only in memory, and the report of a failed job needs them.
+    // Store the probes' samples before rethrowing. They only exist in memory, and the failed job's report needs them.
     await drill.context.runStep(probedStep, async () => drill.probes.addTo(measurements))
     throw error
   }
@@ -113,7 +122,7 @@ function createStillDownError({ payload: { node, storage }, userError }: DrillCo
   return storage === undefined ? userError('never-back', { node }) : userError('still-cut', { node, storage })
 }
 
-/** The card has a full form and a summary. Both say what became of Ceph's flag. */
+/** Builds the job's result from the report. Ceph's status is added to both the full card and its summary. */
 function describeResult({ strings }: DrillContext, report: DrillReport, ceph: { fields: Field[]; warnings: string[] }) {
   const { fields = [], warnings = [], ...outcome } = reportOutcome(report, strings)
   const summary = summarizeReport(report, strings)

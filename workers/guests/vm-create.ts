@@ -1,11 +1,13 @@
 /**
- * Creates a VM with an empty disk and, if ordered, an ISO image to install from: completes the settings, creates the VM,
- * starts it if asked to, and describes the result. Windows gets a second disc with the VirtIO drivers for its disk.
+ * The worker that creates a VM with an empty disk and, optionally, an ISO image to install from. It fills in any
+ * missing settings, creates the VM, starts it if requested, and reports the result. A Windows VM gets a second CD-ROM
+ * with the VirtIO disk drivers.
  *
- * `vm create` sends a complete payload. A blueprint (a file that describes a whole cluster) may add the node or the storage
- * in the same run, so it leaves the storage's type, the bridge and the drivers for this job to look up.
+ * `vm create` sends a complete payload. A blueprint (a file that describes a whole cluster) may be adding the node or
+ * the storage in the same run, so it leaves the storage type, the bridge and the drivers for this job to look up.
  *
- * After a crash the settings are computed again, but `createGuest` keeps the chosen VMID and finds its task.
+ * After a crash the settings are computed again, but `createGuest` reuses the VMID that it chose and finds its existing
+ * Proxmox task.
  */
 import { z } from 'zod'
 import { createGuest } from '../../src/cluster/guests/create/create-guest.ts'
@@ -40,25 +42,28 @@ export default defineWorker({
     cores: z.int().min(1),
     memoryMiB: z.int().min(16),
     iso: z.string().optional(),
-    /** Default: linux. */
+    /** The virtual hardware preset. Defaults to `linux`. */
     preset: z.enum(presets).optional(),
     /** The ISO image with the Windows drivers. */
     drivers: z.string().optional(),
-    /** A blueprint sets this in place of `drivers`, and the job searches the node's storages for that image. */
+    /** Whether to search the node's storages for the drivers image. Blueprints set this instead of `drivers`. */
     findDrivers: z.boolean().optional(),
     vmid: z.int().min(100).optional(),
     pool: z.string().optional(),
     tags: z.string().optional(),
     vlan: z.int().optional(),
-    /** Seconds until Quorum asks whether a temporary VM is still needed. `scheduleExpiry` does nothing without it. */
+    /**
+     * For a temporary VM, the seconds until Quorum asks whether it's still needed. If omitted, the VM doesn't expire.
+     */
     lifetime: z.int().optional(),
-    /** Default: it stays stopped. */
+    /** Whether to start the VM after creating it. Defaults to false. */
     start: z.boolean().optional(),
   }),
   permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
-  // Locks the name too, or two simultaneous jobs could give it to two VMs without a warning.
+  // Lock the name as well. Otherwise two concurrent jobs could create VMs with the same name without any warning.
   locks: listNamingLocks,
-  // If Redis has lost the steps, this keeps the plan. A new plan would take the job's own VM for another of that name.
+  // If Redis has lost the job's steps but the VM exists, keep the original plan. Planning again would mistake this
+  // job's VM for a different one with the same name.
   hasActed: hasCreatedGuest,
   text: {
     en: {
@@ -109,7 +114,7 @@ export default defineWorker({
       if (!payload.findDrivers) return undefined
       const volid = await runStep('drivers', async () => {
         const { storages } = await proxmox.resources()
-        // A step stores its result as JSON, which has no undefined.
+        // Use `null` for "not found", because step results are stored as JSON, which can't represent `undefined`.
         return (await findDrivers(proxmox, storages, payload.node))?.volid ?? null
       })
       return volid ?? undefined
@@ -119,14 +124,15 @@ export default defineWorker({
       return findStorage(await proxmox.storageConfig(), payload.storage, context.job.cluster).type
     }
 
+    /** Verifies the new VM, schedules its expiry if it's temporary, and builds the job's result. */
     async function finish() {
       const { name, iso, preset } = payload
       const { vmid, node } = guest
 
-      // A VM that stays stopped needs no further proof, since `createGuest` has read its configuration back.
-      // If a started VM has stopped again, `readStartedState` throws and the job fails.
-      const stopped: VerifiedGuest = { verified: known(guest), fields: [], warnings: [] }
-      const { verified, fields, warnings } = payload.start ? await readStartedState(context, guest) : stopped
+      // A VM that wasn't started needs no further check, because `createGuest` has already read its configuration back.
+      // If we started the VM and it has stopped again, `readStartedState` throws and the job fails.
+      const stoppedResult: VerifiedGuest = { verified: known(guest), fields: [], warnings: [] }
+      const { verified, fields, warnings } = payload.start ? await readStartedState(context, guest) : stoppedResult
 
       fields.push(...optionalField(translate('after'), suggestEjecting(vmid, { ide2: iso, ide0: drivers })))
       fields.push(...(await scheduleExpiry(context, { ...guest, name })))
@@ -138,11 +144,14 @@ export default defineWorker({
       return { verified, values: { name, vmid, node }, fields, actions, warnings }
     }
   },
-  // A failed job does not delete its VM. Its card names what is left, so that nobody creates the VM a second time.
+  // A failed job doesn't delete the VM. List what was left behind, so that the user doesn't create it a second time.
   leftovers: describeCreationLeftovers,
 })
 
-/** A VM with a disc inserted cannot start on a node that lacks the disc's storage, so the card says how to eject each. */
+/**
+ * Returns the chat commands that eject the VM's discs, or an empty string if it has none. We suggest ejecting them
+ * because a VM with a disc inserted can't start on a node that doesn't have the disc's storage.
+ */
 function suggestEjecting(vmid: number, discByDrive: Record<string, string | undefined>): string {
   const drives = Object.keys(discByDrive).filter((drive) => discByDrive[drive])
   if (drives.length === 1) return `\`/pve vm cdrom ${vmid} eject\``

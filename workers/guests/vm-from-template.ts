@@ -1,10 +1,11 @@
 /**
- * The worker of `vm create NAME template:T`: clones the template, applies the VM's own settings, grows its disk and, if
- * ordered, starts it and reports its IP address. Proxmox's clone call takes no hardware settings, so they follow in a
- * second request.
+ * The worker for `vm create NAME template:T`. It clones the template and applies the new VM's settings. If requested,
+ * it also grows the disk, starts the VM and reports its IP address. Proxmox's clone call doesn't accept hardware
+ * settings, so we send them in a second request.
  *
- * After a crash the job keeps its VMID, finds its tasks again, and sends only settings that are still missing. A
- * person's retry of a failed job also continues with the existing clone, which has the job's id in its description.
+ * After a crash, the job reuses its VMID, finds its Proxmox tasks again, and only sends the settings that are still
+ * missing. If a user retries a failed job, the retry also continues with the existing clone, which it recognizes by the
+ * job ID in the clone's description.
  */
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
@@ -23,7 +24,10 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker, type RunContext } from '../../src/core/worker.ts'
 import type { GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 
-/** Iteration 1 of `configure` is the write. Under that number, the read-back would get the write's stored result. */
+/**
+ * The iteration of the `configure` step in which we read the settings back. Step results are stored per iteration, and
+ * the write uses iteration 1, so reusing that number would return the write's stored result.
+ */
 const readBackIteration = 2
 
 export default defineWorker({
@@ -34,10 +38,11 @@ export default defineWorker({
     guestAgentPermission,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
-  // Locks the name too, or two simultaneous jobs could give it to two VMs without a warning.
+  // Lock the name as well. Otherwise two concurrent jobs could create VMs with the same name without any warning.
   locks: listNamingLocks,
-  // If the clone exists, these keep the plan: `hasActed` after Redis has lost the steps, `canResume` on `job retry`.
-  // A new plan would take the clone for another VM of that name, or refuse its typed VMID as taken.
+  // Keep the original plan if the clone already exists. Planning again would mistake the clone for a different VM with
+  // the same name, or reject the user's VMID as taken. `hasActed` is checked if Redis has lost the job's steps, and
+  // `canResume` on `job retry`.
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text: {
@@ -73,7 +78,7 @@ export default defineWorker({
     const { name, user } = payload
 
     const guest = await resumeOrCreate(context, () => cloneGuest(context))
-    // This comes first, so that Quorum asks whether a temporary VM is still needed even if a later step fails.
+    // Schedule the expiry first, so that Quorum asks whether a temporary VM is still needed even if a later step fails.
     const fields = await scheduleExpiry(context, { ...guest, name })
     await applySettings(context, guest)
     if (payload.resize) await growDisk(context, guest, payload.resize)
@@ -84,20 +89,24 @@ export default defineWorker({
 
     await startNewGuest(context, guest)
     return runStep('address', async () => {
-      // A fixed address is in the payload. Only a guest agent can report one from DHCP, so without it a wait is useless.
+      // Use the static address from the payload if there is one. Only a guest agent can report a DHCP address, so don't
+      // wait for one if the VM has no agent.
       const address = payload.address ?? (payload.hasAgent ? await waitForAddress(context, guest) : undefined)
-      // An address that is still missing after a minute is shown as unknown. A VM that has stopped again fails the job.
+      // If there is still no address after a minute, it's shown as unknown. If the VM has stopped again, this throws.
       const started = await describeStartedGuest(context, guest, { address, user })
       return { ...started, values, fields: [...fields, ...started.fields], actions }
     })
   },
-  // A failed job does not delete its clone. Its card names what is left, so that nobody creates the VM a second time.
+  // A failed job doesn't delete the clone. List what was left behind, so that the user doesn't create it a second time.
   leftovers: describeCreationLeftovers,
 })
 
 type Context = RunContext<TemplatePayload, { steps: { configure: string }; done: string }>
 
-/** Sends the settings that differ from the template's. @throws UserError if Proxmox accepts them but does not show them */
+/**
+ * Sends the settings that differ from the template's, then reads the configuration back to verify them.
+ * @throws UserError if Proxmox accepts the settings but they don't appear in the VM's configuration
+ */
 async function applySettings({ payload, proxmox, applyOnce, runStep }: Context, guest: GuestRef): Promise<void> {
   const readMissing = async () => findMissingSettings(payload, await proxmox.guestConfig(guest))
 
@@ -112,10 +121,11 @@ async function applySettings({ payload, proxmox, applyOnce, runStep }: Context, 
   if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
 }
 
+/** Returns the requested settings that the VM's current configuration doesn't match yet. */
 function findMissingSettings({ settings, nic }: TemplatePayload, config: GuestConfig): Record<string, string> {
   const wanted = { ...settings }
   if (nic) {
-    // The adapter's other options are sent back unchanged. Without its MAC address, Proxmox would generate a new one.
+    // Send the adapter's other options back unchanged. If we omitted its MAC address, Proxmox would generate a new one.
     const current = parseOptions(config[nic.key] ?? 'virtio')
     wanted[nic.key] = printOptions({ ...current, bridge: nic.bridge, tag: nic.vlan })
   }
@@ -124,5 +134,8 @@ function findMissingSettings({ settings, nic }: TemplatePayload, config: GuestCo
   return Object.fromEntries(missing)
 }
 
-/** Proxmox sorts options and tags, and may lower their case. Compared as sent, a saved setting would count as missing. */
+/**
+ * Normalizes a setting's value for comparison. Proxmox sorts options and tags and may lowercase them, so comparing the
+ * raw strings could make a saved setting look as if it were missing.
+ */
 const normalize = (value = ''): string => [...new Set(parseList(value.toLowerCase()))].sort().join()

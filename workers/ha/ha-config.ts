@@ -1,16 +1,18 @@
 /**
- * The worker of every command that changes the configuration of HA (high availability): its resources (managed guests,
- * with a `sid` such as `vm:100`), and the groups or rules that say where they run.
+ * The worker for every command that changes the HA configuration: its resources (the guests that HA manages, each
+ * identified by a `sid` such as `vm:100`), and the groups or rules that say where they run.
  *
- * 1. Write each change and read it back. A change has the settings that the plan saw (`was`) and the wanted ones (`to`).
- *    It is skipped if the cluster matches `to`, and refused if it matches neither: somebody else has changed it.
- *    A guest that joins a rule gets its requested state only after the rule (stage-changes.ts).
- * 2. Save or delete the drafts, Quorum's own records of groups. Proxmox VE 9 cannot store a group without guests.
- * 3. Wait for the migrations that the changes cause, so that the next command finds the guests where they stay.
- * 4. If the payload has `awaits`, wait until HA has brought those guests into that state.
- * 5. Read where the guests are now, and warn of those that could not fail over.
+ * 1. Write each change and read it back. A change holds the settings that the plan saw (`was`) and the desired ones
+ *    (`to`). We skip it if the cluster already matches `to`, and fail if it matches neither, since someone else must
+ *    have edited it. A guest that is being added to a rule may be written in two stages, so that it only gets its
+ *    requested state after the rule is saved (see stage-changes.ts).
+ * 2. Save or delete drafts. These are groups that Quorum stores itself, because Proxmox VE 9 can't store a group
+ *    without guests.
+ * 3. Wait for any migrations that the changes cause, so that the next command finds the guests on their final nodes.
+ * 4. If the payload has `awaits`, wait until HA has brought those guests into the given state.
+ * 5. Read where the guests are now, and warn about any that wouldn't be able to fail over.
  *
- * After a crash the job continues with the first unfinished step. The drafts are written again, which is idempotent.
+ * After a crash, the job resumes at the first unfinished step. The drafts are written again, which is idempotent.
  */
 import { z } from 'zod'
 import { readHa, titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
@@ -31,9 +33,9 @@ import { defineWorker, type Outcome, type OutcomeWith, type RunContext } from '.
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
-/** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
+/** How long to wait for HA to apply a state. The HA manager runs every 10 s, and a guest may take a minute to stop. */
 const applyTimeoutMs = 180_000
-/** Iteration 1 of the step `taken` stores the job's outcome, so the list of due migrations needs another number. */
+/** The iteration of the `taken` step that stores the pending migrations. Iteration 1 stores the job's outcome. */
 const dueMovesIteration = 2
 
 const AwaitedGuest = z.object({
@@ -48,11 +50,11 @@ const payloadSchema = z.object({
   changes: z.array(HaChange),
   savedDrafts: z.array(GroupSettings.extend({ name: z.string() })).optional(),
   deletedDrafts: z.array(z.string()).optional(),
-  /** The job waits until HA has brought this guest into this state. `gone`: HA no longer lists it. */
+  /** A guest and the HA state that the job waits for it to reach. `gone` means that HA no longer lists the guest. */
   awaits: AwaitedGuest.optional(),
-  /** Further guests that must reach the same state. */
+  /** Additional guests that must reach the same state as `awaits`. */
   alsoAwaits: z.array(AwaitedGuest.omit({ state: true })).optional(),
-  /** The group for which the awaited guests were added to HA. Only the title of the result uses it. */
+  /** The group that the awaited guests were added to HA for. It's only used in the title of the result. */
   group: z.string().optional(),
 })
 export type HaConfigPayload = z.infer<typeof payloadSchema>
@@ -129,8 +131,11 @@ const text = defineTexts({
 })
 
 type Context = RunContext<HaConfigPayload, typeof text.en>
-/** A guest as the status of HA shows it. */
+/**
+ * A guest's entry in the HA status, where Proxmox calls it a service. `state` is `gone` if HA doesn't list the guest.
+ */
 type Service = { name: string; vmid: number; state: string; node: string | undefined }
+/** The job's outcome. `what` and `now` fill the placeholders in the `done` text. */
 type Result = OutcomeWith<'what' | 'now'>
 type Progress = 'applied' | 'failed' | 'pending'
 
@@ -143,44 +148,47 @@ export default defineWorker({
     readPermissions.storages,
     { path: '/', privileges: ['Sys.Console'] },
   ],
-  // Lets the plan warn if Quorum itself runs in a guest that HA will stop.
+  // List the guests that HA will stop, so that the plan can warn if Quorum itself runs in one of them.
   interrupts: ({ changes }) =>
     changes
       .filter(({ what, to }) => what === 'resource' && (to?.state === 'stopped' || to?.state === 'disabled'))
       .map(({ id }) => ({ vmid: vmidOfSid(id), effect: 'stops' })),
-  // Another change of HA, or a drill, waits until this job has ended, its migrations included.
+  // Make other HA changes and drills wait until this job has finished, including its migrations.
   locks: () => ['ha'],
   text,
   async run(context) {
     const { payload, job, proxmox, drafts, runStep } = context
     const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
 
-    // Proxmox comes first, so that a refused change leaves the drafts as they were.
+    // Write to Proxmox first, so that the drafts stay untouched if it rejects a change.
     const verified = await writeChanges(context)
     for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
     for (const name of deletedDrafts) await drafts.forget(job.cluster, name)
 
-    // There is nothing to wait for after deleting a group, which moves no guest, or if the cluster cannot be read.
+    // Finish here if we deleted a group, which doesn't move any guests, or if we couldn't read the changes back.
     const values = describeWrites(context)
     if (deletedDrafts.length > 0 || !verified.isKnown) return { verified, values }
 
-    // `observe` turns a failed read into "unknown". Returned as `verified`, that ends the job with a warning, not a failure.
-    const due = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
-    const moves = await waitForMoves(context, due.isKnown ? due.value : [])
+    // `observe` turns a failed request into an "unknown" result. Returning that as `verified` makes the job finish with
+    // a warning instead of failing.
+    const pendingMoves = await runStep('taken', () => observe(readDueMoves(proxmox, changes)), dueMovesIteration)
+    const moves = await waitForMoves(context, pendingMoves.isKnown ? pendingMoves.value : [])
     if (!moves.isKnown) return { verified: moves, values }
     const { fields, warnings } = describeMoves(context, moves.value)
 
-    // HA retries a failed migration without end, and meanwhile the guest never reaches the awaited state.
+    // Don't wait for the requested state if a migration is still pending. HA retries a failed migration forever, and
+    // the guest can't reach that state in the meantime.
     const hasStuckGuest = moves.value.some(({ isDue }) => isDue)
     const outcome =
       !awaits || hasStuckGuest
-        ? { verified: due.isKnown ? verified : due, values, fields, warnings }
+        ? { verified: pendingMoves.isKnown ? verified : pendingMoves, values, fields, warnings }
         : await runStep('taken', () => waitForState(context, awaits, { verified, fields }))
     return addGuestResults(context, outcome, moves.value)
   },
-  // A new plan would take a guest that this job has added as `ignored` for one that is to stay so.
+  // On a retry, keep the original plan if a guest is between its two stages. Planning again would assume that its
+  // temporary `ignored` state is intentional.
   canResume: async (context) => (await listHalfWritten(context)).length > 0,
-  // A failed job rolls nothing back, so its card lists the changes that are in effect.
+  // A failed job doesn't roll anything back, so list the changes that have taken effect on its card.
   async leftovers({ payload, proxmox, translate }) {
     const { changes } = payload
     const areWritten = await Promise.all(changes.map((change) => isWritten({ payload, proxmox }, change)))
@@ -194,18 +202,23 @@ export default defineWorker({
   },
 })
 
-/** Lists the guests that have yet to get their requested state. */
+/**
+ * Returns the two-stage changes whose first stage is in effect, so that the guest doesn't have its requested state yet.
+ */
 async function listHalfWritten({ payload, proxmox }: Pick<Context, 'payload' | 'proxmox'>): Promise<StagedChange[]> {
   const staged = listStagedChanges(payload.changes)
   const areHalfWritten = await Promise.all(staged.map(({ first }) => isWritten({ payload, proxmox }, first)))
   return staged.filter((_, index) => areHalfWritten[index])
 }
 
-/** Says where the guests of a changed group run, and which of the affected guests could not fail over. */
+/**
+ * Extends the outcome with where a changed group's guests are running, and with warnings about affected guests that
+ * wouldn't be able to fail over.
+ */
 async function addGuestResults(context: Context, outcome: Result, moves: readonly FollowedMove[]): Promise<Result> {
   const { payload, proxmox, strings } = context
   const onlyDeletes = payload.changes.every(({ to }) => !to) && !payload.savedDrafts?.length
-  // An outcome that an earlier release has stored can lack `verified`.
+  // `verified` can be missing from an outcome that was stored by an earlier release of Quorum.
   if (onlyDeletes || outcome.verified?.isKnown === false) return outcome
 
   const snapshot = await observe(readHa(proxmox, proxmox.pace.signal('plan')))
@@ -214,7 +227,7 @@ async function addGuestResults(context: Context, outcome: Result, moves: readonl
   const { warnings, actions } = await checkWrittenChanges(context, snapshot.value, payload.changes)
   const groupResult = describeGroupResult(snapshot.value, payload, moves, strings)
 
-  // A summary replaces the fields of the plan, so it repeats what the change means for a drained node.
+  // The summary replaces the plan's fields on the card, so repeat how the change affects any drained nodes.
   const drains = moves.length > 0 ? await context.drains.list(context.job.cluster) : []
   const reachedNodes = moves.filter(({ from, node }) => from !== node).map(({ node }) => node)
   groupResult.summary?.fields?.push(
@@ -223,18 +236,22 @@ async function addGuestResults(context: Context, outcome: Result, moves: readonl
   return { ...outcome, ...groupResult, warnings: [...(outcome.warnings ?? []), ...warnings], actions }
 }
 
-/** The result is unknown if the read-back fails. @throws UserError if Proxmox refuses a change or does not show it */
+/**
+ * Writes all changes in order, then reads them back. Returns an unknown result if they can't be read back.
+ * @throws UserError if Proxmox rejects a change, or accepts it but doesn't show it afterwards
+ */
 async function writeChanges(context: Context): Promise<Observed<'shown'>> {
   const { changes } = context.payload
   const staged = listStagedChanges(changes)
 
   /**
-   * The first part of a staged change is also done if the guest has its requested state, as after an earlier attempt.
+   * Returns whether a write can be skipped. The first stage of a two-stage change can also be skipped if the guest
+   * already has its final settings, for example from an earlier attempt.
    */
   async function isDone(change: HaChange, index: number): Promise<boolean> {
-    const whole = staged.find(({ planned }) => planned === changes[index])?.planned
+    const completeChange = staged.find(({ planned }) => planned === changes[index])?.planned
     if (await isWritten(context, change)) return true
-    return whole !== undefined && isWritten(context, whole)
+    return completeChange !== undefined && isWritten(context, completeChange)
   }
 
   for (const [index, change] of stageChanges(changes).entries()) {
@@ -244,31 +261,41 @@ async function writeChanges(context: Context): Promise<Observed<'shown'>> {
       isDone: () => isDone(change, index),
       send: () => writeChange(context, change),
     }
-    // Under a shared iteration, every change but the first would be skipped as finished. The read-back has iteration 0.
+    // Give each change its own iteration of the step, or all but the first would be skipped as already done. Start at
+    // 1, because `confirmChange` uses iteration 0.
     await context.applyOnce('change', request, index + 1)
   }
 
-  const refusal = context.userError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
-  return confirmChange(context, 'change', () => areAllWritten(context, changes), refusal)
+  const notSavedError = context.userError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
+  return confirmChange(context, 'change', () => areAllWritten(context, changes), notSavedError)
 }
 
-/** The method only labels the write, as in the audit trail. `writeChange` chooses the real request. */
+/**
+ * Returns the HTTP method that labels the write, such as in the audit trail. `writeChange` picks the actual request.
+ */
 function chooseHttpMethod(change: HaChange): 'POST' | 'PUT' | 'DELETE' {
   if (!change.to) return 'DELETE'
   return change.was ? 'PUT' : 'POST'
 }
 
+/**
+ * Returns the values for the result's title: what was changed (`what`), and whether it was saved or deleted (`now`).
+ */
 function describeWrites({ payload: { changes, savedDrafts = [], deletedDrafts = [] }, translate }: Context) {
   if (deletedDrafts.length > 0) return { what: deletedDrafts.join(', '), now: translate('deleted') }
   const ids = changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
   return { what: ids.join(', '), now: translate('written') }
 }
 
-async function waitForMoves(context: Context, due: Omit<FollowedMove, 'from'>[]): Promise<Observed<FollowedMove[]>> {
-  if (due.length === 0) return known([])
-  // Declared as expected, these migrations are shown in the job's thread and alert nobody.
-  await context.expectChanges(expectMoves(due.map(({ sid }) => sid)), { forMs: followTimeoutMs })
-  return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, due)))
+/** Waits for HA to carry out the pending migrations, and returns where each guest started and ended up. */
+async function waitForMoves(
+  context: Context,
+  pendingMoves: Omit<FollowedMove, 'from'>[],
+): Promise<Observed<FollowedMove[]>> {
+  if (pendingMoves.length === 0) return known([])
+  // Register the migrations as expected, so that they're shown in the job's thread instead of triggering alerts.
+  await context.expectChanges(expectMoves(pendingMoves.map(({ sid }) => sid)), { forMs: followTimeoutMs })
+  return context.runStep('moved', () => observe(followMoves(context, context.payload.changes, pendingMoves)))
 }
 
 function describeMoves({ translate }: Context, moves: FollowedMove[]) {
@@ -279,35 +306,41 @@ function describeMoves({ translate }: Context, moves: FollowedMove[]) {
   return { fields: optionalField(translate('migrated'), lines.join('\n')), warnings }
 }
 
-/** A timeout is only a warning, since the configuration is saved. @throws UserError if HA gives up on a guest */
-async function waitForState(context: Context, awaits: AwaitedGuest, saved: Outcome & { fields: Field[] }) {
+/**
+ * Waits until HA has brought the awaited guests into the requested state, and returns the job's outcome. A timeout only
+ * produces a warning, because the configuration has already been saved.
+ * @throws UserError if a guest enters HA's `error` state
+ */
+async function waitForState(context: Context, awaits: AwaitedGuest, savedOutcome: Outcome & { fields: Field[] }) {
   const { payload, job, proxmox, pollUntil, translate, userError } = context
   const guests = [awaits, ...(payload.alsoAwaits ?? [])]
-  const before = await readServices(context, guests)
-  const select = (services: Service[], progress: Progress) =>
-    services.filter(({ state }, index) => classifyProgress(awaits.state, before[index]!.state, state) === progress)
+  const initialServices = await readServices(context, guests)
+  const filterByProgress = (services: Service[], progress: Progress) =>
+    services.filter(
+      ({ state }, index) => classifyProgress(awaits.state, initialServices[index]!.state, state) === progress,
+    )
 
   async function readIfSettled(): Promise<Service[] | undefined> {
     const services = await readServices(context, guests)
-    return select(services, 'pending').length === 0 ? services : undefined
+    return filterByProgress(services, 'pending').length === 0 ? services : undefined
   }
   const settled = await observe(pollUntil(readIfSettled, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
   if (!settled.isKnown) return { verified: settled }
   const hasTimedOut = settled.value === undefined
   const services = settled.value ?? (await readServices(context, guests))
 
-  const [failed] = select(services, 'failed')
+  const [failed] = filterByProgress(services, 'failed')
   if (failed) {
     const { name, vmid, node } = failed
     const raw = node && (await readStartError(proxmox, { node, vmid }, job.ordered.at))
     throw userError('in-error', { name, guest: vmid }, { raw })
   }
 
-  // HA reports `started` for every guest that has a process, even if it does not work.
-  const applied = select(services, 'applied')
+  // HA reports `started` for any guest that has a process, even if the guest doesn't work, so check that separately.
+  const applied = filterByProgress(services, 'applied')
   const started = applied.filter(({ state }) => state === 'started')
   const warnings = await warnUnlessWorking(context, started)
-  for (const { state, vmid } of select(services, 'pending'))
+  for (const { state, vmid } of filterByProgress(services, 'pending'))
     warnings.push(translate('notYet', { state: state === 'gone' ? '?' : state, guest: vmid }))
 
   const titles = guests.map(({ sid, name }) => titleOfSid(sid, name)).join(', ')
@@ -315,18 +348,20 @@ async function waitForState(context: Context, awaits: AwaitedGuest, saved: Outco
   const placed = applied.filter(({ node }) => node)
   const nodes = placed.map(({ name, node }) => (guests.length > 1 ? `${node} (${name})` : node))
   return {
-    verified: hasTimedOut ? saved.verified : settled,
+    verified: hasTimedOut ? savedOutcome.verified : settled,
     values: { what, now: translate(warnings.length > 0 ? 'written' : awaits.state) },
     warnings,
-    fields: [...optionalField(translate('node'), nodes.join(', ')), ...saved.fields],
+    fields: [...optionalField(translate('node'), nodes.join(', ')), ...savedOutcome.fields],
   }
 }
 
-export function classifyProgress(wanted: AwaitedGuest['state'], before: string, now: string): Progress {
-  // To Proxmox, `enabled` is an alias of `started`.
-  if (now === (wanted === 'enabled' ? 'started' : wanted)) return 'applied'
-  // A guest that was in `error` before, and is being disabled to clear that, stays so until HA's next round.
-  return now === 'error' && before !== 'error' ? 'failed' : 'pending'
+/** Returns whether HA has applied the wanted state, given the guest's HA state at the start of the wait and now. */
+export function classifyProgress(wanted: AwaitedGuest['state'], initialState: string, currentState: string): Progress {
+  // Proxmox treats `enabled` as an alias for `started`.
+  if (currentState === (wanted === 'enabled' ? 'started' : wanted)) return 'applied'
+  // Only a new `error` is a failure. A guest that is being disabled to clear an earlier error stays in `error` until
+  // the HA manager's next run.
+  return currentState === 'error' && initialState !== 'error' ? 'failed' : 'pending'
 }
 
 async function readServices({ proxmox }: Context, guests: readonly NamedGuest[]): Promise<Service[]> {
@@ -337,11 +372,14 @@ async function readServices({ proxmox }: Context, guests: readonly NamedGuest[])
   })
 }
 
-/** For commands: the part of the payload that makes the job wait for these guests. */
+/**
+ * Builds the payload fields that make the job wait until the guests reach `state`. Called by commands when they plan.
+ */
 export function awaitGuests(guests: readonly NamedGuest[], state: AwaitedGuest['state']) {
   const [first, ...alsoAwaits] = guests.map(({ sid, name }) => ({ sid, name }))
   if (!first) return {}
-  // No empty `alsoAwaits`: a job that an earlier release has queued must be planned again with the same payload.
+  // Omit `alsoAwaits` if it's empty. A job that an earlier release queued must get the same payload when it's
+  // replanned.
   const awaits = { ...first, state }
   return alsoAwaits.length > 0 ? { awaits, alsoAwaits } : { awaits }
 }

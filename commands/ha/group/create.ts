@@ -1,9 +1,11 @@
 /**
- * Plans `ha group create`. A group is the nodes on which high availability (HA) prefers to run a set of guests. The plan
- * checks that the name is free, then applies the arguments to an empty group. The worker ha-config writes the result.
+ * The `ha group create` command, which creates an HA group: a set of nodes on which HA prefers to run certain guests.
+ * It checks that the name is free, then applies the arguments to an empty group. The `ha-config` worker writes the
+ * result.
  *
- * Proxmox VE 9 has replaced groups with node affinity rules, so there the group is saved as a rule. A rule needs a guest,
- * so Quorum keeps a group without guests as a draft in Redis, and answers at once without a job.
+ * Proxmox VE 9 replaced groups with node affinity rules, so on that version the group is saved as a rule. A rule must
+ * have at least one guest, so Quorum stores a group without guests as a draft in Redis and replies immediately, without
+ * a job.
  */
 import { z } from 'zod'
 import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
@@ -27,19 +29,20 @@ export default defineCommand({
   aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',
   risk: 'changes',
-  // Waits for earlier work on this group, on HA or on any node's guests, such as the join of a node that it names.
+  // Wait for earlier work on this group, on HA or on any node's guests. For example, one of the group's nodes may still
+  // be joining the cluster.
   subjects: { changes: ['group:{name}'], uses: ['ha', anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.text(),
-    // With `lists`, the form offers the cluster's nodes or guests to be ticked.
+    // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
     nodes: arg.text({ lists: 'rankedNodes' }),
     guests: arg.text({ lists: 'guests' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),
   positionals: ['name', 'nodes'],
-  // The form shows this optional argument at once, and the others behind "More".
+  // The optional argument that the form shows right away. The rest are behind its "More" button.
   mainArguments: ['guests'],
   text: {
     en: {
@@ -97,6 +100,7 @@ export default defineCommand({
     { input: 'ha group create ha-rule pve1', refuses: 'ha-group-exists' },
     { input: 'ha group create web pve9', refuses: 'unknown-node' },
   ],
+  /** Validates the syntax of the name and the node list. Both parsers throw on invalid input. */
   checkValues({ args }) {
     parseRuleName(args.name)
     parseGroupNodes(args.nodes)
@@ -105,15 +109,20 @@ export default defineCommand({
     const name = parseRuleName(context.args.name)
     if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
 
+    // Prefetch the data that `withFailoverCheck` needs at the end.
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
-    // `planSavingGroup` also serves `ha group set`, so it would overwrite an existing group or draft without complaint.
+    // Reject a name that an existing group or draft has. `planSavingGroup` is shared with `ha group set`, so it would
+    // silently overwrite the group.
     const existing = findGroup(facts.groups, name)
     if (existing) {
       const differsIn = listGroupDifferences(facts, existing, context.args)
+      // `withMetGoal` lets a pasted block of commands treat this one as done if the existing group matches the
+      // arguments.
       throw context.userError('ha-group-exists', { group: name }).withMetGoal({ differsIn })
     }
-    // Only Proxmox VE 9 has `rules`. Those that are no groups, such as "keep these guests apart", share the same names.
+    // Other kinds of rule, such as "keep these guests apart", share a namespace with groups. `rules` is only defined on
+    // Proxmox VE 9.
     if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }

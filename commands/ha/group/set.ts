@@ -1,9 +1,11 @@
 /**
- * Plans `ha group set`: finds the group and applies the given arguments. `nodes` replaces its nodes, `guests` adds to its
- * guests, and what is left out stays as it is, so no argument may have a default. The worker ha-config writes the result.
+ * The `ha group set` command, which changes an existing HA group: a set of nodes on which HA prefers to run certain
+ * guests. A change can therefore make HA migrate them. The `ha-config` worker writes the result.
  *
- * A group is the nodes on which high availability (HA) prefers to run its guests, so a change can make HA migrate them.
- * On Proxmox VE 9 it is a node affinity rule, and `nofailback` is stored with each guest.
+ * `nodes` replaces the group's nodes, while `guests` adds to its guests. An omitted argument leaves that setting
+ * unchanged, so none of the arguments may have a default.
+ *
+ * On Proxmox VE 9, a group is stored as a node affinity rule, and `nofailback` is stored on each guest.
  */
 import { z } from 'zod'
 import { readPlacementAhead } from '../../../src/cluster/guests/prediction.ts'
@@ -21,19 +23,19 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  // Guests that the line does not name may move, so every later command that depends on HA waits for this one.
+  // This can also move guests that the command doesn't mention, so make every later command that depends on HA wait.
   subjects: { changes: ['group:{name}', 'ha'], uses: [anyNode] },
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.text({ names: 'group' }),
-    // With `lists`, the form offers the cluster's nodes or guests to be ticked.
+    // `lists` makes the form offer the cluster's nodes or guests as a list to select from.
     nodes: arg.text({ lists: 'rankedNodes' }).optional(),
     guests: arg.text({ lists: 'guests' }).optional(),
     restricted: arg.boolean().optional(),
     nofailback: arg.boolean().optional(),
   }),
   positionals: ['name', 'nodes'],
-  // The form shows these optional arguments at once, and the others behind "More".
+  // The optional arguments that the form shows right away. The rest are behind its "More" button.
   mainArguments: ['nodes', 'guests'],
   text: {
     en: {
@@ -72,7 +74,8 @@ export default defineCommand({
       en: 'use, run, nodes, span, cover, contain, part, update, out, able',
       es: 'tenga, quede, quedar, parte, sea',
     },
-    // "Add pve3 to web" names a difference. This makes it the whole new list, or the group would lose its other nodes.
+    // Expand free text such as "add pve3 to web" into the group's complete new node list. Otherwise the group would
+    // lose its other nodes.
     settle: settleNodes,
   },
   examples: [
@@ -84,9 +87,11 @@ export default defineCommand({
     if (args.nodes !== undefined) parseGroupNodes(args.nodes)
   },
   async plan(context) {
+    // Prefetch the data that `withFailoverCheck` needs at the end.
     readPlacementAhead(context.proxmox, context.signal)
     const facts = await readGroupFacts(context)
-    // An unknown name is refused, so a typo creates no group. So is a line that changes nothing in a group with guests.
+    // Throw if the group doesn't exist, so that a typo can't create a new one. `planSavingGroup` also throws if the
+    // group has guests and the command wouldn't change anything.
     const group = requireGroup(facts.groups, context.args.name)
     return withFailoverCheck(context, await planSavingGroup(haConfig, facts, group, context.args))
   },
