@@ -1,6 +1,9 @@
 /**
- * Carries out a plan that needs no further consent: a `run` is queued as a job, and an `act` is done in this process.
- * After a crash the same order arrives again, and neither happens twice: the job has the same id, and `once` skips the act.
+ * Carries out a plan that needs no further confirmation or approval. A `run` plan is queued as a job, and an `act` plan
+ * is performed directly in this process.
+ *
+ * After a crash, the same order arrives again, but nothing happens twice: the job gets the same ID, and `services.once`
+ * skips the action.
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { ChangePlan, RunPlan } from '../core/command.ts'
@@ -23,7 +26,10 @@ import { readPlannedGuests } from './order-guests.ts'
 import { auditOrder } from './planning.ts'
 import { describeQueuedJob, dueFields } from './schedule.ts'
 
-/** @param agreement who confirmed or approved, if anybody was asked; the card shows it */
+/**
+ * Queues the job of a `run` plan, or performs an `act` plan and shows its result.
+ * @param agreement who confirmed or approved the change, for display on the card. Undefined if no one had to.
+ */
 export async function carryOutPlan(
   order: Order,
   plan: ChangePlan,
@@ -34,36 +40,40 @@ export async function carryOutPlan(
 
   const { card, requester: who, target, cluster, path, line } = order
   await services.once({ card, who, target, cluster: cluster || undefined, path, line }, async () => {
-    // Only a student's lab sets `observeChange`, to record the change for the course.
+    // `observeChange` is only set in a student's lab, where it records the change for the course.
     await services.observeChange?.(order, plan)
     const message = { ...(await services.nextSteps.addToResult(await plan.act(order.card), order, services)) }
-    // A job hides its button when it is queued.
-    if (order.pressed && isStepTaken(order, message, services)) await services.outbox.hideButton?.(order.pressed)
+    // Hide the button that triggered the change. For jobs, this happens when the job is queued.
+    if (order.pressed && hasMadeChange(order, message, services)) await services.outbox.hideButton?.(order.pressed)
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
-    const addressed = plan.isPrivate ? toRequesterOnly(order) : order
-    if (addressed === order || !agreement) {
-      await showChange(addressed, message, CardStage.decided, services)
+    // Show a single card, unless the result is private and a confirmation has already been shown to the channel.
+    const resultOrder = plan.isPrivate ? toRequesterOnly(order) : order
+    if (resultOrder === order || !agreement) {
+      await showChange(resultOrder, message, CardStage.decided, services)
       return
     }
 
-    // The channel has seen the question, so it gets the outcome. A picture, such as a VM's screen, is for the requester alone.
+    // The channel has seen the question, so it gets the outcome too. An image, such as a VM's screen, only goes to the
+    // requester.
     const { image, actions: _actions, ...outcome } = message
     await showChange(order, outcome, CardStage.decided, services)
-    if (image) await showOnCard({ ...addressed, card: `${card}-private` }, message, CardStage.decided, services)
+    if (image) await showOnCard({ ...resultOrder, card: `${card}-private` }, message, CardStage.decided, services)
   })
 }
 
-/** Returns whether an act has made its change. The buttons of commands that only read can always be pressed again. */
-function isStepTaken({ path }: Order, { state }: Message, { catalogue }: DispatchServices): boolean {
+/** Returns whether an `act` plan made its change. False for read-only commands, whose buttons can be pressed again. */
+function hasMadeChange({ path }: Order, { state }: Message, { catalogue }: DispatchServices): boolean {
   return catalogue.commandAt(path).risk !== 'reads' && state !== 'failed' && state !== 'refused'
 }
 
 /**
- * Does the work of a waiting order and removes the order, unless another click was faster.
+ * Claims a pending order, runs `work` and then removes the order. Does nothing if another click has changed the order
+ * first.
  *
- * A click on Confirm first reads the cluster, which can take seconds, and Cancel can arrive meanwhile. Both replace the
- * same version of the order, so only one succeeds. A card that says "Nothing was done" thus never gets a job.
+ * Handling a click on Confirm starts by reading the cluster, which can take seconds, so a click on Cancel can arrive in
+ * the meantime. Both try to replace the same version of the order, and only one can succeed. This ensures that we never
+ * start a job for a card that says "Nothing was done".
  */
 export async function withClaim(
   pending: PendingOrder,
@@ -77,15 +87,16 @@ export async function withClaim(
   try {
     await work(claimed)
   } catch (error) {
-    // Without Redis the job may have been queued, and the same event is delivered again.
+    // If Redis is unreachable, keep the claim. The job may already be queued, and the same event will be redelivered.
     if (explain(error)?.code === 'redis-gone') throw error
 
-    // A question stays open, so people must be able to cancel it. A wait ends with its error.
+    // A question stays open after an error, so release the claim to let users cancel it. A wait just ends with the
+    // error.
     if (pending.kind !== 'wait') await pendingOrders.save({ ...pending, version: claimed.version + 1 })
     throw error
   }
 
-  // The order is removed last, so that a crash does not lose it. If a question has replaced it, this does nothing.
+  // Remove the order last, so that a crash can't lose it. This does nothing if `work` replaced it with a new question.
   await pendingOrders.remove(claimed, decision)
 }
 
@@ -93,21 +104,23 @@ async function queueJob(job: OrderedJob, order: Order, plan: RunPlan, services: 
   await auditOrder('ordered', order, services, { changePlan: plan, approvals: job.approvedBy, job: job.id })
   await services.observeChange?.(order, plan)
 
-  // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
-  // order the card could be missing for good.
+  // Show the card before queueing the job. If we crash in between, the message is redelivered and the job is queued
+  // then. The other way around, the card could be missing permanently.
   const card = describeQueuedJob(job, services.strings[order.language], services.now())
   await showChange(order, card, CardStage.queued, services)
 
   await services.enqueue(job)
 }
 
+/** Builds the job record for a plan, with everything that a worker process needs to replan and run it. */
 async function prepareJob(
   order: Order,
   plan: RunPlan,
   services: DispatchServices,
   agreement?: Agreement,
 ): Promise<OrderedJob> {
-  // After a crash, the job searches for its own task from `since` on: the time of the order, on the clock of the node.
+  // Work out `since`, the time of the order according to the node's clock. After a crash, the job searches for its
+  // Proxmox task from that time onwards.
   const waitedSeconds = Math.max(0, services.now() - order.askedAt) / 1000
   const [nodeNowSeconds, guests] = await Promise.all([
     readPlanClock(order, plan, services),
@@ -123,7 +136,8 @@ async function prepareJob(
     worker: services.catalogue.workerName(plan.job.worker),
     payload: plan.job.payload,
     plan: planHash(order, plan, services),
-    // Either of the first two makes "Retry" refuse. `usesHa` keeps the job from running beside a change of HA.
+    // A job that was confirmed or is cumulative (such as growing a disk) can't be retried. `usesHa` prevents the job
+    // from running at the same time as a change to HA.
     isConfirmed: agreement !== undefined,
     isCumulative: plan.isCumulative,
     usesHa: plan.usesHa,
@@ -136,29 +150,37 @@ async function prepareJob(
     since: nodeNowSeconds - waitedSeconds,
     seen: { ...guests, atSeconds: nodeNowSeconds },
   }
-  // The job is planned again before it runs, and may then choose another node, unless this one is settled here.
+  // The job is replanned before it runs, and may then choose a different node. Pin the node if the user has agreed to
+  // it or the job is scheduled.
   const isNodeAgreed = agreement !== undefined || order.dueAtMs !== undefined
   if (plan.placement) job.placement = isNodeAgreed ? settlePlacement(plan.placement) : plan.placement
   if (plan.role !== undefined) job.role = plan.role
   if (agreement?.approvedIn !== undefined) job.approvedIn = agreement.approvedIn
   if (order.dueAtMs === undefined) return job
 
-  // A scheduled job must adopt no task from before its time, and its title must not say that it runs.
-  // When it is due, `essentials` tells whether its new plan is still the one that was ordered.
+  // For a scheduled job, move `since` to the due time so that the job can't mistake an earlier task for its own, and
+  // use a title that doesn't say it's running. Once the job is due, `essentials` is used to check that the new plan is
+  // still the one that the user ordered.
   const since = nodeNowSeconds + (order.dueAtMs - services.now()) / 1000
   return { ...job, title: plan.title, askedAt: order.dueAtMs, since, essentials: hashEssentials(plan, services) }
 }
 
-/** Chats shorten the next step of an error, and a line that is cut off must not be pasted. */
+/**
+ * The maximum length of the shell commands on an error card. The chats truncate an error's suggested next step, and a
+ * truncated command isn't safe to paste.
+ */
 const maxShellCharacters = 400
 
-/** If the job cannot log in as root, its error card shows these lines, for the person to run by hand. */
+/**
+ * Returns the shell commands that the error card tells the user to run by hand if the job can't log in as root. Returns
+ * `undefined` if the job never logs in as root or the commands are too long to show.
+ */
 export function listRootShellLines({ job, explain: { shell } }: RunPlan): string[] | undefined {
   const mayLogInAsRoot = isForRoot(job) || hasRootOnlyCall(job.worker)
   return mayLogInAsRoot && shell.join('\n').length <= maxShellCharacters ? shell : undefined
 }
 
-/** The time on the clock that dates the job of a plan, in seconds. */
+/** Returns the current time, in seconds, on the plan's node. Uses our own clock if the plan has no node. */
 export async function readPlanClock(
   { cluster }: Order,
   { node }: RunPlan,

@@ -1,9 +1,11 @@
 /**
- * Asks a command for its plan. Planning only reads the cluster, so it is safe to repeat: an order is planned when it is
- * typed, at each confirmation or approval, and before its job runs.
+ * Computes the plan for an order (the user's request), which says what the command would do. Planning only reads the
+ * cluster, so it's safe to repeat. An order is planned when it's typed, on every confirmation or approval, and again
+ * before its job runs.
  *
- * `planOrder` calls the command's `plan` under a time limit, adds the warnings that concern every command, and checks
- * what depends on the plan: whether it needs a higher role, and whether it can be scheduled.
+ * `planOrder` calls the command's `plan` function with a timeout and adds the warnings that apply to all commands. It
+ * then runs the checks that depend on the plan: whether the plan requires a higher role, and whether it can be
+ * scheduled.
  */
 import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
@@ -37,10 +39,11 @@ import { getPlanReader, readingOnce } from './read-once.ts'
 import { limitToPools, requesterRights, requireRequesterRole } from './rights.ts'
 import { isBeforeDue } from './schedule.ts'
 
-/** After this time the card says that the cluster is being read. */
+/** How long `withProgress` waits before it shows on the card that we're reading the cluster. */
 const progressAfterMs = 1200
-/** The limit for a command that concerns no cluster. */
-const withoutClusterMs = 20_000
+/** The planning timeout for commands that don't involve a cluster. */
+const noClusterTimeoutMs = 20_000
+/** The value of `order.cluster` if the order doesn't involve a cluster. */
 const noCluster = ''
 
 interface PlanCall {
@@ -51,9 +54,14 @@ interface PlanCall {
   services: DispatchServices
 }
 
-/** @throws UserError if the order is refused, and Unavailable if Proxmox does not answer in time */
+/**
+ * Returns the order's plan. Its `kind` is `answer` (a reply to show), `act` (a change to make immediately) or `run` (a
+ * job to queue).
+ * @throws UserError if the order is rejected
+ * @throws Unavailable if Proxmox doesn't respond in time
+ */
 export function planOrder(order: Order, allServices: DispatchServices): Promise<Plan> {
-  // Within `readingOnce`, identical reads share one request.
+  // Inside `readingOnce`, identical Proxmox requests are only sent once and share the response.
   return readingOnce(allServices, async (services) => {
     const { cluster, language } = order
     const command = services.catalogue.commandAt(order.path)
@@ -66,12 +74,12 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
       return client ? planOnCluster(call, client) : { plan: await callCommand(call), hiddenLists: [] }
     })
 
-    // Only a student's lab sets `amendPlan`, to say what a change costs in the exam.
+    // `amendPlan` is only set in a student's lab, where it adds what the change would cost in the exam.
     if (plan.kind !== 'answer' && services.amendPlan) plan = services.amendPlan(plan, order, command)
     if (plan.kind === 'run') plan = warnOfOwnGuest(plan, order, services)
     plan = noteHiddenLists(plan, hiddenLists, { command, cluster, language })
 
-    // Both throw: if this plan needs a higher role than the requester's, and if `at:` schedules what is no unattended job.
+    // Throw if the plan needs a higher role than the requester has, or if it's scheduled but isn't an unattended job.
     if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
     await refuseUnlessItCanWait(order, plan, services)
     if (plan.kind !== 'answer') return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
@@ -82,14 +90,16 @@ export function planOrder(order: Order, allServices: DispatchServices): Promise<
   })
 }
 
-/** All reads of a plan share one limit, which grows while the cluster answers slowly. */
+/**
+ * Runs `work` with one deadline for all of its requests. The deadline is longer while the cluster is responding slowly.
+ */
 async function withTimeLimit<T>(
   cluster: string,
   client: ProxmoxPort | undefined,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const deadline = client?.pace.startSeries('plan')
-  const signal = deadline?.signal ?? AbortSignal.timeout(withoutClusterMs)
+  const signal = deadline?.signal ?? AbortSignal.timeout(noClusterTimeoutMs)
   try {
     return await work(signal)
   } catch (error) {
@@ -100,38 +110,44 @@ async function withTimeLimit<T>(
   }
 }
 
+/**
+ * Calls the command with a Proxmox client. `hiddenLists` in the result says which of Proxmox's lists may be incomplete
+ * because of the API token's privileges.
+ */
 async function planOnCluster(call: PlanCall, client: ProxmoxPort): Promise<{ plan: Plan; hiddenLists: HiddenList[] }> {
-  // Proxmox silently omits what the token may not see. A card that sums up all guests must say if some are hidden.
+  // Proxmox silently omits whatever the API token isn't allowed to see. Track that for commands that rely on complete
+  // lists, so that a card that summarizes all guests can say if some are hidden.
   const reports: HiddenList[][] = []
   const reader = judgesWholeLists(call.command) ? withHiddenLists(client, (lists) => reports.push(lists)) : client
 
   try {
-    // Proxmox lists a renamed guest under its old name for some seconds.
+    // Retry if a guest name isn't found, because Proxmox lists a renamed guest under its old name for a few seconds.
     const plan = await retryWithCurrentNames(reader, (proxmox) => callCommand(call, proxmox))
     return { plan, hiddenLists: reports.at(-1) ?? [] }
   } catch (error) {
-    // A node that is still joining has no certificate yet. The person should wait, not repair it.
+    // A node that is still joining has no certificate yet. Tell the user to wait instead of suggesting a repair.
     const refusal = call.services.explain(error)
     if (refusal instanceof UserError && refusal.code === 'node-without-certificate')
       await refuseIfStillJoining(String(refusal.values.node), client, call.services.work)
 
-    // "No such VM" also names the missing privilege, if the token may just not see the VM.
+    // If the token might just not be allowed to see the VM, add the missing privilege to a "no such VM" error.
     throw await qualifyAbsence(client, error, call.signal)
   }
 }
 
+/** Builds the context that a command's `plan` function receives, and calls the function. */
 async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan> {
   const { order, command, rights, signal, services } = call
   const { path, cluster, language } = order
-  // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
+  // List commands are restricted to the requester's pools. Others see all guests, to detect which ones they'd affect.
   const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, rights.pools) : proxmox
-  // With several clusters, this hides the hosts, power devices and probes of the others from the plan.
+  // If there are several clusters, hide the other clusters' hosts, power devices and probes from the plan.
   const clusterServices = cluster === noCluster ? undefined : services.entriesOf?.(cluster)
 
   const context: Parameters<Command['plan']>[0] = {
-    // `pinDay` keeps "yesterday" the same day when the order is planned again after midnight.
+    // `pinDay` ensures that "yesterday" still means the same day if the order is planned again after midnight.
     args: convertArguments(pinDay(order), command),
-    // A command that concerns no cluster gets no client, and uses none.
+    // This is undefined for commands that don't involve a cluster. The cast is safe because they don't use it.
     proxmox: visibleCluster as ProxmoxPort,
     cluster,
     caller: { identity: order.requester, role: rights.role, pools: rights.pools, language, tz: order.tz },
@@ -145,33 +161,41 @@ async function callCommand(call: PlanCall, proxmox?: ProxmoxPort): Promise<Plan>
     services: clusterServices ? { ...services, ...clusterServices } : services,
     signal,
   }
+  // `laterLines` is set if the user pasted several commands at once. Those are treated as done if the cluster is
+  // already in the requested state.
   return order.laterLines ? planLineOfBlock(order, command, context) : command.plan(context)
 }
 
-/** Warns if the job would stop the guest in which Quorum itself runs. This changes neither the plan's risk nor its hash. */
+/**
+ * Adds a warning if the job would stop the guest that Quorum itself runs in. The plan's risk and hash are unaffected.
+ */
 function warnOfOwnGuest(plan: RunPlan, { cluster, language }: Order, { power, strings }: DispatchServices): RunPlan {
-  const place = power.findOwnPlace(cluster)
-  if (place.kind !== 'guest') return plan
+  const quorumLocation = power.findOwnPlace(cluster)
+  if (quorumLocation.kind !== 'guest') return plan
 
-  const interruption = listInterruptions(plan.job).find(({ vmid }) => vmid === place.vmid)
+  const interruption = listInterruptions(plan.job).find(({ vmid }) => vmid === quorumLocation.vmid)
   if (!interruption) return plan
 
-  const warning = interpolate(strings[language].hosts.ownGuest[interruption.effect], { vmid: place.vmid })
+  const warning = interpolate(strings[language].hosts.ownGuest[interruption.effect], { vmid: quorumLocation.vmid })
   return { ...plan, warnings: [warning, ...plan.warnings] }
 }
 
+/** Returns the guests that a job takes out of service. If its worker doesn't declare any, checks the job's parts. */
 const listInterruptions = ({ worker, payload }: JobRequest): readonly Interruption[] =>
   worker.interrupts?.(payload) ?? worker.parts?.(payload).flatMap(listInterruptions) ?? []
 
-/** A node without quorum calls every node that it does not reach offline, so the card names the node that answered. */
+/**
+ * Adds a warning that the data comes from `node`, which has no quorum. A node in that state reports every node that it
+ * can't reach as offline.
+ */
 function withViewpoint(card: Answer, node: string, { common }: Strings): Answer {
   const value = interpolate(common.viewpointWithoutQuorum, { node })
   return withField(card, { name: common.viewpoint, value, tone: 'warning' })
 }
 
 /**
- * Plans an order in the language of those who read its card. An answer is for the requester; a change concerns the whole
- * channel, so it is planned again in the channel's language where one is configured.
+ * Plans an order in the language of the card's audience. An answer is meant for the requester, so it uses their
+ * language. A change concerns the whole channel, so it's planned again in the channel's language if one is configured.
  */
 export function planForReaders(order: Order, services: DispatchServices): Promise<{ order: Order; plan: Plan }> {
   return readingOnce(services, async (shared) => {
@@ -184,13 +208,13 @@ export function planForReaders(order: Order, services: DispatchServices): Promis
   })
 }
 
-/** Says on the card that the cluster is being read if `work` takes longer than a moment. */
+/** Runs `work`, and shows on the order's card that we're reading the cluster if it takes over `progressAfterMs`. */
 export async function withProgress<T>(order: Order, services: DispatchServices, work: () => Promise<T>): Promise<T> {
   const { common } = services.strings[order.language]
   const timer = setTimeout(() => {
     const progress: Message = { title: shortTitle(order.line), state: 'running' }
     if (order.cluster !== noCluster) progress.text = interpolate(common.reading, { cluster: order.cluster })
-    // `interim` is the lowest stage, so this never replaces a result that reaches the outbox first.
+    // Use `interim`, the lowest card stage, so that this can't overwrite a result that reaches the outbox first.
     withLead(progress, order, services)
       .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
       .catch((error) => services.report(error, { card: order.card }))
@@ -203,7 +227,7 @@ export async function withProgress<T>(order: Order, services: DispatchServices, 
   }
 }
 
-/** Writes to the audit trail what is wanted or was decided. Wait for it before acting: nothing happens unrecorded. */
+/** Records a request or a decision in the audit trail. Await this before acting, so that no action goes unrecorded. */
 export async function auditOrder(
   kind: AuditEntry['kind'],
   order: Order,
@@ -212,7 +236,17 @@ export async function auditOrder(
 ): Promise<void> {
   const { requester: who, target, cluster, card, path, line } = order
   const { changePlan: plan, ...entry } = details
-  const planned = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.fields }
+  const auditedPlan = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.fields }
 
-  await services.audit({ kind, who, target, cluster: cluster || undefined, card, path, line, plan: planned, ...entry })
+  await services.audit({
+    kind,
+    who,
+    target,
+    cluster: cluster || undefined,
+    card,
+    path,
+    line,
+    plan: auditedPlan,
+    ...entry,
+  })
 }

@@ -1,9 +1,11 @@
 /**
- * Turns a line from the chat into an order: its command, arguments, cluster and requester, as plain JSON.
+ * Parses a chat message into an order: a plain JSON object with the command, its arguments, the cluster and the
+ * requester.
  *
- * For example, `vm stop web1` gives the path `vm stop` and the values `{ guest: 'web1' }`. The values stay text, and
- * Proxmox is not asked whether they exist; that happens when the order is planned. Only an exact command is accepted
- * here; the resolver turns free text into one beforehand. Nothing is stored, so a crash can repeat all of it.
+ * For example, `vm stop web1` yields the path `vm stop` and the values `{ guest: 'web1' }`. The values remain strings,
+ * and we don't check them against Proxmox until the order is planned. Only exact commands are accepted here, so the
+ * resolver has to convert free text into a command first. Nothing is stored, which makes parsing safe to repeat after a
+ * crash.
  */
 
 import { answerCardKey } from '../core/cards/card-keys.ts'
@@ -22,10 +24,14 @@ import { readDueAtMs } from './due-order.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
 import { requireRole, rightsFor, toRoleScope } from './rights.ts'
 
-/** An error quotes at most this much of an unknown command. */
+/** The maximum number of characters of an unknown command that we quote in an error message. */
 const maxQuotedLength = 80
 
-/** @throws UserError for a closed channel, an unknown command or argument, a missing role or an unclear cluster */
+/**
+ * Parses a typed command into an order, choosing its cluster and checking the user's role.
+ * @throws UserError if the channel doesn't accept commands, the command or an argument is unknown, the user doesn't
+ *   have the required role, or it's unclear which cluster is meant
+ */
 export async function readOrder(typed: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
   const { identity, target, text, thread } = typed
   requireOpenChannel(typed, services)
@@ -35,28 +41,28 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   const { values, explain, at, cluster: namedCluster } = assignArguments(rest, command)
 
   const chosenCluster = await chooseCluster(namedCluster, typed, services)
-  // An order without a cluster stores an empty name. `everything` asks for a role on the whole installation.
+  // An order without a cluster stores an empty name. `everything` requires a role on the whole installation.
   const scope: Pick<Order, 'cluster' | 'everything'> = { cluster: chosenCluster ?? '' }
   if (command.everything) scope.everything = true
 
-  // A role that is limited to pools is checked later, when the guests of the order are known.
+  // Check the user's role. A role that is limited to pools is checked later, once we know which guests are affected.
   const place = toRoleScope(scope, target)
   const { role, pools } = await rightsFor(services.access, command, identity, place)
   const request = { command: path, needs: roleToRequest(command), identity, place, language: locale.language }
   if (pools === undefined) requireRole(role, request, services)
 
-  // This comes after the role check, so that a person without any role is refused instead of being asked to choose.
+  // Ask for the cluster only after the role check, so that a user without any role is rejected instead of prompted.
   const needsCluster = command.cluster !== false
   if (needsCluster && chosenCluster === undefined) throw await askForCluster(typed, services)
 
-  // Without arguments in an incident's thread, such a command means that incident. The order stores its id, because
-  // a worker process plans the order again and cannot look up threads.
+  // In an incident's thread, some commands default to that incident if they have no arguments. Store its ID in the
+  // order, because a worker process will plan the order again and can't look up threads.
   const isAboutThread = command.takesIncidentOfThread && Object.keys(values).length === 0
   const incident = isAboutThread ? await services.alerts?.incidentOfThread(typed) : undefined
   if (incident !== undefined) values.incident = incident
 
   const order: Order = {
-    // A redelivered event gets the same key, and so neither a second card nor a second job.
+    // A redelivered event gets the same card key, so it creates neither a second card nor a second job.
     card: answerCardKey(typed, services),
     path,
     values,
@@ -69,36 +75,44 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
     ...locale,
   }
   if (thread !== undefined) order.thread = thread
-  // In a pasted block, each line waits for those before it.
+  // When a user pastes several commands at once, each one waits for those before it.
   if (typed.follows) order.follows = typed.follows.map((event) => answerCardKey({ event }, services))
   if (typed.laterLines) order.laterLines = typed.laterLines
   if (at !== undefined) order.dueAtMs = readDueAtMs(at, order, services)
   return order
 }
 
-/** Language and time zone of a person: what they set, then the configuration, then the platform, then the channel. */
+/**
+ * Returns the user's language and time zone. For the language we try, in order: the user's own preference, their entry
+ * in the configuration, the chat platform's locale, the channel's language and finally English.
+ */
 export async function readLocale(
   { identity, target, locales }: { identity: Identity; target: Target; locales: readonly string[] },
   { access, preferences, channels, defaultTz }: DispatchServices,
 ): Promise<Locale> {
   const person = access.person(identity)
-  const chosen = await bestEffort(preferences.language(identity), 'another language will do')
-  const language = chosen ?? person?.language ?? pickLanguage(...locales) ?? channels.languageOf(target) ?? 'en'
+  const preferredLanguage = await bestEffort(preferences.language(identity), 'another language will do')
+  const language =
+    preferredLanguage ?? person?.language ?? pickLanguage(...locales) ?? channels.languageOf(target) ?? 'en'
   return { language, tz: person?.tz ?? defaultTz }
 }
 
-/** The command of a line and what is left for its arguments. */
+/**
+ * The result of `readLine`: the matched command (`entry`) and the remaining tokens, which are its arguments (`rest`).
+ */
 export interface ReadLine {
   entry: Entry
   rest: readonly Token[]
-  /** The language that the line is written in, if its words belong to only one. */
+  /** The language that the command was typed in. Undefined if its words don't belong to exactly one language. */
   language?: Language | undefined
-  /** The line is only the name of a group, so dispatch.ts hands it to the resolver instead of executing it. */
+  /**
+   * Set if the text is only the name of a command group. dispatch.ts passes that to the resolver instead of running it.
+   */
   isGroupAlone?: true
 }
 
 /**
- * Finds the command that a line orders exactly. A group alone, such as `vm`, is read as `help vm`.
+ * Finds the command that the text specifies exactly. A command group on its own, such as `vm`, is read as `help vm`.
  * @throws UserError `empty`, `unknown-command`, `unknown-command-in-group`
  */
 export function readLine(text: string, catalogue: Catalogue): ReadLine {
@@ -120,7 +134,7 @@ export function readLine(text: string, catalogue: Catalogue): ReadLine {
   throw new UserError('unknown-command-in-group', { given, group: group.name })
 }
 
-/** For callers that only ask whether a line is an exact command, and show no refusal. */
+/** Like `readLine`, but returns `undefined` instead of throwing a `UserError` if the text isn't an exact command. */
 export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | undefined {
   try {
     return readLine(text, catalogue)

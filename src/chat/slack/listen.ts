@@ -1,8 +1,9 @@
 /**
- * Registers the handlers for everything that people do in Slack, once at the bot's start, and handles `/pve` itself.
+ * Registers the handlers for all Slack events when the bot starts, and handles the `/pve` slash command.
  *
- * Handlers do not run commands. They store the event in the inbox, from which it is handled even after a crash. Slack
- * shows the person an error unless the event is acknowledged within 3 s, so even ignored events are acknowledged.
+ * The handlers don't run commands. They store each event in the inbox queue, so that it's processed even after a crash.
+ * Slack shows the user an error if an event isn't acknowledged within 3 seconds, so we also acknowledge the events that
+ * we ignore.
  */
 import type { App, SlackCommandMiddlewareArgs, webApi } from '@slack/bolt'
 import type { CardKeys } from '../../core/cards/card-keys.ts'
@@ -20,9 +21,10 @@ import type { ResponseUrls } from './response-urls.ts'
 import { readTyped } from './texts.ts'
 
 export interface ListenPorts {
+  /** Stores a typed message (`said`) or a click (`clicked`) for processing. */
   inbox: { said(event: TypedLine): Promise<void>; clicked(event: Click): Promise<void> }
   forms: Pick<Forms, 'prepare' | 'reopen' | 'check' | 'choices' | 'waits'>
-  /** The dialog for a note on the incident of a card. */
+  /** Returns the dialog for adding a note to the incident that a card shows. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
   interactive: webApi.WebClient
   membership: SlackMembership
@@ -38,24 +40,25 @@ export function listen(app: App, ports: ListenPorts): void {
   listenToMessages(app, ports)
   listenToButtons(app, ports)
   listenToDialogs(app, ports)
-  // Quorum has no shortcuts. One that an admin has added to the app is only acknowledged.
+  // Quorum doesn't define any shortcuts. If an admin has added one to the Slack app, just acknowledge it.
   app.shortcut(/.*/, ({ ack }) => ack())
 }
 
 async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, ports: ListenPorts): Promise<void> {
   const line: TypedLine = {
-    // Slack repeats the `trigger_id` when it delivers a command twice, so the inbox can deduplicate by this id.
+    // Slack reuses the `trigger_id` when it delivers a command twice, so the inbox can deduplicate on this ID.
     event: `slack:${command.team_id}:${command.trigger_id}`,
     identity: identityOf(command.user_id),
     target: targetOf(command.channel_id),
     text: readTyped(command.text) || 'help',
-    // This lookup has a short timeout and never throws. Without an answer, the default language is used.
+    // This lookup has a short timeout and never throws. If Slack doesn't respond, we fall back to the default language.
     locales: await ports.membership.localesOf(command.user_id),
   }
-  // Where the bot may not post, the answer goes to this URL. It is kept first, since a stored line is answered at once.
+  // Save the response URL, which we reply to in channels where the bot can't post. Do this first, because the reply can
+  // be ready as soon as the command is in the inbox.
   ports.responses.keep(ports.cardKeys.forLine(line.event), command.response_url, command.user_id)
 
-  // The line is stored before it is acknowledged. Otherwise a crash in between would lose it without any error.
+  // Store the command before acknowledging it. Otherwise a crash in between would silently lose it.
   try {
     await ports.inbox.said(line)
   } catch (error) {
@@ -64,18 +67,21 @@ async function handleSlashCommand({ ack, command }: SlackCommandMiddlewareArgs, 
   }
   await ack()
 
-  // A line that lacks arguments gets a dialog. The `trigger_id` expires after 3 s, so this cannot wait for the inbox.
-  // A dialog that fails or comes too late is only logged: the line's card has a button that opens it.
+  // Open a dialog if arguments are missing. This can't go through the inbox, because the `trigger_id` expires after 3
+  // seconds. If the dialog fails or is too late, we only log it, since the command's card has a button that opens it.
   await openDialog(ports, command.trigger_id, line.target, () => ports.forms.prepare(line))
 }
 
-/** The app may be installed in other workspaces too, whose people must not reach this installation's clusters. */
+/**
+ * Adds a middleware that drops events from other Slack workspaces. The app may be installed there too, but their users
+ * must not be able to reach our clusters.
+ */
 function ignoreOtherWorkspaces(app: App, { membership, log }: ListenPorts): void {
   app.use(async (request) => {
     const teams = listWorkspaces(request.body as EventBody)
     const ourTeam = membership.self?.team
 
-    // If Slack was down at the start, our own id is not known yet. The event passes, and roles still apply to it.
+    // Let the event through if we can't tell, as when Slack was down at startup. The usual role checks still apply.
     const cannotTell = ourTeam === undefined || teams.length === 0
     if (cannotTell || teams.includes(ourTeam)) return request.next()
 
@@ -91,7 +97,10 @@ interface EventBody {
   authorizations?: { team_id?: string | null }[]
 }
 
-/** Each kind of event names its workspace ("team") in another field. An event from a shared channel can name several. */
+/**
+ * Returns the IDs of the workspaces ("teams") that an event mentions. Each kind of event uses a different field, and an
+ * event from a shared channel can mention several.
+ */
 function listWorkspaces({ team_id, team, view, authorizations = [] }: EventBody): string[] {
   const authorizedIds = authorizations.map((authorization) => authorization.team_id)
   return [team_id, team?.id, view?.app_installed_team_id, ...authorizedIds].filter((id) => typeof id === 'string')

@@ -1,11 +1,12 @@
 /**
- * Puts jobs into the queue, and does what people ask of them: list, show, cancel and retry. `JobRunner` runs them.
+ * Queues jobs and implements the operations that users can perform on them: list, show, cancel and retry. The jobs are
+ * executed by `JobRunner`.
  *
- * The BullMQ entry holds only the job's id and worker name. The job itself is a signed record in `Runs`. Its id is
- * derived from the order, so a chat event that is delivered twice queues one job.
+ * A BullMQ entry only holds the job's ID and worker name. The job itself is a signed record in the `Runs` store. Its ID
+ * is derived from the order (the user's request), so a chat event that is delivered twice only queues one job.
  *
- * A retry is a new job, with an id such as `ID-r1`, that takes over the card of the failed one. It
- * is refused if the first run needed a confirmation or an approval.
+ * A retry is a new job with an ID such as `ID-r1`, which takes over the failed job's card. A job can't be retried if it
+ * needed a confirmation or an approval.
  */
 import type { WriteAudit } from '../../core/audit.ts'
 import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
@@ -35,9 +36,11 @@ import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, r
 
 export const jobsQueue = 'jobs'
 
-/** How long BullMQ keeps the entry of a job that has ended (in seconds), and how many of them. */
+/** How long (in seconds) BullMQ keeps the entries of finished jobs, and how many it keeps. */
 const queueRetention = { age: 24 * 3600, count: 5000 }
-/** A list filters the newest jobs, so it reads more of them than it shows. */
+/**
+ * How many jobs `list` reads for each one that it may return. It needs extra ones because it filters them afterwards.
+ */
 const scannedPerListedJob = 4
 
 interface Options {
@@ -46,14 +49,14 @@ interface Options {
   runs: Runs
   locks: Locks
   outbox: Outbox
-  /** This host's file of ended jobs. It keeps a cancelled job from running if somebody puts it back into Redis. */
+  /** This host's file of finished jobs. It stops a cancelled job from running if someone puts it back into Redis. */
   ended?: EndedJobs
   audit: WriteAudit
   catalogue: Catalogue
   strings: { en: Strings; es: Strings }
   nameOf(identity: Identity): string
   now: () => number
-  /** The lines of a task's log; asked only when a person wants to see them. */
+  /** Fetches the log lines of a Proxmox task. Only called when a user asks to see them. */
   taskLog: (cluster: string, upid: string, limit: number) => Promise<string[]>
 }
 
@@ -64,18 +67,21 @@ export class JobService implements Jobs {
 
   constructor(options: Options) {
     this.#options = options
-    // The monitor reports a job whose entry vanishes from the queue, since no worker process would ever run it.
+    // Register with the Redis record monitor, which reports a job whose queue entry has disappeared. No worker process
+    // would ever run such a job.
     this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
       attempts: maxJobAttempts,
-      // A type that BullMQ does not know makes it ask the `backoffStrategy` of job-runner.ts.
+      // BullMQ doesn't know this backoff type, so it calls the custom `backoffStrategy` in job-runner.ts.
       backoff: { type: 'unavailable' },
       removeOnComplete: queueRetention,
       removeOnFail: queueRetention,
     })
   }
 
-  /** Stores the job, then queues it. Both writes are idempotent, so the caller repeats this after a crash. */
+  /**
+   * Stores the job and then queues it. Both writes are idempotent, so the caller can safely repeat this after a crash.
+   */
   enqueue: Enqueue = async (job) => {
     const { nameOf, now, outbox, runs } = this.#options
     const record: JobRecord = { requesterName: nameOf(job.requester), ...job, createdAt: now() }
@@ -83,9 +89,9 @@ export class JobService implements Jobs {
 
     const stored = (await runs.record(job.id)) ?? record
     const view = await runs.view(job.id)
-    // A job that was stored before is queued too, because a crash may have come between storing and queueing it.
+    // Queue the job even if it was already stored, because we may have crashed between storing and queueing it.
     if (view.endedAt === undefined) {
-      // The button is hidden first, so that a job which fails at once can restore it.
+      // Hide the button that started the job before queueing, so that a job that fails immediately can restore it.
       if (stored.pressed) await outbox.hideButton?.(stored.pressed)
       await this.#addToQueue(stored)
     }
@@ -97,18 +103,22 @@ export class JobService implements Jobs {
     const { id, worker } = record
 
     if (isBeforeDue(record, now())) {
-      // A job for tonight joins no line for a lock yet, where it would block other jobs on its guest.
+      // A scheduled job doesn't queue up for its locks yet, because it would block other jobs on the same guest.
       await this.queue.add(worker, {}, { jobId: id, delay: Math.max(0, readyAtOf(record) - now()) })
     } else {
-      // Joining the lines first keeps `vm stop` ahead of a later `vm start`, whichever a worker process takes first.
+      // Queue up for the locks first. This keeps `vm stop` ahead of a later `vm start`, no matter which of them a
+      // worker process picks up first.
       for (const lock of this.lockNames(record)) await locks.joinLine(lock, id, lockRankOf(record))
-      // A job of the UPS rule is urgent and goes to the front, because battery time is short.
+      // Urgent jobs (those that the UPS automation starts) go to the front of the queue, because battery time is short.
       await this.queue.add(worker, {}, { jobId: id, lifo: isUrgent(record) })
     }
     this.#track(id, { revision: 0 })
   }
 
-  /** For the monitor. Undefined means lost: the job has left the queue, but has neither ended nor been cancelled. */
+  /**
+   * Reports the state of a job's queue entry to the monitor. Returns `undefined` if the entry was lost, which means
+   * that the job is no longer queued although it hasn't finished or been cancelled.
+   */
   async #readQueueEntry(id: string): Promise<RecordState | undefined> {
     const { runs } = this.#options
     if (await this.isQueued(id)) return { revision: 0 }
@@ -118,18 +128,18 @@ export class JobService implements Jobs {
     return mayBeDeleted ? { revision: 0, mayBeDeleted } : undefined
   }
 
-  /** Whether a worker process has the job, or will get it. */
+  /** Returns whether the job is still in BullMQ's queue, either running or waiting to run. */
   async isQueued(id: string): Promise<boolean> {
     return !['completed', 'failed', 'unknown'].includes(await this.queue.getJobState(id))
   }
 
-  /** The locks that a job needs. All jobs take them in alphabetical order, so that no two can deadlock. */
+  /** Returns the names of a job's locks, sorted so that all jobs acquire them in the same order and can't deadlock. */
   lockNames(record: JobRecord): string[] {
     const names = listJobLocks(record, this.#options.catalogue)
     return names.map((name) => `${record.cluster}:${name}`).sort()
   }
 
-  /** Gives back the locks of a job, or leaves the line for them, and starts the jobs that are next. */
+  /** Releases a job's locks, or stops waiting for them, and wakes the jobs that are next in line. */
   async releaseLocks(record: JobRecord): Promise<void> {
     for (const lock of this.lockNames(record)) await this.releaseLock(lock, record.id)
   }
@@ -140,17 +150,21 @@ export class JobService implements Jobs {
     if (nextId !== undefined) await this.wakeNext(nextId)
   }
 
-  /** Starts a delayed job now. If its delay ends in the same moment, `promote` fails harmlessly. */
+  /**
+   * Starts a delayed job immediately. We ignore errors from `promote`, which fails harmlessly if the delay has just
+   * ended.
+   */
   async wakeNext(id: string): Promise<void> {
     const job = await this.queue.getJob(id)
     if (job && (await job.isDelayed())) await job.promote().catch(() => {})
   }
 
+  /** Lists up to `limit` jobs that match the filter. */
   async list({ cluster, limit, live, scheduled }: JobFilter): Promise<JobView[]> {
     const { runs } = this.#options
     const isInCluster = (job: { cluster: string }): boolean => cluster === undefined || job.cluster === cluster
     if (scheduled) {
-      // No worker process has taken these jobs, so their records say everything.
+      // No worker process has picked these jobs up yet, so their records contain everything we need.
       const records = (await runs.scheduled()).filter(isInCluster).slice(0, limit)
       return records.map((record) => this.#describe(record, { state: 'queued' }))
     }
@@ -160,7 +174,7 @@ export class JobService implements Jobs {
     for (const id of ids) {
       const view = await this.get(id)
       if (!view || !isInCluster(view)) continue
-      // A job that has just ended can still be in the queue.
+      // Skip a job that has just finished but is still in the queue.
       if (live && view.endedAt !== undefined) continue
 
       views.push(view)
@@ -169,13 +183,19 @@ export class JobService implements Jobs {
     return views
   }
 
-  /** The queue's ids have no order, so the index of all jobs puts the newest first. */
+  /**
+   * Returns the IDs of the jobs in the queue, newest first. The queue's IDs are unordered, so we take the order from
+   * the index of all jobs.
+   */
   async #listLiveIds(): Promise<string[]> {
     const { runs } = this.#options
     const queued = new Set(await runs.queue.queuedIds())
     return (await runs.ids()).filter((id) => queued.has(id))
   }
 
+  /**
+   * Returns a job's current state, including its locks and Proxmox task IDs, or `undefined` if there is no such job.
+   */
   async get(id: string): Promise<JobView | undefined> {
     const { runs } = this.#options
     const { record, view, guestProgress } = await runs.summary(id)
@@ -184,6 +204,8 @@ export class JobService implements Jobs {
     const job = this.#describe(record, view)
     const needsLocks = job.endedAt === undefined && !job.isScheduled
     if (needsLocks) {
+      // A job on many guests only holds the locks of the guests that it's currently working on, so leave out the
+      // others.
       const currentGuests = guestProgress?.current.map((name) => `${record.cluster}:${name}`)
       const isReleased = (name: string): boolean => isGuestLock(name) && currentGuests?.includes(name) === false
       const names = this.lockNames(record).filter((name) => !isReleased(name))
@@ -202,7 +224,10 @@ export class JobService implements Jobs {
     return job
   }
 
-  /** Anyone with access to Redis could put any text into a lock, so its owner is shown only if it is a signed job. */
+  /**
+   * Returns a lock's name and the ID of the job that holds it. Anyone with access to Redis could write arbitrary text
+   * into a lock, so we only include the owner if it's a job with a signed record.
+   */
   async #describeLock(name: string): Promise<{ name: string; owner?: string }> {
     const owner = await this.#options.locks.holderOf(name)
     if (owner === undefined || !(await this.#options.runs.record(owner))) return { name }
@@ -214,6 +239,7 @@ export class JobService implements Jobs {
     return id === undefined ? undefined : this.get(id)
   }
 
+  /** Returns the last `limit` log lines of the job's Proxmox tasks, with secrets redacted. */
   async log(id: string, limit: number): Promise<string[]> {
     const record = await this.#options.runs.record(id)
     if (!record) return []
@@ -222,7 +248,10 @@ export class JobService implements Jobs {
     return logs.flat().slice(-limit).map(redact)
   }
 
-  /** Falls back on the job's own copy, since the cluster cannot read the log of a host that has failed to join it. */
+  /**
+   * Reads a task's log from Proxmox, and falls back to the copy that the job saved. The cluster can't read the log of a
+   * host that failed to join it, for example.
+   */
   async #readTaskLog({ id, cluster }: JobRecord, upid: string, maxLines: number): Promise<string[]> {
     try {
       return await this.#options.taskLog(cluster, upid, maxLines)
@@ -233,7 +262,10 @@ export class JobService implements Jobs {
     }
   }
 
-  /** Ends a job that has not begun. Any other job is only asked to end, and the result says how it will do that. */
+  /**
+   * Cancels a job. Returns `left-queue` if it was removed before it started, and `ended` if it has already finished or
+   * doesn't exist. Otherwise we can only ask the job to stop, and the result says how it will respond.
+   */
   async cancel(id: string, by: Identity): Promise<'left-queue' | 'ended' | CancelCourse> {
     const { runs, catalogue } = this.#options
     const record = await runs.record(id)
@@ -250,7 +282,7 @@ export class JobService implements Jobs {
       return 'left-queue'
     }
 
-    // Only a worker process can stop the job's tasks and list its leftovers, so a delayed job is woken for that.
+    // Only a worker process can stop the job's tasks and list what it left behind, so wake the job if it's delayed.
     await this.wakeNext(id)
     return course
   }
@@ -258,23 +290,26 @@ export class JobService implements Jobs {
   async #recordCancellation(record: JobRecord, by: Identity): Promise<void> {
     const { runs, audit, catalogue } = this.#options
     const { id, cluster, path, target, card, payload } = record
-    const about = { who: by, target, cluster, card, path, job: id }
+    const auditFields = { who: by, target, cluster, card, path, job: id }
 
     const worker = catalogue.worker(record.worker)
     if (worker === undefined || !mustRestore({ worker, payload })) {
-      await audit({ kind: 'cancelled', ...about })
+      await audit({ kind: 'cancelled', ...auditFields })
       await runs.askToCancel(id, by)
       return
     }
 
-    // The request is stored before `hasBegun` is read, so that a job that starts in this moment finds it.
+    // Store the request before checking `hasBegun`, so that a job that starts at this very moment will see it.
     await runs.askToCancel(id, by)
-    // `cancelled` in the audit trail allows only stopping and tidying up, but a drill must still switch its node back on.
-    if (await runs.hasBegun(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...about })
-    else await audit({ kind: 'cancelled', ...about })
+    // After a `cancelled` audit entry, a job may only stop and clean up. A running drill still has to power its node
+    // back on, so record the cancellation as `asked` instead.
+    if (await runs.hasBegun(id)) await audit({ kind: 'asked', line: `job cancel ${id}`, ...auditFields })
+    else await audit({ kind: 'cancelled', ...auditFields })
   }
 
-  /** Returns whether the job was removed. BullMQ refuses that while a worker process has it. */
+  /**
+   * Removes the job from the queue and returns whether that worked. BullMQ won't remove a job that is being processed.
+   */
   async #removeFromQueue(id: string): Promise<boolean> {
     const job = await this.queue.getJob(id)
     if (!job) return false
@@ -284,6 +319,7 @@ export class JobService implements Jobs {
     )
   }
 
+  /** Marks a job that was cancelled before it started as finished, releases its locks and updates its card. */
   async #endWithoutRun(record: JobRecord, by: Identity): Promise<void> {
     const { ended, nameOf, now, outbox, runs, strings } = this.#options
     const { common } = strings[record.language]
@@ -292,48 +328,57 @@ export class JobService implements Jobs {
     await runs.setView(record.id, { state: 'cancelled', endedAt: now() })
     await ended?.add(record.id, 'cancelled')
 
-    // If Redis has lost data, the job may have run after all, so the card must not claim that nothing was done.
+    // If Redis has lost data, the job may have run after all, so the card mustn't claim that nothing was done.
     const isCertain = isJournalComplete(await runs.open(record.id))
-    const left = isCertain ? common.takenFromQueue : `${common.journalLost}.`
+    const outcomeText = isCertain ? common.takenFromQueue : `${common.journalLost}.`
     const message: Message = {
       title: interpolate(common.droppedTitle, { title: record.title }),
       state: 'warning',
-      text: `${interpolate(common.stopped, { who: nameOf(by) })} ${left}`,
+      text: `${interpolate(common.stopped, { who: nameOf(by) })} ${outcomeText}`,
       fields: record.shows,
     }
     await outbox.put(jobCard(record, CardStage.final, message))
     if (record.pressed) await outbox.restoreButton?.(record.pressed)
 
-    // Its requester relies on a scheduled job without looking at its card.
-    const isSurprise = record.dueAtMs !== undefined && by !== record.requester
-    if (isSurprise) await notifyOfResult(record, message, outbox)
+    // Notify the requester if someone else cancelled their scheduled job, since they probably aren't watching its card.
+    const shouldNotifyRequester = record.dueAtMs !== undefined && by !== record.requester
+    if (shouldNotifyRequester) await notifyOfResult(record, message, outbox)
   }
 
-  /** @param eventId of the click or line, so that a redelivered event starts no second retry once the first has failed too */
+  /**
+   * Queues a retry of a failed or cancelled job and returns its ID. Returns `undefined` if the job doesn't exist or is
+   * in any other state.
+   * @param eventId the ID of the click or message that requested the retry. It stops a redelivered event from starting
+   *   a second retry after the first one has also failed.
+   * @throws UserError `decide-again` if the user has to issue the command again instead
+   */
   async retry(id: string, by: Identity, eventId?: string): Promise<{ id: string } | undefined> {
     const { audit, outbox, runs, strings, now } = this.#options
     const record = await this.#findNewestRetry(id)
     if (!record) return undefined
 
     const { state } = await runs.view(record.id)
-    // Callers refuse with `not-ended`. A job that ended with a warning is not retried either.
+    // Callers report `undefined` as the `not-ended` error. A job that finished with a warning can't be retried either.
     if (state !== 'failed' && state !== 'cancelled') return undefined
-    // A retry of a cancelled scheduled job is ambiguous: the person may mean now, or its original time.
-    const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
-    if (wasCalledOff || this.#needsNewDecision(record)) throw new UserError('decide-again', { line: record.line })
+    // Retrying a cancelled scheduled job is ambiguous: the user could mean now or at the original time.
+    const isCancelledScheduledJob = record.dueAtMs !== undefined && state === 'cancelled'
+    if (isCancelledScheduledJob || this.#needsNewDecision(record))
+      throw new UserError('decide-again', { line: record.line })
 
-    const next = this.#createRetry(record, by)
+    const retryRecord = this.#createRetry(record, by)
     const { cluster, path, target, card, line } = record
-    const isRepeatedRequest = eventId !== undefined && !(await runs.claim(cluster, `retry:${eventId}`, next.id))
+    const isRepeatedRequest = eventId !== undefined && !(await runs.claim(cluster, `retry:${eventId}`, retryRecord.id))
     if (isRepeatedRequest) return { id: record.id }
 
-    await audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: next.id })
-    await outbox.put(jobCard(next, CardStage.queued, describeQueuedJob(next, strings[record.language], now())))
-    await this.enqueue(next)
-    return { id: next.id }
+    await audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: retryRecord.id })
+    await outbox.put(
+      jobCard(retryRecord, CardStage.queued, describeQueuedJob(retryRecord, strings[record.language], now())),
+    )
+    await this.enqueue(retryRecord)
+    return { id: retryRecord.id }
   }
 
-  /** A job and its retries share one card, which belongs to the newest of them. */
+  /** Returns the job's latest retry, or the job itself if it has none. They share one card, which the newest owns. */
   async #findNewestRetry(id: string): Promise<JobRecord | undefined> {
     const { runs } = this.#options
     const record = await runs.record(id)
@@ -343,7 +388,10 @@ export class JobService implements Jobs {
     return newestId === undefined ? record : runs.record(newestId)
   }
 
-  /** A confirmation or an approval is valid for one run. A cumulative change, such as growing a disk, could apply twice. */
+  /**
+   * Returns whether the user has to issue the command again instead of retrying it. A confirmation or approval is only
+   * valid for one run, and a cumulative change, such as growing a disk, could be applied twice.
+   */
   #needsNewDecision(record: JobRecord): boolean {
     const command = this.#options.catalogue.get(record.path)?.command
     if (!command || approvalClasses(command).length > 0) return true
@@ -356,7 +404,8 @@ export class JobService implements Jobs {
     const fields = withoutDueField(record).filter(({ name }) => name !== decision)
     fields.push({ name: decision, value: interpolate(retriedBy, { who: requesterName }) })
 
-    // Two clicks at the same time make the same id, and so one job.
+    // Derive the ID from the run number, so that two simultaneous clicks produce the same ID and therefore only one
+    // job.
     const run = (record.run ?? 0) + 1
     const id = `${firstJobOf(record.id)}-r${run}`
     const { dueAtMs: _dueAtMs, ...withoutTime } = record

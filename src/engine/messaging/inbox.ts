@@ -1,11 +1,12 @@
 /**
- * The inbox, a BullMQ queue. Chats add lines and clicks through `Inbox`, and `startInbox` passes them to the dispatcher.
+ * The inbox, a BullMQ queue of incoming chat events. The chat adapters add messages and clicks through the `Inbox`
+ * class, and `startInbox` passes them on to the dispatcher.
  *
- * An event is stored before the platform is told that it has arrived, so a crash loses none. Its job id is derived from
- * the platform's event id, so an event that is delivered twice is stored once. After a crash an event is handled again
- * from the start, which the dispatcher must tolerate.
+ * Each event is stored before we acknowledge it to the chat platform, so a crash can't lose it. Its job ID is derived
+ * from the platform's event ID, so an event that is delivered twice is only stored once. After a crash, an event is
+ * handled again from the beginning, which the dispatcher must tolerate.
  *
- * Events are signed with their time, so that somebody who can write to Redis can neither forge a command nor bring back
+ * Events are signed along with a timestamp, so that someone with write access to Redis can't forge a command or replay
  * an old one.
  */
 import type { WriteAudit } from '../../core/audit.ts'
@@ -25,19 +26,31 @@ import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
 
 type ChatEvent = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
+/** An event and the time at which it was received or, if delayed, becomes due (in milliseconds since the epoch). */
 type Entry = ChatEvent & { at: number }
-/** `sealed` is an `Entry`, signed together with its job id. */
+/** The data of a BullMQ job. `sealed` is an `Entry` that has been signed together with the job's ID. */
 type JobData = { sealed: string }
 
 const queueName = 'inbox'
+/** How long an event stays valid. Older events are ignored. */
 export const eventLifetimeMs = 24 * 3600_000
-/** BullMQ deduplicates only against jobs that it still has, so the latest ended ones are kept while their event is valid. */
+/**
+ * How long (in seconds) and how many finished jobs are kept. BullMQ can only deduplicate against jobs that it still
+ * has, so we keep the most recent ones for as long as their events are valid.
+ */
 const retention = { age: eventLifetimeMs / 1000, count: 20_000 }
-/** The dispatcher answers errors itself, and throws only if it cannot, as without Redis. The retries span half a minute. */
+/**
+ * The retry policy, which spans about 30 seconds. The dispatcher reports errors to the user itself, and only throws if
+ * it can't, for example because Redis is down.
+ */
 const retries = { attempts: 8, backoff: { type: 'exponential', delay: 250 } }
-/** Without a limit, one message that crashes its process would stop every bot, one after the other. */
+/**
+ * How many times an event may crash the process before we drop it. Without a limit, one bad message would take down
+ * every bot in turn.
+ */
 const maxCrashes = 5
 
+/** The producer side of the inbox, which signs events and adds them to the queue. */
 export class Inbox {
   readonly #queue: Queue<JobData>
   readonly #recordCrypto: RecordCrypto
@@ -50,6 +63,7 @@ export class Inbox {
     this.#now = now
   }
 
+  /** Queues a message or command that a user typed. */
   async said(event: TypedLine): Promise<void> {
     await this.#add({ kind: 'said', event })
   }
@@ -58,18 +72,19 @@ export class Inbox {
     await this.#add({ kind: 'clicked', event })
   }
 
-  /** A timer that survives a restart, such as the end of a countdown. */
+  /** Queues a click to be handled after a delay, such as at the end of a countdown. This timer survives a restart. */
   async clickLater(event: Click, delayMs: number): Promise<void> {
     await this.#add({ kind: 'clicked', event }, delayMs)
   }
 
   async #add(received: ChatEvent, delayMs = 0): Promise<void> {
-    // Many events at once close the gate, which pauses `handleEvent` and the delivery of cards in this process.
+    // Count the event for burst detection. During a burst, the gate closes, which pauses `handleEvent` and card
+    // delivery in this process so that new events can be acknowledged first.
     burstGate.countEvent()
 
-    // Cards mark their times with reserved characters. A line that contained those could put a false time on a card.
+    // Replace the reserved characters that mark timestamps on cards, so that a user can't put a fake time on a card.
     const sanitized = JSON.parse(replaceTimestampMarks(JSON.stringify(received))) as ChatEvent
-    // The lifetime of a delayed event begins when it is due, or it would expire during a delay of a day.
+    // Count a delayed event's lifetime from when it's due, or it would expire during a delay of more than a day.
     const entry: Entry = { ...sanitized, at: this.#now() + delayMs }
 
     const { event: platformEventId } = received.event
@@ -93,14 +108,16 @@ interface InboxOptions {
   log: Pick<Log, 'error'>
 }
 
+/** Starts the BullMQ worker that consumes the inbox and passes each event to the dispatcher. */
 export function startInbox(options: InboxOptions): Worker<JobData> {
   const { redis, log } = options
   const worker = startQueueWorker<JobData>(queueName, options, (job) => handleEvent(job, options), {
-    // Events mostly wait for Proxmox, and a slow one must not hold up those of other people.
+    // Handling an event mostly means waiting for Proxmox, and one slow event mustn't hold up other users.
     concurrency: 100,
     onError: (error) => log.error({ error: error.message }, 'inbox worker'),
   })
-  // A Redis that restarts while an event is handled may lose the answer, and still store the event as completed.
+  // Handle an event again if Redis reconnected while we were processing it. A restarting Redis may lose our reply but
+  // still record the event as completed.
   repeatAfterReconnect(worker, redis)
   worker.on('failed', (job, error) =>
     log.error({ job: job?.id, error: error.message }, 'an event could not be handled'),
@@ -108,12 +125,15 @@ export function startInbox(options: InboxOptions): Worker<JobData> {
   return worker
 }
 
-/** An ignored event returns normally, because an error would have it retried. */
+/**
+ * Verifies an event and dispatches it. Forged, expired and repeatedly crashing events are logged and skipped. We don't
+ * throw for those, because BullMQ would retry them.
+ */
 async function handleEvent(job: Job<JobData>, options: InboxOptions): Promise<void> {
   const { recordCrypto, dispatch, audit, log, now = Date.now } = options
   const ignore = (reason: string): void => log.error({ job: job.id }, `${reason}; ignored`)
 
-  // During a burst of events, answering would delay their acknowledgements beyond the 3 s that the chats allow.
+  // Wait out any burst of events. Replying now would delay their acknowledgements past the platforms' 3-second limit.
   await burstGate.waitUntilOpen()
 
   const entry = recordCrypto.unwrap<Entry>('inbox', job.id!, job.data.sealed)

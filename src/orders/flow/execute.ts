@@ -1,12 +1,14 @@
 /**
- * Takes an order as far as it can go without further input. dispatch.ts calls `executeOrder` for each typed line.
+ * Takes an order (the user's request) as far as it can go without further input. dispatch.ts calls `executeOrder` for
+ * each typed command.
  *
- * 1. An order that depends on unfinished work waits (wait.ts), and missing arguments open a form.
- * 2. The command makes a plan: an `answer` to show, an `act` that is done at once, or a `run`, which becomes a job.
- * 3. A risky change waits for a confirmation, and decisions.ts continues from there. Any other goes to carry-out.ts.
+ * 1. If the order depends on unfinished work, it waits (see wait.ts). If arguments are missing, we show a form.
+ * 2. The command returns a plan: an `answer` to show, an `act` to perform immediately, or a `run`, which becomes a job.
+ * 3. A risky change waits for a confirmation, and decisions.ts takes over from there. Other changes go straight to
+ *    carry-out.ts.
  *
- * After a crash the same line is handled again. The key of the card and the id of the job follow from the chat's event
- * id, so that gives the same card and the same job.
+ * After a crash, the same message is handled again. The card key and the job ID are derived from the chat event's ID,
+ * so this results in the same card and the same job.
  */
 import type { AuditEntry } from '../../core/audit.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
@@ -42,24 +44,32 @@ import { withPageButton } from './page-for-role.ts'
 interface Planned<P extends Plan = Plan> {
   order: Order
   plan: P
-  /** The hash of a plan that the requester has already seen and confirmed, by pressing the button of an offer. */
+  /** The hash of the plan that the requester has already seen and confirmed by accepting an offer, if any. */
   agreedPlan?: string | undefined
 }
 
-/** `stale`: the requester has confirmed a plan, but the cluster has changed since, and the plan with it. */
+/**
+ * The status of the requester's confirmation. `stale` means that they confirmed a plan, but the cluster has since
+ * changed in a way that changes the plan.
+ */
 type Confirmation = 'not-needed' | 'missing' | 'stale' | 'given'
 
 const noDependencies: Dependencies = { blockers: [], overtaken: [], earlier: [] }
 
-/** @throws UserError if the order is refused */
+/**
+ * Plans an order and acts on the plan, unless the order first has to wait for a form or for other work.
+ * @param agreedPlan the hash of a plan that the requester has already confirmed
+ * @throws UserError if the order is rejected
+ */
 export async function executeOrder(order: Order, services: DispatchServices, agreedPlan?: string): Promise<void> {
   const planned = await planOrWait(order, services)
   if (planned !== 'waits') await followPlan({ ...planned, agreedPlan }, services)
 }
 
 /**
- * Plans an order, unless it must first wait for its form or for other work.
- * @param before the form or the wait that it comes from
+ * Plans an order. Returns `'waits'` instead if we showed a form for missing arguments or queued the order behind other
+ * work.
+ * @param before the pending form or wait that the order is resuming from, if any
  */
 export function planOrWait(
   order: Order,
@@ -69,10 +79,10 @@ export function planOrWait(
   return readingOnce(services, async (shared) => {
     const command = services.catalogue.commandAt(order.path)
     const missingNames = listMissingArguments(order, command)
-    // Converting the values refuses wrong ones before the cluster is read.
+    // Convert the values just to validate them, so that invalid ones are rejected before we read the cluster.
     if (missingNames.length === 0) convertArguments(order, command)
 
-    // In a pasted block, a form waits for the lines before it, which may create what the form has to list.
+    // In a pasted block of commands, the form waits for the earlier ones, which may create something it has to list.
     const opensFormNow = missingNames.length > 0 && order.follows === undefined
     const dependencies = opensFormNow ? noDependencies : await findDependencies(order, shared)
     if (dependencies.blockers.length > 0) {
@@ -86,26 +96,30 @@ export function planOrWait(
     }
 
     try {
-      // Where roles are limited to pools, this refuses guests outside the requester's pools, and pins names to VMIDs.
+      // If roles are limited to pools, this rejects guests outside the requester's pools and resolves guest names to
+      // VMIDs.
       const located = await locateOrder(order, shared)
       return await withProgress(located, services, () => planForReaders(located, shared))
     } catch (refusal) {
       if (!(refusal instanceof UserError)) throw refusal
 
-      const needed = await findNeededWork(order, refusal, dependencies, shared)
-      if (needed.length === 0) throw refusal
+      // The requester's own unfinished work may fix the error. If so, wait for that work instead of failing.
+      const neededWork = await findNeededWork(order, refusal, dependencies, shared)
+      if (neededWork.length === 0) throw refusal
 
-      const cards = needed.map(({ card }) => card)
+      const cards = neededWork.map(({ card }) => card)
       await deferOrder(await readOutcomes(cards, services), order, services, { before, refusal })
       return 'waits'
     }
   })
 }
 
-/** Shows an answer, explains a change (`--explain`), or goes on to make it. */
+/**
+ * Acts on a plan: shows it if it's an answer, describes the change for `--explain`, and otherwise starts the change.
+ */
 export async function followPlan(planned: Planned, services: DispatchServices, before?: PendingOrder): Promise<void> {
   const { plan, agreedPlan } = planned
-  // The name is looked up each time, because somebody else may go on with an order, such as an update that has stopped.
+  // Look up the requester's name every time, because a different user may take over an order, such as a stopped update.
   const order = { ...planned.order, requesterName: services.access.nameOf(planned.order.requester) }
 
   if (plan.kind === 'answer') {
@@ -121,26 +135,32 @@ export async function followPlan(planned: Planned, services: DispatchServices, b
   }
 }
 
-/** A card never goes back to a lower stage. An answer must replace its form, but a provisional one must not hide a result. */
+/**
+ * Returns the stage to show a reply at. A card never goes back to a lower stage, so a reply to a pending order needs a
+ * stage high enough to replace its form, and a provisional reply needs one low enough not to hide a result.
+ */
 function chooseStage({ state }: Message, before: PendingOrder | undefined): number {
   if (before) return CardStage.decided
   return state === 'running' ? CardStage.interim : CardStage.waiting
 }
 
+/** Records the request in the audit trail, then either makes the change or asks for a confirmation or approval. */
 async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchServices, before?: PendingOrder) {
   const { order, plan } = planned
-  // The order is refused if its guest was deleted while it waited, and the VMID given to another.
+  // Reject the order if its guest was deleted during the wait and the VMID now belongs to a different guest.
   if (before && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
 
   const details: Partial<AuditEntry> = {}
   if (before?.kind === 'form') details.action = 'form.submit'
   await auditOrder('asked', order, services, { changePlan: plan, ...details })
-  // Colleagues cannot see a direct message, so a change that is asked for there about an incident shows in its thread.
+  // Colleagues can't see direct messages, so if the change was requested in one and concerns an incident, also show it
+  // in the incident's thread.
   if (services.catalogue.commandAt(order.path).risk !== 'reads') await services.alerts?.traceChange(order)
 
-  const thoughts = before?.kind === 'wait' ? await findSecondThoughts(before, services) : {}
-  // Even a harmless change asks if it has waited for long, because nobody expects it any more.
-  const confirmation = thoughts.question ? 'missing' : judgeConfirmation(planned, services)
+  // If the order waited for other work, collect any reasons to reconsider it, such as a long delay or a failed job.
+  const reasonsToReconsider = before?.kind === 'wait' ? await findSecondThoughts(before, services) : {}
+  // After a long wait, ask for a confirmation even if the change is harmless, because the user no longer expects it.
+  const confirmation = reasonsToReconsider.question ? 'missing' : getConfirmationStatus(planned, services)
   if (confirmation === 'not-needed') return carryOutPlan(order, plan, services)
 
   if (confirmation === 'given') {
@@ -149,66 +169,84 @@ async function askOrCarryOut(planned: Planned<ChangePlan>, services: DispatchSer
     await askToApproveOffer(await withSeenGuests(order, plan, services), plan, services)
   } else {
     const isChanged = confirmation === 'stale'
-    const options = { ...thoughts, after: before, isChanged }
+    const options = { ...reasonsToReconsider, after: before, isChanged }
     await askToConfirm(await withSeenGuests(order, plan, services), plan, services, options)
   }
 
-  // If an approval is needed and no channel would show the request, a refusal replaces the question, or it would expire unseen.
+  // If the order needs an approval but no channel would show the request, replace the question with an error. Otherwise
+  // it would expire without any approver seeing it.
   if (isInDirectMessage(order)) await refuseUnseenApproval(order.card, services)
 }
 
-function judgeConfirmation({ order, plan, agreedPlan }: Planned<ChangePlan>, services: DispatchServices): Confirmation {
+/** Determines whether the change needs the requester's confirmation and, if so, whether they have already given it. */
+function getConfirmationStatus(
+  { order, plan, agreedPlan }: Planned<ChangePlan>,
+  services: DispatchServices,
+): Confirmation {
   const isRisky = approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0
-  // Quorum has chosen the values of a proposed order, so the person checks them whatever the risk.
+  // Quorum chose the values of a proposed order itself, so the user has to check them regardless of the risk.
   const isNeeded = isRisky || order.isProposed === true
   if (agreedPlan === undefined) return isNeeded ? 'missing' : 'not-needed'
 
-  // Even a harmless job asks again if it would do something other than what its button has promised.
+  // If the plan differs from the one that the user accepted, ask again. For a job, do so even if it's harmless.
   if (!isAgreedPlan(plan, agreedPlan, order, services)) return isNeeded || plan.kind === 'run' ? 'stale' : 'not-needed'
   if (!isNeeded) return 'not-needed'
 
-  // Somebody without an approver types the target's name instead, and a button cannot stand in for that.
+  // A requester who has no possible approver may have to type the target's name instead. A click can't replace that.
   return needsTypedName(order, plan, services) ? 'missing' : 'given'
 }
 
-/** Records which guests the plan is about, because Proxmox may give their VMIDs to others before people click. */
+/**
+ * Returns the order with a record of the guests that its job affects and when we saw them. Proxmox may reassign their
+ * VMIDs to other guests before the user clicks.
+ */
 async function withSeenGuests(order: Order, plan: ChangePlan, services: DispatchServices): Promise<Order> {
   if (plan.kind === 'act') return order
 
-  const planned = await readPlannedGuests(order, plan.job, services)
-  if (planned.vmids.length === 0) return order
+  const plannedGuests = await readPlannedGuests(order, plan.job, services)
+  if (plannedGuests.vmids.length === 0) return order
 
   const atSeconds = await services.clusters.get(order.cluster).nodeTime(plan.node)
-  return { ...order, seen: { ...planned, atSeconds } }
+  return { ...order, seen: { ...plannedGuests, atSeconds } }
 }
 
 /**
- * Goes on with an order whose wait for other work is over.
- * @throws UserError, after which the order is still pending
+ * Resumes an order that has finished waiting for other work.
+ * @throws UserError if the order is rejected, in which case it remains pending
  */
 export async function resumeOrder(pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
-  // The requester may have lost their role during the wait.
+  // Check the role again, because the requester may have lost it during the wait.
   await requireRequesterRole(order, services, roleToRequest(services.catalogue.commandAt(order.path)))
-  const planned = await planOrWait(order, services, pending).catch((error) => dropIfNeeded(error, pending, services))
+  const planned = await planOrWait(order, services, pending).catch((error) =>
+    dropIfDependencyFailed(error, pending, services),
+  )
   if (planned === 'waits' || planned === 'dropped') return
 
   await withClaim(pending, services, (claimed) => followPlan(planned, services, claimed))
 }
 
-/** An order that is refused after the failure or cancel of earlier work has needed its result, and is dropped. */
-async function dropIfNeeded(error: unknown, pending: PendingOrder, services: DispatchServices): Promise<'dropped'> {
+/**
+ * Drops an order that was rejected after the work it waited for had failed or been cancelled, on the assumption that it
+ * needed that work's result. Otherwise rethrows the error.
+ */
+async function dropIfDependencyFailed(
+  error: unknown,
+  pending: PendingOrder,
+  services: DispatchServices,
+): Promise<'dropped'> {
   const awaited = error instanceof UserError ? await readOutcomes(pending.waitsFor ?? [], services) : []
-  const needed = awaited.find(({ state }) => state === 'failed' || state === 'cancelled')
-  if (!needed) throw error
+  const failedDependency = awaited.find(({ state }) => state === 'failed' || state === 'cancelled')
+  if (!failedDependency) throw error
 
-  await dropLine(pending, needed, services)
+  await dropLine(pending, failedDependency, services)
   return 'dropped'
 }
 
 /**
- * Runs a line as if the person who clicked had typed it in the card's thread.
- * @param seenAtSeconds for a line about guests: when the card saw them. A newer guest with the same VMID is refused.
+ * Runs a command as if the user who clicked had typed it in the card's thread.
+ * @param seenAtSeconds for a command about guests, the time at which the card saw them. A newer guest with the same
+ *   VMID is rejected.
  */
 export async function executeLine(
   line: string,
@@ -219,7 +257,8 @@ export async function executeLine(
 ): Promise<void> {
   const typed = { event, identity, target, thread: card, text: `/pve ${line}`, locales }
   const order = await readOrder(typed, locale, services)
-  // Buttons such as Note run a command too, but can be used any number of times.
+  // Remember which command button was pressed, so that it can be hidden once the change is accepted. Other buttons,
+  // such as "Note", also run a command but can be used any number of times.
   if (lineOfAction(action) !== undefined) order.pressed = { card, action }
   if (seenAtSeconds === undefined) return executeOrder(order, services)
 

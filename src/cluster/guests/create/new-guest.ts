@@ -1,9 +1,10 @@
 /**
- * The part of planning that `vm create` and `ct create` share. It only reads the cluster. It chooses what the requester
- * has left open, first the node and then a storage and a network bridge of that node, and describes the result.
+ * The planning logic that `vm create` and `ct create` share. It chooses whatever the user didn't specify (first the
+ * node, then a storage and a network bridge on that node) and describes the result. It only reads the cluster.
  *
- * What cannot work is refused, such as a VMID that is taken. What deserves a second look is a warning: a name that another
- * guest has, a local storage from which no other node could recover the guest, or a node with little free memory.
+ * Requests that can't work are rejected, such as a VMID that is already taken. Questionable ones only get a warning: a
+ * name that another guest already has, local storage from which no other node could recover the guest, or a node with
+ * little free memory.
  */
 import type { z } from 'zod'
 import type { RunPlan } from '../../../core/command.ts'
@@ -33,7 +34,7 @@ import { warnOfNamesakes } from './namesakes.ts'
 import { createNetworkTest } from './node-networks.ts'
 import { readCurrentWork, toStorageLock } from './placement.ts'
 
-/** The arguments that `vm create` and `ct create` have with the same meaning and default. */
+/** The arguments that have the same meaning and default in `vm create` and `ct create`. */
 export const newGuestArgs = {
   key: arg.text().optional(),
   vmid: arg.vmid().optional(),
@@ -51,20 +52,20 @@ export interface NewGuestArgs extends z.output<z.ZodObject<typeof newGuestArgs>>
   storage?: string | undefined
 }
 
-/** Proxmox accepts no less. */
+/** The smallest amount of memory that Proxmox accepts for a guest. */
 const minMemoryMiB = 16
 
 interface Hardware {
   cores: number
-  /** In bytes. */
+  /** The amount of memory, in bytes. */
   memory: number
   disk: DiskArgument
   iso?: string | undefined
-  /** The nodes that can read the guest's disk image. By default any node may be chosen. */
+  /** The nodes that can read the guest's disk image. If omitted, any node may be chosen. */
   nodes?: readonly string[] | undefined
 }
 
-/** Where a new guest will be, and what it gets. */
+/** The chosen location and settings of a new guest. */
 interface GuestLayout {
   kind: GuestRef['kind']
   node: string
@@ -81,15 +82,18 @@ interface GuestLayout {
 }
 
 export interface PlannedGuest extends GuestLayout {
-  /** All storages of the cluster, on which callers look for further files, such as the Windows drivers. */
+  /** All storages in the cluster, so that callers can search them for other files, such as the Windows drivers. */
   storages: StorageOnNode[]
-  /** The part of the card that all new guests have. */
+  /** The parts of the plan that are common to all kinds of new guest. */
   plan: Pick<RunPlan, 'chosenNode' | 'placement' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
 }
 
 type Context = WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>
 
-/** @throws UserError if the guest fits nowhere, or if its VMID, bridge or SSH key cannot be used */
+/**
+ * Chooses the node, storage and network for a new guest, and builds the common part of its plan.
+ * @throws UserError if no node can host the guest, or if its VMID, bridge or SSH key can't be used
+ */
 export async function planNewGuest(context: Context, kind: GuestRef['kind'], wanted: Hardware): Promise<PlannedGuest> {
   const { args, proxmox, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
@@ -107,7 +111,8 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
     proxmox.guestNetworks(node, { signal }),
     refuseTakenVmid(proxmox, args.vmid, signal),
   ])
-  // The list is empty if the token may not see the bridges. The default bridge is then used unchecked, with a warning.
+  // `networks` is empty if the API token isn't allowed to see the bridges. In that case we use the default bridge
+  // without validating it, and add a warning.
   const { bridge, vlan } = chooseConnection(networks, args)
   if (args.bridge !== undefined || networks.length > 0) refuseUnfitBridge(networks, node, { bridge, vlan })
   if (networks.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
@@ -131,34 +136,35 @@ export async function planNewGuest(context: Context, kind: GuestRef['kind'], wan
     title: translate('title', { name, node }),
     running: translate('running', { name, node }),
     node,
-    // An offer keeps this node until it is answered, even if another has more free memory by then.
+    // An offer sticks to this node until the user answers, even if another node has more free memory by then.
     chosenNode: node,
-    // Later plans count this guest before it exists, and its job takes turns with others on the storage.
+    // Lets later plans count the guest before it exists, and makes its job take turns with others on the same storage.
     placement: { ...chosen.placement, name, storages: [toStorageLock(storage)] },
     fields: describeLayout(layout, args, strings),
     warnings,
   }
 
-  // Proxmox lets two guests have the same IP address or name. Neither is refused here, but the plan then needs a
-  // confirmation. Another guest's address needs one only if both guests will run in the same network.
+  // Proxmox allows two guests to have the same IP address or name. We don't reject either, but we do require a
+  // confirmation. For a duplicate address, that only applies if both guests will be running on the same network.
   const addresses = parseFixedAddresses({ net0: printNic(layout, args) })
   plan = await checkAddresses(context, plan, { addresses, isRunningAfter: args.start ?? true })
   plan = warnOfNamesakes(plan, { name, guests: resources.guests }, strings)
   return { ...layout, storages: resources.storages, plan }
 }
 
-/** Chooses the node and its storage, and warns of their drawbacks. */
+/** Chooses the guest's node and a storage on that node, and returns them with warnings about any drawbacks. */
 async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores, memory, disk, iso, nodes }: Hardware) {
   const { args, proxmox, cluster, services, caller, signal } = context
   const strings = services.strings[caller.language]
 
-  // Only a plan's client has the cache `memo`. Prefetching into it saves later round trips, and changes no result.
+  // Prefetch data that we'll need later. This only saves round trips and doesn't affect the result. The `memo` cache
+  // only exists on the clients that are used for planning.
   proxmox.memo?.readAhead(proxmox.managerStatus({ signal }), proxmox.capabilities())
   const [resources, work] = await Promise.all([readResources(proxmox, signal), readCurrentWork(context)])
-  // A closed node, such as one in maintenance, should get no new guests.
+  // Find the nodes that shouldn't get new guests, because they're in maintenance, drained or not ready.
   const closed = await readClosedNodes(context, resources.nodes)
 
-  // A typed bridge or VLAN may exist on some nodes only, so it narrows the choice.
+  // A bridge or VLAN that the user specified may only exist on some nodes, which narrows the choice.
   const hasTypedNetwork = args.bridge !== undefined || args.vlan !== undefined
   const hasNetworks = hasTypedNetwork ? createNetworkTest(context, (all) => [chooseConnection(all, args)]) : undefined
   const required = { cores, memoryBytes: memory, storage: disk.storage ?? args.storage, iso, hasNetworks }
@@ -168,14 +174,16 @@ async function chooseLocation(context: Context, kind: GuestRef['kind'], { cores,
   const storage = chooseStorage(resources.storages, node, { kind, storage: args.storage, disk })
 
   const warnings = [...warnOfClosedNode(node, closed, strings), ...warnOfLocalStorage(storage, resources, strings)]
-  // A node without statistics is listed with 0 bytes of memory, and would always get the warning.
+  // Proxmox reports 0 bytes of memory for a node without statistics, which would always trigger the warning below.
   const hasStatistics = chosen.node.maxMemory !== 0
-  // Memory can be overcommitted, so this is no refusal. The amount is withheld, since roles limited to pools read this too.
+  // Only warn, because memory can be overcommitted. The warning doesn't state how much is free, because users who are
+  // limited to pools see it too.
   const lacksMemory = hasStatistics && freeMemoryOf(chosen.node) < memory
   if (lacksMemory) warnings.push(interpolate(strings.newGuest.lacksMemory, { node }))
   return { chosen, storage, resources, warnings }
 }
 
+/** Formats the guest's network settings as a Proxmox option string, such as `bridge=vmbr0,tag=10`. */
 const printNic = ({ bridge, vlan }: GuestLayout, { ip, gateway }: NewGuestArgs): string =>
   printOptions({ bridge, tag: vlan, ip, gw: gateway })
 
