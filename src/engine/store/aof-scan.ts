@@ -1,21 +1,27 @@
 /**
- * Finds damage in an append-only file of Redis.
+ * Scans a Redis append-only file (AOF) for damage, so that `aof-repair.ts` can decide whether it is safe to repair.
  *
- * Such a file is a list of commands, each an array of strings with their lengths: `*2\r\n$3\r\nDEL\r\n$1\r\na\r\n`. It may begin
- * with a binary snapshot, which ends with its own checksum. The commands between MULTI and EXEC count only together.
+ * An AOF is a sequence of commands, each encoded as an array of length-prefixed strings, such as
+ * `*2\r\n$3\r\nDEL\r\n$1\r\na\r\n`. The file may begin with a binary snapshot that ends with its own checksum. The
+ * commands between `MULTI` and `EXEC` form a transaction and only take effect together.
  *
- * Commands have no checksum, so damage inside a value is not found.
+ * Commands have no checksum, so damage inside a value can't be detected.
  */
 
 export type AofState =
   | { kind: 'whole' }
-  /** The last write is incomplete and nothing else is wrong. Redis drops it by itself. */
+  /** The last write is incomplete, but nothing else is wrong. Redis discards that write automatically. */
   | { kind: 'cut-short' }
-  /** No command follows the damage. `keptBytes` is the end of the last complete command or transaction. */
+  /**
+   * The file is damaged, and no valid command follows the damage. `keptBytes` is the offset just after the last
+   * complete command or transaction.
+   */
   | { kind: 'damaged-end'; keptBytes: number }
+  /** The command at offset `atByte` is damaged, and at least one valid command follows it. */
   | { kind: 'damaged-middle'; atByte: number }
   | { kind: 'damaged-snapshot' }
 
+/** `incomplete` means that the file ends too early, and `invalid` that it contains an unexpected byte. */
 type ParseFailure = 'incomplete' | 'invalid'
 
 const toByte = (character: string): number => character.charCodeAt(0)
@@ -26,6 +32,7 @@ const digitNine = toByte('9')
 const carriageReturn = toByte('\r')
 const lineFeed = toByte('\n')
 
+/** Parses the contents of an AOF, and returns whether and where it is damaged. */
 export function scanAof(file: Buffer): AofState {
   const hasSnapshot = /^(?:REDIS|VALKEY)/.test(file.toString('latin1', 0, 6))
   const firstCommandAt = hasSnapshot ? findSnapshotEnd(file) : 0
@@ -38,7 +45,8 @@ export function scanAof(file: Buffer): AofState {
     if (typeof command === 'string') {
       if (hasCommandAfter(file, at)) return { kind: 'damaged-middle', atByte: at }
 
-      // Zeros in place of a long value look like the first part of that value.
+      // If the file ends in a zero byte, treat it as damaged. Zeros that were written in place of a long value would
+      // otherwise look like the beginning of that value.
       const isCutShort = command === 'incomplete' && file.at(-1) !== 0
       return isCutShort ? { kind: 'cut-short' } : { kind: 'damaged-end', keptBytes }
     }
@@ -51,6 +59,7 @@ export function scanAof(file: Buffer): AofState {
   return { kind: isInTransaction ? 'cut-short' : 'whole' }
 }
 
+/** Returns whether a valid command starts anywhere after the offset `damagedAt`. */
 function hasCommandAfter(file: Buffer, damagedAt: number): boolean {
   for (let at = file.indexOf(arrayMark, damagedAt + 1); at >= 0; at = file.indexOf(arrayMark, at + 1)) {
     if (typeof readCommand(file, at) !== 'string') return true
@@ -58,7 +67,10 @@ function hasCommandAfter(file: Buffer, damagedAt: number): boolean {
   return false
 }
 
-/** `onlyWord` is the name of a command without arguments. */
+/**
+ * Parses the command at offset `at` and returns the offset just after it. For a command without arguments, such as
+ * `MULTI`, it also returns the command's name as `onlyWord`.
+ */
 function readCommand(file: Buffer, at: number): { end: number; onlyWord?: string } | ParseFailure {
   const count = readLength(file, at, arrayMark)
   if (typeof count === 'string') return count
@@ -78,7 +90,9 @@ function readCommand(file: Buffer, at: number): { end: number; onlyWord?: string
   return { end }
 }
 
-/** Reads a line such as `$12\r\n`. */
+/**
+ * Parses a length line that starts with `mark`, such as `$12\r\n`. Returns the number and the offset after the line.
+ */
 function readLength(file: Buffer, at: number, mark: number): { value: number; end: number } | ParseFailure {
   if (at >= file.length) return 'incomplete'
   if (file[at] !== mark) return 'invalid'
@@ -87,7 +101,7 @@ function readLength(file: Buffer, at: number, mark: number): { value: number; en
   let next = at + 1
   for (; file[next]! >= digitZero && file[next]! <= digitNine; next++) value = value * 10 + file[next]! - digitZero
 
-  // Redis refuses a file that ends in `*` or `*0`, although it opens one that ends anywhere else in a command.
+  // Redis can load a file that is cut off in the middle of a command, unless it ends in `*` or `*0`.
   if (mark === arrayMark && value === 0) return 'invalid'
 
   const end = skipLineEnd(file, next)
@@ -101,7 +115,7 @@ function skipLineEnd(file: Buffer, at: number): number | ParseFailure {
 
 const snapshotEndMark = 0xff
 const checksumBytes = 8
-/** Redis uses CRC-64/Jones. This is its polynomial with the lowest bit first. */
+/** The polynomial of CRC-64/Jones, the checksum that Redis uses, in reflected form (lowest bit first). */
 const crcPolynomial = 0x95ac9329ac4bc9b5n
 
 function computeByteCrc(byte: number): bigint {
@@ -110,9 +124,14 @@ function computeByteCrc(byte: number): bigint {
   return crc
 }
 
-/** The snapshot ends where the end mark is followed by the checksum of everything so far, whatever its version. */
+/**
+ * Returns the offset just after the snapshot, or `undefined` if the snapshot is damaged.
+ *
+ * Instead of parsing the snapshot, we look for an end mark that is followed by the checksum of all bytes up to and
+ * including that mark. This works for every version of the snapshot format.
+ */
 function findSnapshotEnd(file: Buffer): number | undefined {
-  // The checksum is kept in two halves, because a bigint for each byte would be slow.
+  // Keep the running checksum in two 32-bit halves, because using a bigint for every byte would be slow.
   const table = Array.from({ length: 256 }, (_, byte) => computeByteCrc(byte))
   const lowTable = Int32Array.from(table, (crc) => Number(BigInt.asIntN(32, crc)))
   const highTable = Int32Array.from(table, (crc) => Number(crc >> 32n))

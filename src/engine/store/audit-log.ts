@@ -1,20 +1,20 @@
 /**
- * Stores the recent part of the audit trail (who ordered what, and what came of it) in a Redis stream.
+ * Stores the recent entries of the audit trail (who requested what, and the outcome) in a Redis stream.
  *
- * The trail is a chain: each entry is signed together with the signature of the one before it. The "head",
- * `NUMBER.SIGNATURE`, names the newest entry. Old entries are moved to files, and the "floor" is the signed head of the
- * last one that left Redis.
+ * The trail is a hash chain: each entry is signed together with the signature of the previous entry. The "head"
+ * identifies the newest entry and has the form `NUMBER.SIGNATURE`. Old entries are archived to files, and the "floor"
+ * is the signed head of the last entry that was removed from Redis.
  *
- * All processes append without a lock. For example, if a bot and a worker both sign an entry after head 41, a Lua
- * script accepts the first and returns head 42 to the second, which signs its entry again and retries. If a write is
- * repeated because its answer was lost, the script finds its signature among the newest 200 entries and does not add it
- * twice.
+ * All processes append without a lock. For example, if a bot and a worker both sign an entry to follow head 41, a Lua
+ * script accepts the first write and returns head 42 to the second writer, which signs its entry again and retries. If
+ * a write is resent because its response was lost, the script finds its signature among the newest 200 entries and
+ * doesn't add it twice.
  */
 import type { AuditEntry, Head } from '../../core/audit.ts'
 import { Unavailable } from '../../core/errors.ts'
 import type { Redis } from './redis.ts'
 
-/** An entry is three pairs of name and value: `entry`, `prev` and `mac`. */
+/** The length of an entry's raw field list: a name and a value for each of `entry`, `prev` and `mac`. */
 const storedFieldCount = 6
 
 interface StoredEntry {
@@ -26,24 +26,26 @@ interface StoredEntry {
 interface Options {
   redis: Redis
   prefix: string
-  /** Makes the entry that follows `head` in the signed chain. */
+  /** Serializes and signs an entry so that it follows `head` in the chain. `at` is the entry's ISO timestamp. */
   link(entry: AuditEntry, at: string, head: Head): { entry: string; prev: string; mac: string }
-  /** Milliseconds. */
+  /** Returns the current time in milliseconds. */
   now(): number
 }
 
 const initialHead: Head = '0.start'
-/** Entries that arrive during a write are sent together in the next one, up to this many. */
+/** The maximum number of entries per write. Entries that arrive during a write are batched into the next one. */
 const maxBatchSize = 200
 const pageSize = 500
-/** How many entries to search for a write whose answer was lost. */
+/** How many of the newest entries `addScript` searches to recognize a write that is being resent. */
 const duplicateSearchDepth = 200
 
 /**
- * Adds entries if the chain still ends where the writer expects. Otherwise another process was faster: the script returns
- * the new head, and the writer links its entries to that one. Returns '' when the entries are stored, also when an earlier
- * try has stored them and its answer was lost.
- * KEYS stream head; ARGV expected next lookBack, then entry prev mac of each.
+ * Appends entries if the stored head is still the one that the writer expects. If another process has appended first,
+ * returns the new head so that the writer can sign its entries again. Returns `''` once the entries are stored, even if
+ * an earlier attempt stored them and its response was lost.
+ *
+ * - KEYS: stream, head
+ * - ARGV: expected head, new head, duplicate search depth, then `entry`, `prev` and `mac` for each entry
  */
 const addScript = `
 local head = redis.call('GET', KEYS[2]) or '${initialHead}'
@@ -68,15 +70,18 @@ interface PendingEntry {
 }
 
 /**
- * The recent part of the audit trail, in a Redis stream. One round trip for an entry, or for as many as were handed over
- * meanwhile.
+ * Appends to and reads the part of the audit trail that is in Redis. A write normally takes one round trip, which is
+ * shared by the entries that arrived while the previous write was in progress.
  */
 export class AuditLog {
-  /** Heads that this process has written. `AuditedJobEnds` removes each when it reads it back. */
+  /**
+   * The heads that this process has written but not yet read back. `AuditedJobEnds` removes them as it reads the trail.
+   */
   readonly unread = new Set<Head>()
   readonly #options: Options
   readonly #keys: { stream: string; head: string; floor: string }
   readonly #pending: PendingEntry[] = []
+  /** The newest head that this process knows of. It is outdated if another process has appended since. */
   #head: Head | undefined
   #isWriting = false
 
@@ -87,8 +92,8 @@ export class AuditLog {
   }
 
   /**
-   * Resolves when the entry is stored, after all earlier ones of this process.
-   * @throws Unavailable `audit-gone` when Redis does not store it
+   * Appends an entry and resolves once it is stored. Entries from this process are stored in the order of the calls.
+   * @throws Unavailable `audit-gone` if Redis fails to store the entry
    */
   append = (entry: AuditEntry): Promise<void> =>
     new Promise((done, failed) => {
@@ -115,6 +120,7 @@ export class AuditLog {
     }
   }
 
+  /** Signs and stores the entries, and retries with the new head whenever another process has appended first. */
   async #appendBatch(batch: readonly PendingEntry[]): Promise<void> {
     const { redis } = this.#options
     const { stream, head } = this.#keys
@@ -134,11 +140,13 @@ export class AuditLog {
         return
       }
 
-      // Somebody else has written an invalid head. A new chain begins, and `audit verify` reports the gap.
+      // The stored head is malformed, so Quorum didn't write it. Reset it to start a new chain. `audit verify` will
+      // report the gap.
       if (this.#head !== reply) await redis.eval(replaceHeadScript, 1, head, reply, this.#head).catch(throwUnavailable)
     }
   }
 
+  /** Signs the entries as a chain that follows `from`. Returns the arguments for `addScript` and the resulting head. */
   #linkBatch(batch: readonly PendingEntry[], from: Head): { rows: string[]; next: Head } {
     let next = from
     const rows = batch.flatMap(({ entry, at }) => {
@@ -149,17 +157,23 @@ export class AuditLog {
     return { rows, next }
   }
 
-  /** The number and signature of the newest entry. */
+  /** Returns the head: the number and signature of the newest entry. */
   async head(): Promise<Head> {
     return sanitizeHead((await this.#options.redis.get(this.#keys.head)) ?? initialHead)
   }
 
-  /** The signed head of the newest entry that was deleted from Redis. The reader checks the signature. */
+  /**
+   * Returns the signed head of the newest entry that was trimmed from Redis, or `undefined` if none was. The caller
+   * must verify the signature.
+   */
   async floor(): Promise<string | undefined> {
     return (await this.#options.redis.get(this.#keys.floor)) ?? undefined
   }
 
-  /** The entries in Redis, oldest first. The bounds are ids as XRANGE takes them: `(` before an id excludes it. */
+  /**
+   * Yields the entries in Redis, oldest first. The bounds are stream IDs in `XRANGE` syntax, where a leading `(` makes
+   * a bound exclusive.
+   */
   async *recent(from = '-', until = '+'): AsyncGenerator<StoredEntry & { id: string }> {
     let next = from
     for (;;) {
@@ -170,7 +184,7 @@ export class AuditLog {
     }
   }
 
-  /** The entries in Redis, newest first. */
+  /** Yields the entries in Redis, newest first. */
   async *newest(): AsyncGenerator<StoredEntry & { id: string }> {
     let from = '+'
     for (;;) {
@@ -181,25 +195,29 @@ export class AuditLog {
     }
   }
 
-  /** True if an entry is neither in Redis nor among the old ones that were moved to files. */
+  /**
+   * Returns whether an entry has been lost, which means that it is neither in Redis nor old enough to have been
+   * archived.
+   */
   async hasLost({ id, seq }: { id: string; seq: number }): Promise<boolean> {
     if ((await this.#options.redis.xrange(this.#keys.stream, id, id)).length > 0) return false
     return seq > (Number.parseInt((await this.floor()) ?? '', 10) || 0)
   }
 
-  /** How many entries are in Redis. */
+  /** Returns the number of entries in Redis. */
   async length(): Promise<number> {
     return this.#options.redis.xlen(this.#keys.stream)
   }
 
-  /** Deletes the entries up to `id`, that one included. `floor` is its signed head. */
+  /** Deletes all entries up to and including `id`, and stores `floor`, which is the signed head of that entry. */
   async trim(id: string, floor: string): Promise<void> {
     const { stream, floor: key } = this.#keys
     await this.#options.redis.eval(trimScript, 2, stream, key, id, floor)
   }
 
   /**
-   * Returns true only to the first process that claims this name within the time, so that one process does the work.
+   * Returns `true` for the first process that claims `name`, and `false` for any further claim within `withinSeconds`.
+   * Use this for work that only one process should do.
    */
   async claimOnce(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
     return (await this.#options.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
@@ -210,15 +228,18 @@ const throwUnavailable = (cause: unknown): never => {
   throw new Unavailable('audit-gone', { service: 'Redis', cause })
 }
 
-/** KEYS head; ARGV wrong right. */
+/** Replaces the head, unless it has changed in the meantime. KEYS: head. ARGV: malformed head, replacement. */
 const replaceHeadScript = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end
 return 1`
 
 /**
- * Does nothing if another process has already deleted the entry, perhaps with newer ones.
- * It trims by length, because on Redis 6.2.6 trimming by MINID can delete newer entries too.
- * KEYS stream floor; ARGV newestToDelete signedHead.
+ * Deletes the entries up to a given ID and updates the floor. Does nothing if that entry is already gone, because
+ * another process may have trimmed even further. Trims by length, because on Redis 6.2.6 trimming by `MINID` can delete
+ * newer entries too.
+ *
+ * - KEYS: stream, floor
+ * - ARGV: ID of the newest entry to delete, signed head of that entry
  */
 const trimScript = `
 if #redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[1]) == 0 then return 0 end
@@ -229,15 +250,19 @@ repeat
 until count == 0
 return 1`
 
+/** Returns `head` if it has the form `NUMBER.SIGNATURE` or `NUMBER.start`, and the initial head otherwise. */
 const sanitizeHead = (head: string): Head => (/^\d{1,15}\.([\w-]{43}|start)$/.test(head) ? head : initialHead)
 
-/** Somebody else may have written an entry with any fields. A missing field becomes empty, so its signature is wrong. */
+/**
+ * Converts a raw stream entry. Anyone with access to Redis could have written it, so it may have arbitrary fields. A
+ * missing field becomes an empty buffer, which makes the signature check fail.
+ */
 function toStoredEntry([id, fields]: [id: Buffer, fields: Buffer[]]): StoredEntry & { id: string } {
   const values = new Map<string, Buffer>()
   for (let i = 0; i + 1 < fields.length; i += 2) values.set(fields[i]!.toString(), fields[i + 1]!)
 
   const getField = (name: string) => values.get(name) ?? Buffer.alloc(0)
-  // Additional fields make the entry invalid too.
+  // Blank out an entry that has extra fields, so that it fails the signature check too.
   const entry = fields.length === storedFieldCount ? getField('entry') : Buffer.alloc(0)
   return { id: id.toString(), entry, prev: getField('prev'), mac: getField('mac') }
 }

@@ -1,11 +1,12 @@
 /**
- * Writes and reads the file of a backup of Quorum's own data (not of guests).
+ * Writes and reads the file that holds a backup of Quorum's own data (as opposed to a backup of a guest).
  *
- * It is one gzip file of JSON lines: a header, one line for each key of Redis, one for each file of the data folder,
- * and last a signature over the SHA-256 of all other lines. A file that was cut off lacks the signature and is refused.
+ * The file consists of gzipped JSON lines: a header, one line per Redis key, one line per file from the data folder,
+ * and finally a signature over the SHA-256 hash of all the other lines. A truncated file has no signature and is
+ * rejected.
  *
- * Reading does not check the signature, because the key may be in the header. The caller chooses the key and asks
- * `isSignedWith`.
+ * Reading a file doesn't verify the signature, because the signing key may be in the file's header. The caller picks a
+ * key and then calls `isSignedWith`.
  */
 import { createHash } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
@@ -19,7 +20,10 @@ import { currentFormat } from './format.ts'
 import { RecordCrypto } from './record-crypto.ts'
 import { type StoredKey, storedKey } from './snapshot.ts'
 
-/** `quorumBackup` is the format of the version that wrote the file. The data in it can be older. */
+/**
+ * The version field of the header. `quorumBackup` is the store format of the release that wrote the file. The data in
+ * the backup may be in an older format.
+ */
 const versionLine = z.object({ quorumBackup: z.number() })
 const backupHeader = z.object({ createdAt: z.string(), prefix: z.string(), keyHex: z.hex().length(64).optional() })
 const bodyLine = z.union([storedKey, storedFile, z.object({ signature: z.string() })])
@@ -33,13 +37,17 @@ export interface SignedBackup extends StoreBackup {
   isSignedWith(key: Buffer): boolean
 }
 
+/** Thrown for a backup from a newer release, whose store format this release doesn't support. */
 export class NewerBackup extends Error {
   override readonly name = 'NewerBackup'
 }
 
 const sign = (key: Buffer, checksum: string): string => new RecordCrypto(key).name(['backup', checksum])
 
-/** The file gets its name only when it is complete, and only its owner can read it. */
+/**
+ * Writes a backup to `path`, signed with `key` and readable only by the file's owner. The file is written under a
+ * temporary name and renamed once it is complete.
+ */
 export async function writeBackupFile(
   path: string,
   { keys, files, ...header }: StoreBackup,
@@ -48,7 +56,7 @@ export async function writeBackupFile(
   function* generateLines(): Generator<string> {
     const hash = createHash('sha256')
     for (const value of [{ quorumBackup: currentFormat, ...header }, ...keys, ...files]) {
-      // `readline` also splits at the Unicode line and paragraph separators, so they are escaped.
+      // Escape the Unicode line and paragraph separators, because `readline` would split the line at them when reading.
       const line = JSON.stringify(value).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
       hash.update(line)
       yield `${line}\n`
@@ -69,10 +77,14 @@ export async function writeBackupFile(
   }
 }
 
-/** @throws NewerBackup, or the error of a file that is missing, cut off or no backup */
+/**
+ * Reads a backup file into memory, without verifying its signature. Throws if the file is missing, truncated or not a
+ * backup.
+ * @throws NewerBackup if the file has a newer format than this release supports
+ */
 export async function readBackupFile(path: string): Promise<SignedBackup> {
   const input = createGunzip()
-  // An error of either stream also ends the lines below, which is where it is thrown.
+  // The rejection can be ignored here, because an error in either stream is also thrown by the loop below.
   pipeline(createReadStream(path), input).catch(() => {})
 
   const hash = createHash('sha256')
@@ -99,6 +111,7 @@ function readHeader(line: unknown): StoreBackup {
   return { ...backupHeader.parse(line), keys: [], files: [] }
 }
 
+/** Adds a key or file to the backup. Throws for a key outside the backup's prefix or a path that isn't a data file. */
 function addEntry(backup: StoreBackup, entry: StoredKey | StoredFile): void {
   if ('key' in entry && entry.key.startsWith(`${backup.prefix}:`)) backup.keys.push(entry)
   else if ('path' in entry && isDataFile(entry.path, backup.prefix)) backup.files.push(entry)

@@ -1,6 +1,6 @@
 /**
- * Takes and restores a backup of Quorum's own data: its keys in Redis, and the files that belong to them.
- * Both hold the whole backup in memory.
+ * Creates and restores backups of Quorum's own data: its keys in Redis and the related files in the data folder. Both
+ * operations hold the whole backup in memory.
  */
 import type { StoreBackup } from './backup-file.ts'
 import { readDataFiles, restoreDataFiles } from './data-files.ts'
@@ -15,7 +15,10 @@ export interface StoreLocation {
   dataDir: string
 }
 
-/** Safe while Quorum runs. The files are read first, so that they name no entry of the audit trail that the keys lack. */
+/**
+ * Creates a backup, which is safe to do while Quorum is running. Reads the files before the Redis keys, so that the
+ * files can't refer to an audit entry that is missing from the keys.
+ */
 export async function takeBackup({ redis, prefix, dataDir }: StoreLocation): Promise<StoreBackup> {
   const files = await readDataFiles(dataDir, prefix)
   return { createdAt: new Date().toISOString(), prefix, files, keys: await readSnapshot(redis, prefix) }
@@ -24,6 +27,7 @@ export async function takeBackup({ redis, prefix, dataDir }: StoreLocation): Pro
 export async function restoreBackup({ redis, prefix, dataDir }: StoreLocation, backup: StoreBackup): Promise<void> {
   await restoreDataFiles(dataDir, prefix, backup.files)
   await writeSnapshot(redis, prefix, backup.keys)
-  // The jobs in the backup may have gone on since, so they search the cluster before they send anything.
+  // The jobs in the backup may have progressed since it was taken. Recording a data loss makes them check the cluster
+  // for their earlier requests before they send any.
   await recordLoss(redis, prefix)
 }

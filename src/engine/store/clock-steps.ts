@@ -1,31 +1,47 @@
 /**
- * Keeps the waits that are stored in Redis short when the clock is set back, as NTP or a reboot can do.
+ * Keeps leases, locks and job delays in Redis from lasting too long after the system clock is set back, for example by
+ * NTP or a reboot.
  *
- * Redis and BullMQ store the end of a wait as a time of day. After a step of one hour, a lease of 10 s or a retry in 2 s would
- * last that hour. No wait can have more left than its whole length, so such a wait is restarted. This needs no knowledge of the
- * step, and so also works after a restart.
+ * Redis and BullMQ store the end of a wait as an absolute time. If the clock jumps back by an hour, a 10 s lease or a 2
+ * s retry delay would last an hour longer. A wait can never legitimately have more time left than its full duration, so
+ * we restart any wait that does. This doesn't require noticing the jump, so it also works after a process restart.
  *
- * Times that Quorum stores itself, such as the end of a maintenance window or a sign-in link, still follow the clock.
+ * Timestamps that Quorum stores itself, such as the end of a maintenance window or the expiry of a sign-in link, are
+ * not adjusted.
  */
 import { Job, type Worker } from 'bullmq'
 import { clockSlackMs } from '../../core/time.ts'
 import type { Redis } from './redis.ts'
 
-/** Another process may ask for a somewhat longer lease, and relies on getting all of it. */
+/**
+ * How far a lease may exceed the expected duration before we shorten it. Another process may have requested a somewhat
+ * longer lease, and relies on getting all of it.
+ */
 const leaseSlackMs = 60_000
 
-/** The first line of a script that takes the lease `KEYS[1]` for `ARGV[2]` milliseconds. Its holder may be dead. */
+/**
+ * The first line for Lua scripts that acquire the lease `KEYS[1]` for `ARGV[2]` milliseconds. If the existing lease has
+ * far more time left than that, it is cut to that duration, since its holder may have died.
+ */
 export const capLeaseLua = `if redis.call('PTTL', KEYS[1]) > ARGV[2] + ${leaseSlackMs} then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end`
 
-/** Shortens the life of a key that is never set for longer than `maxMs`. */
+/**
+ * Resets a key's TTL to `maxMs` if it exceeds that by more than `leaseSlackMs`. Use this for keys that are never given
+ * a TTL above `maxMs`.
+ */
 export async function capExpiry(redis: Redis, key: string, maxMs: number): Promise<void> {
   await redis.eval(capLeaseLua, 1, key, '', Math.ceil(maxMs))
 }
 
-/** BullMQ scores a delayed job with its time in milliseconds, multiplied by this. */
+/** The factor by which BullMQ multiplies a delayed job's due time (in milliseconds) to get its sorted-set score. */
 const scorePerMs = 0x1000
 
-/** Returns the ids of the delayed jobs that have more left than their delay. KEYS delayed; ARGV jobKeyPrefix nowMs */
+/**
+ * Returns the IDs of the delayed jobs that have more time left than their full delay.
+ *
+ * - KEYS: the queue's `delayed` set
+ * - ARGV: job key prefix, current time in milliseconds
+ */
 const overlongScript = `
 local ids = {}
 local delayed = redis.call('ZRANGE', KEYS[1], 0, -1, 'WITHSCORES')
@@ -35,7 +51,13 @@ for i = 1, #delayed, 2 do
 end
 return ids`
 
-/** BullMQ looks for the jobs of dead processes only after the first key has expired. KEYS stalledCheck active; ARGV jobKeyPrefix lockMs */
+/**
+ * Caps the TTLs of the active jobs' locks and of the `stalled-check` key. BullMQ doesn't look for the jobs of dead
+ * processes until that key has expired.
+ *
+ * - KEYS: `stalled-check`, the queue's `active` list
+ * - ARGV: job key prefix, lock duration in milliseconds
+ */
 const capLocksScript = `
 ${capLeaseLua}
 for _, id in ipairs(redis.call('LRANGE', KEYS[2], 0, -1)) do
@@ -45,10 +67,10 @@ end`
 
 const checkIntervalMs = 10_000
 
-/** Caps the delays and locks in a worker's queue, until the worker closes. */
+/** Periodically caps the job delays and locks in a worker's queue, until the worker closes. */
 export function keepWaitsCapped(worker: Worker, redis: Redis, maxLockMs: number): void {
   const check = (): void => {
-    // A check that is left out or fails is made up for by the next one.
+    // It's fine to skip a check or ignore its failure, because the next check does the same work.
     if (redis.status === 'ready') capWaits(worker, redis, maxLockMs).catch(() => {})
   }
   const timer = setInterval(check, checkIntervalMs).unref()
@@ -62,7 +84,8 @@ async function capWaits(worker: Worker, redis: Redis, maxLockMs: number): Promis
   const ids = (await redis.eval(overlongScript, 1, worker.toKey('delayed'), jobKeyPrefix, Date.now())) as string[]
   for (const id of ids) {
     const job = await Job.fromId(worker, id)
-    // A schedule means a time of day. So does a job with `at:`, which goes back to waiting if it is woken early.
+    // Restart the delay, except for recurring jobs, which are due at a wall-clock time. So are jobs with an `at:`
+    // option, but those go back to waiting if they are woken early.
     if (job && !job.repeatJobKey) await job.changeDelay(job.delay)
   }
 }

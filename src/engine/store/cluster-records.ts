@@ -1,6 +1,6 @@
 /**
- * A base for the stores that keep named records for each cluster. It adds the per-cluster key and sorting to
- * `SealedHash`, which signs the records and resolves concurrent writes.
+ * A base class for stores that keep a set of named records per cluster. It is a thin layer over `SealedHash`, which
+ * signs the records and handles concurrent writes, and adds a Redis key per cluster and sorting by name.
  */
 import type { RecordCrypto } from './record-crypto.ts'
 import type { RecordKind } from './record-monitor.ts'
@@ -10,10 +10,10 @@ import { SealedHash } from './sealed-hash.ts'
 interface Options<T> {
   redis: Redis
   recordCrypto: RecordCrypto
-  /** The hash of a cluster is stored under `KEY_PREFIX:CLUSTER`. */
+  /** Each cluster's hash is stored under the key `KEY_PREFIX:CLUSTER`. */
   keyPrefix: string
   kind: RecordKind
-  /** Part of each signature; see `RecordCrypto`. */
+  /** A label for this type of record, which is included in each signature. See `RecordCrypto`. */
   purpose: string
   /** Returns the name of a record, which is unique within its cluster. */
   getName(record: T): string
@@ -42,7 +42,7 @@ export class ClusterRecords<T extends object> {
     return this.#openHash(cluster).delete(name)
   }
 
-  /** Removes the expiry from a hash that an earlier version of Quorum has written with one. */
+  /** Removes the TTL from a cluster's hash, in case an earlier release of Quorum set one. */
   protected async removeExpiry(cluster: string): Promise<void> {
     await this.#options.redis.persist(this.#hashKey(cluster))
   }

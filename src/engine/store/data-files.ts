@@ -1,9 +1,9 @@
 /**
- * Reads and restores the files of the data folder that are part of a backup.
+ * Reads and restores the files in the data folder that are part of a backup.
  *
- * Some facts are kept on the host, where a loss or rollback of Redis cannot undo them, such as which jobs have ended
- * and the signatures of the audit trail. A restore treats them in two ways: it appends to the lists of jobs, and
- * replaces everything else. The signing key, the files of a private Redis and the lab are not included here.
+ * Quorum keeps some state on the host, such as the lists of finished jobs and the signatures of the audit trail, so
+ * that it survives if Redis loses data or is rolled back. A restore appends to the job lists and replaces all other
+ * files. The signing key, the files of a private Redis server and the lab's files are not included here.
  */
 import { appendFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -13,10 +13,16 @@ import { formatFileName } from './format-file.ts'
 export const storedFile = z.object({ path: z.string(), base64: z.string() })
 export type StoredFile = z.output<typeof storedFile>
 
-/** A restore adds to these lists, so that a job which has run since the backup does not run again. */
+/**
+ * The folders that record which jobs have run. A restore appends to them instead of replacing them, so that a job that
+ * has run since the backup doesn't run again.
+ */
 const jobLists = ['ended-jobs', 'acted-jobs', 'told-ends']
 
-/** A restore replaces these. Newer heads and archives would make the restored audit trail look forged. */
+/**
+ * Returns the files and folders that a restore replaces. Keeping newer audit heads or archives would make the restored
+ * audit trail look forged.
+ */
 const listReplacedNames = (prefix: string): string[] => [
   'audit-head.log',
   `audit-${prefix}`,
@@ -25,16 +31,17 @@ const listReplacedNames = (prefix: string): string[] => [
   formatFileName(prefix),
 ]
 
+/** Returns whether `path`, which is relative to the data folder, is allowed in a backup. */
 export function isDataFile(path: string, prefix: string): boolean {
   const segments = path.split('/')
   return [...jobLists, ...listReplacedNames(prefix)].includes(segments[0]!) && !segments.includes('..')
 }
 
-/** Safe while Quorum writes these files. */
+/** Reads all files that belong in a backup. This is safe to do while Quorum is writing them. */
 export async function readDataFiles(dataDir: string, prefix: string): Promise<StoredFile[]> {
   const files: StoredFile[] = []
 
-  // The loop also visits the paths that are added while it runs.
+  // A work list. Iterating over a `Set` also visits the paths that are added during the loop.
   const paths = new Set([...jobLists, ...listReplacedNames(prefix)])
   const addFolderEntries = async (folder: string): Promise<void> => {
     for (const name of await listFinishedFiles(join(dataDir, folder))) paths.add(`${folder}/${name}`)
@@ -50,13 +57,15 @@ export async function readDataFiles(dataDir: string, prefix: string): Promise<St
     } catch (error) {
       if (!isMissing(error)) throw error
 
-      // The archive replaces the file of a month by one with another name, which the folder's listing may have missed.
+      // The audit archive replaces a month's file with one that has a different name. If a file has disappeared, list
+      // its folder again to pick up the replacement.
       if (path.includes('/')) await addFolderEntries(dirname(path))
     }
   }
   return files
 }
 
+/** Lists a folder without the `.draft` files, which are still being written. Returns `[]` if the folder is missing. */
 async function listFinishedFiles(folder: string): Promise<string[]> {
   try {
     return (await readdir(folder)).filter((name) => !name.endsWith('.draft'))

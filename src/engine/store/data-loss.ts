@@ -1,19 +1,23 @@
 /**
- * Dates the last moment at which Redis may have lost writes that it had confirmed.
+ * Tracks the last time at which Redis may have lost writes that it had already acknowledged.
  *
- * A crash can lose the last second, a failover what the replica had not received, and a restore everything since the
- * backup. A job from before that moment may have sent a request of which no record is left, so it searches the cluster
- * before it sends anything. See "When Redis loses data" in docs/develop/architecture.md.
+ * A crash can lose the last second of writes, a failover loses whatever the replica hadn't received, and a restore
+ * loses everything since the backup. A job from before that time may have sent a request to Proxmox that we no longer
+ * have a record of, so the job checks the cluster before it sends anything. See "When Redis loses data" in
+ * docs/develop/architecture.md.
  *
- * Redis takes a new `run_id` at each start. The last one that was seen is stored with the data, so a different one
- * reveals a restart or a failover.
+ * Redis generates a new `run_id` every time it starts. We store the last `run_id` that we saw along with the data, so a
+ * different one means that there was a restart or a failover.
  */
 import type { Redis } from './redis.ts'
 
-/** Holds the `run_id` of the server that was last seen with this data, and the time of the last possible loss. */
+/**
+ * Returns the key that holds `RUN_ID TIME`: the server last seen with this data, and the time of the last possible
+ * loss.
+ */
 export const lossKey = (prefix: string): string => `${prefix}:data-loss`
 
-/** The Lua function behind `readLossTime`, which other scripts include too. */
+/** The Lua function that implements `readLossTime`. It is exported so that other scripts can include it. */
 export const lossTimeLua = `
 local function readLossTime(key)
   -- Some hosted services name no run_id or refuse INFO. They count as one server that never restarts.
@@ -28,19 +32,25 @@ local function readLossTime(key)
   return at
 end`
 
-/** When Redis may last have lost data, by a restart, a failover or `recordLoss`. Milliseconds on its clock; 0: never. */
+/**
+ * Returns the last time at which Redis may have lost data, through a restart, a failover or a loss reported with
+ * `recordLoss`. The time is in milliseconds on the Redis server's clock, and 0 means never.
+ */
 export async function readLossTime(redis: Redis, prefix: string): Promise<number> {
   return Number(await redis.eval(`${lossTimeLua} return readLossTime(KEYS[1])`, 1, lossKey(prefix)))
 }
 
-/** Records a loss of data that was deleted while the server kept running. */
+/** Records that data was lost while the server kept running, which the `run_id` wouldn't reveal. */
 export async function recordLoss(redis: Redis, prefix: string): Promise<void> {
-  // No server has the run_id 0, so the next read takes this for a restart.
+  // No server has the `run_id` 0, so the following read treats this as a restart and stores the current time.
   await redis.set(lossKey(prefix), '0 0')
   await readLossTime(redis, prefix)
 }
 
-/** Returns a function that says whether the connection was replaced since. If so, earlier writes may be lost and later ones not. */
+/**
+ * Returns a function that checks whether the client has reconnected since this call. If it has, writes from before the
+ * reconnect may have been lost even though later ones were stored.
+ */
 export function watchReconnect(redis: Redis): () => boolean {
   const { stream } = redis
   return () => redis.stream !== stream

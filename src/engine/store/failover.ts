@@ -1,24 +1,29 @@
 /**
- * Follows a Redis failover behind one address, as hosted services make it.
+ * Handles a Redis failover that happens behind a single address, as it does with hosted Redis services.
  *
- * The address then leads to the new primary, but open connections stay with the old one, which has become a replica or
- * has fallen silent. A connection that only subscribes would never notice. So when one connection finds out, all of this
- * process connect again. The address may lag behind for a while, and a connection that can wait accepts no replica.
+ * After the failover, the address points to the new primary. Open connections, however, stay with the old server, which
+ * has become a replica or has stopped responding. A connection that only subscribes would never notice this, so as soon
+ * as one connection detects the failover, we reconnect all of this process's connections. The address may keep pointing
+ * to the old server for a while, so connections that can afford to wait use `PrimaryConnector`, which rejects replicas.
  */
 import { connect as connectTcp, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { AbstractConnector, type Redis } from 'ioredis'
 import type { RedisAddress } from '../../config/redis-url.ts'
 
-/** A replica has carried out nothing of the command. `UNBLOCKED` ends the wait of a BullMQ worker at the very failover. */
+/**
+ * Returns whether a command failed because the server is a replica, in which case none of the command was executed.
+ * `UNBLOCKED` is the error that interrupts a BullMQ worker's blocking call at the moment of the failover.
+ */
 export const isRefusedByReplica = ({ message }: Error): boolean =>
   /\b(?:READONLY|MASTERDOWN) |^UNBLOCKED .*state changed/.test(message)
 
-/** The event by which a connection learns that it is about to be replaced on purpose. */
+/** The event that is emitted on a connection just before we deliberately disconnect and reconnect it. */
 export const leavingEvent = 'leaving'
 
 const connectionsByAddress = new WeakMap<RedisAddress, Set<Redis>>()
 
+/** Registers a connection for `reconnectAll`. If its socket times out, all connections to `address` are reconnected. */
 export function followFailovers(redis: Redis, address: RedisAddress): void {
   const connections = connectionsByAddress.get(address) ?? new Set()
   connectionsByAddress.set(address, connections)
@@ -30,11 +35,12 @@ export function followFailovers(redis: Redis, address: RedisAddress): void {
   })
 }
 
+/** Reconnects all of this process's open connections to `address`. */
 export function reconnectAll(address: RedisAddress): void {
   for (const redis of connectionsByAddress.get(address) ?? []) {
     if (!redis.stream.writable) continue
 
-    // ioredis adds a listener for each further command that is refused.
+    // Lift the listener limit, because ioredis adds a listener for every further command that the replica rejects.
     redis.stream.setMaxListeners(0)
     redis.emit(leavingEvent)
     redis.disconnect(true)
@@ -48,7 +54,10 @@ interface TcpOptions {
   disconnectTimeout: number
 }
 
-/** Makes ioredis try again until the address leads to a primary, as it does by itself with Sentinel. */
+/**
+ * A connector that makes ioredis keep reconnecting until the address points to a primary, as it already does with
+ * Sentinel.
+ */
 export class PrimaryConnector extends AbstractConnector {
   readonly #options: TcpOptions
 
@@ -65,7 +74,7 @@ export class PrimaryConnector extends AbstractConnector {
     })
   }
 
-  /** Only a replica has this field in its answer to `INFO`. */
+  /** Accepts the server unless its `INFO` response shows that it is a read-only replica. */
   override check(info: Record<string, string>): boolean {
     return info.slave_read_only !== '1'
   }

@@ -1,15 +1,21 @@
 /**
- * A small file in the data folder that records whether this host has opened or migrated the data in Redis.
+ * A small file in the data folder that records whether this host has already opened or migrated the data in Redis.
  *
- * Migrating from format 1 signs data that had no signature. Somebody who can write to Redis could delete the format
- * mark and plant unsigned data, to have it signed in a second migration. This file is out of their reach, so
- * `openStore` can refuse that. A host with an empty data folder has no such file, so it cannot tell a first upgrade
- * from a complete copy of Redis that was made before the upgrade.
+ * The migration from format 1 signs data that used to be unsigned. An attacker with write access to Redis could delete
+ * the format mark (the stored format number) and plant unsigned data, so that a second migration would sign it. The
+ * attacker can't change this file, so `openStore` uses it to prevent that.
+ *
+ * A host with an empty data folder doesn't have the file. It therefore can't distinguish a first upgrade from a
+ * complete pre-upgrade copy of the Redis data.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** `opened`: this host has seen the store with a format mark. `adopted`: its unsigned data has been signed. */
+/**
+ * What the file can record:
+ * - `opened`: this host has seen the store with a format mark.
+ * - `adopted`: the store's unsigned data from format 1 has been signed.
+ */
 type Fact = 'opened' | 'adopted'
 
 export const formatFileName = (prefix: string): string => `store-${prefix}.log`

@@ -1,25 +1,35 @@
 /**
- * The version of the layout of Quorum's data. It is stored in Redis as a signed record, the "format mark". `openStore`
- * migrates data with a lower number, and a process refuses data with a higher one, which it could misread.
+ * Defines the format, which is the version number of the layout of Quorum's data. The number is stored in Redis as a
+ * signed record that we call the "format mark". `openStore` migrates data with a lower number. Data with a higher
+ * number is rejected, because this release could misread it.
  */
 import { z } from 'zod'
 import type { Redis } from './redis.ts'
 
-/** Formats 1 and 2 have no mark. docs/reference/old-releases.md says what each format changed. */
+/**
+ * The format that this release writes. Formats 1 and 2 had no format mark. See docs/reference/old-releases.md for what
+ * changed in each format.
+ */
 export const currentFormat = 4
 
 export const formatKey = (prefix: string): string => `${prefix}:format`
 
-/** `hasAdopted`: unsigned data of format 1 has been signed, which must never happen again. */
+/**
+ * The schema of the format mark. `hasAdopted` means that the unsigned data from format 1 has been signed, which must
+ * never happen a second time.
+ */
 export const formatMark = z.object({ format: z.number(), hasAdopted: z.boolean() })
 export type FormatMark = z.output<typeof formatMark>
 
-/** The stored data cannot be used. The message says what to do. */
+/** Thrown if the stored data can't be used. The message tells the admin what to do. */
 export class StoreRefused extends Error {
   override readonly name = 'StoreRefused'
 }
 
-/** Reads the number without checking its signature, which a newer format may make differently. */
+/**
+ * Throws `StoreRefused` if the data in Redis has a newer format than this release supports. Doesn't verify the mark's
+ * signature, because a newer format may compute signatures differently.
+ */
 export async function refuseNewerFormat(redis: Redis, prefix: string): Promise<void> {
   const [mark] = await redis.mget(formatKey(prefix))
   const format = Number(/"format":(\d+)/.exec(mark ?? '')?.[1] ?? 0)

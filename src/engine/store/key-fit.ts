@@ -1,24 +1,30 @@
 /**
- * Checks whether the data in Redis was signed with the key that this process has.
+ * Checks whether the data in Redis was signed with the key that this process uses.
  *
- * With another key every record would look forged. The check tries the format mark and then other signed records, and
- * one valid signature is enough, so a single forged record cannot make the right key look wrong.
+ * With the wrong key, every record would look forged. The check tries the format mark (the signed version number of the
+ * data) and then other signed records. One valid signature is enough, so a single forged record can't make the right
+ * key look wrong.
  */
 import { formatKey } from './format.ts'
 import { RecordCrypto } from './record-crypto.ts'
 import type { Redis } from './redis.ts'
 import { scanKeys } from './scan.ts'
 
-/** `no-data`: Redis holds nothing signed under this prefix, so any key will do. */
+/**
+ * The result of the check. `no-data` means that we found no signed records under this prefix, so any key can be used.
+ */
 export type KeyFit = 'fits' | 'other-key' | 'no-data'
 
 interface Sample {
   purpose: string
   id: string
+  /** The stored text including its signature, or `null` if the record doesn't exist. */
   sealed: string | null
 }
 
-/** Says whether the data in Redis was signed with this key. It only reads, and works on every format. */
+/**
+ * Checks whether the data in Redis was signed with `store.key`. Doesn't write anything, and works with every format.
+ */
 export async function checkKeyFit(store: { redis: Redis; prefix: string; key: Buffer }): Promise<KeyFit> {
   const recordCrypto = new RecordCrypto(store.key)
   let fit: KeyFit = 'no-data'
@@ -30,7 +36,10 @@ export async function checkKeyFit(store: { redis: Redis; prefix: string; key: Bu
   return fit
 }
 
-/** Formats 1 and 2 have no mark, but every installation that has run has a job, an order or a watcher's last poll. */
+/**
+ * Yields signed records to test the key on, starting with the format mark. Formats 1 and 2 have no mark, but any
+ * installation that has been running has a job, a pending order or a record of the cluster watcher's last poll.
+ */
 async function* readSignedSamples(redis: Redis, prefix: string): AsyncGenerator<Sample> {
   const [mark = null] = await redis.mget(formatKey(prefix))
   yield { purpose: 'format', id: '', sealed: mark }

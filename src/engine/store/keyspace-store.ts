@@ -1,7 +1,8 @@
+/** Provides the constructor and fields that several of the Redis-backed stores have in common. */
 import type { RecordCrypto } from './record-crypto.ts'
 import type { Redis } from './redis.ts'
 
-/** The base of a class that keeps signed or encrypted records in Redis, under the key prefix of one installation. */
+/** A base class for stores that keep signed or encrypted records in Redis, under one installation's key prefix. */
 export abstract class KeyspaceStore<Commands = Redis> {
   protected readonly redis: Commands
   protected readonly prefix: string

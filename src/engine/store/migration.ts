@@ -1,6 +1,6 @@
 /**
- * The parts that the migrations of stored data share. Finding a record is separate from converting it, so that
- * `openStore` can use the same search to detect the format of data without changing anything.
+ * Types and helpers shared by the migrations of stored data. Finding an outdated record is separate from converting it,
+ * so that `openStore` can use the same search to detect the data's format without changing anything.
  */
 import { z } from 'zod'
 import type { Keyspace } from './record-crypto.ts'
@@ -12,14 +12,17 @@ export interface StoreContext extends Keyspace {
   onUnreadable(record: UnreadableRecord): void
 }
 
-/** The conversion of one record, which has been found and not yet written. */
+/** A pending conversion of one record. Nothing is written until `apply` is called. */
 export interface Conversion {
   kind: string
   id: string
   apply(): Promise<unknown>
 }
 
-/** A record that cannot be converted is reported and stays as it is. An error of Redis ends the migration, to be resumed. */
+/**
+ * Applies the conversions one by one. A record that can't be parsed is reported to `onUnreadable` and left unchanged.
+ * Any other error, such as a Redis failure, aborts the migration, which can be resumed later.
+ */
 export async function applyConversions(
   conversions: AsyncIterable<Conversion>,
   { onUnreadable }: StoreContext,

@@ -1,10 +1,13 @@
 /**
- * Prepares the data in Redis when a process starts: refuses what it cannot use, and migrates what is old.
+ * Prepares the data in Redis at startup: rejects data that this process can't use, and migrates data in an older
+ * format.
  *
- * Quorum signs its records, and their layout has a version, the format. Formats 1 and 2 did not store that number, so
- * it is detected from the records. Format 1 also left some data unsigned, which its migration signs ("adopts"). That
- * must happen only once, or anybody who can write to Redis could have forged data signed. So the adoption is recorded
- * in the format mark, in a file on the host and in the audit trail.
+ * Quorum signs its records, and their layout has a version number called the format. That number is stored in a signed
+ * record, the "format mark". Formats 1 and 2 had no mark, so they are detected from the records themselves.
+ *
+ * Format 1 also left some data unsigned, which its migration signs ("adopts"). This must only ever happen once, or
+ * anyone with write access to Redis could get forged data signed. We therefore record the adoption in three places: the
+ * format mark, a file on the host and the audit trail.
  */
 
 import type { Log } from '../../core/log.ts'
@@ -20,22 +23,24 @@ import { scanKeys } from './scan.ts'
 interface StoreOptions extends StoreContext {
   key: Buffer
   dataDir: string
-  /** The audit trail tells a host that has never seen this store about an earlier migration. */
+  /**
+   * Access to the audit trail, from which a host that has never seen this store can learn about an earlier migration.
+   */
   audit: { hasMigration(): Promise<boolean>; addMigration(): Promise<void> }
   log: Pick<Log, 'info' | 'warn'>
 }
 
 /**
- * Brings the data to the current format. The format mark, a signed version number in Redis, is raised last and every
- * conversion is atomic. So a start that was interrupted is resumed by the next one, and processes that start together
- * need no lock.
- * @throws StoreRefused for a newer format, or data that was signed with another key
+ * Migrates the data to the current format. Each conversion is atomic and the format mark is updated last, so an
+ * interrupted migration resumes at the next startup, and processes that start at the same time don't need a lock.
+ * @throws StoreRefused if the data has a newer format or was signed with a different key
  */
 export async function openStore(store: StoreOptions): Promise<void> {
   await refuseNewerFormat(store.redis, store.prefix)
   await refuseOtherKey(store)
 
   const formatFile = new FormatFile(store.dataDir, store.prefix)
+  // Take one step at a time and then read the mark again, since another process may be migrating too.
   for (;;) {
     const sealed = (await store.redis.mget(formatKey(store.prefix)))[0] ?? ''
     const { data: mark } = formatMark.safeParse(store.recordCrypto.verify('format', '', sealed))
@@ -53,7 +58,10 @@ export async function openStore(store: StoreOptions): Promise<void> {
   }
 }
 
-/** With the wrong key, Quorum would discard valid records as forged and permanently break the audit trail's chain. */
+/**
+ * Throws if the data was signed with a different key. With the wrong key, Quorum would discard valid records as forged
+ * and permanently break the audit trail's chain.
+ */
 async function refuseOtherKey(store: StoreOptions): Promise<void> {
   if ((await checkKeyFit(store)) !== 'other-key') return
   throw new StoreRefused(
@@ -62,12 +70,15 @@ async function refuseOtherKey(store: StoreOptions): Promise<void> {
   )
 }
 
+/** Writes the format mark if its stored text is still `before`. Returns `false` if another process changed it first. */
 const writeMark = ({ redis, prefix, recordCrypto }: StoreOptions, before: string, mark: FormatMark): Promise<boolean> =>
   rewriteString(redis, formatKey(prefix), before, recordCrypto.wrap('format', '', mark))
 
 /**
- * Data of format 2 only lacks the mark, so it counts as current. Unsigned data means format 1 only if no later version
- * is known to have run.
+ * Detects the format of data that has no valid format mark.
+ *
+ * Format 2 only differs in not having a mark, so it is treated as current. Signed records in an outdated shape mean
+ * format 1. Unsigned records only mean format 1 if there is no sign that a later release has run.
  */
 async function detectFormat(store: StoreOptions, formatFile: FormatFile): Promise<number> {
   if (await hasAny(findSignedRecords(store))) return 1
@@ -102,8 +113,10 @@ async function migrateFormat1(store: StoreOptions, formatFile: FormatFile, seale
 }
 
 /**
- * Every record of format 3 is valid in format 4. The higher mark keeps older releases away, which would misread newer records:
- * one that knows no `at:` runs a job that is hours late without asking.
+ * Upgrades from format 3, which only requires updating the mark, because all format 3 records are valid in format 4.
+ *
+ * The higher number locks out older releases, which would misread newer records. For example, a release that doesn't
+ * support the `at:` option would run a job that is hours overdue without asking first.
  */
 async function migrateFormat3(store: StoreOptions, mark: FormatMark, sealedMark: string): Promise<void> {
   const hasRaisedMark = await writeMark(store, sealedMark, { ...mark, format: 4 })

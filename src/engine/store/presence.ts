@@ -1,13 +1,18 @@
 /**
- * Tells whether any bot or worker is running on the data in Redis. Each subscribes to a Pub/Sub channel, and Redis
- * lists only channels that have a subscriber.
+ * Detects whether any bot or worker is currently using the data in Redis. Each of them subscribes to a Pub/Sub channel,
+ * and Redis only lists channels that have at least one subscriber.
  */
 import type { Redis } from './redis.ts'
 
-/** Channels are shared by all databases of a server, so the name includes the database. */
+/**
+ * Returns the channel's name. It includes the database number, because all databases on a server share their channels.
+ */
 const getChannelName = (redis: Redis, prefix: string): string => `${prefix}:running:${redis.options.db ?? 0}`
 
-/** Shows that a bot or worker uses the data. Unlike a key, a subscription ends with its process, also after a crash. */
+/**
+ * Announces that this process is using the data. We use a subscription rather than a key because it ends with the
+ * process, even after a crash.
+ */
 export function showPresence(subscriber: Redis, prefix: string): void {
   subscriber.subscribe(getChannelName(subscriber, prefix)).catch(() => {})
 }

@@ -1,11 +1,12 @@
 /**
- * Gives Quorum a Redis server of its own when none is configured.
+ * Starts a private Redis server for Quorum when no external one is configured.
  *
- * This file manages the server's folder: it makes it private, chooses where the Unix sockets go, and claims it so that
- * a second Quorum process cannot start another server on the same files. redis-process.ts runs the server itself.
+ * This file manages the server's folder. It restricts the folder's permissions, chooses where the Unix sockets go, and
+ * claims (locks) the folder so that a second Quorum process can't start another server on the same files. The server
+ * process itself is run by `redis-process.ts`.
  *
- * With the data folder `/var/lib/quorum`, the server listens on `/var/lib/quorum/redis/redis.sock`, and the owning
- * process answers with its id on `claim.sock` next to it.
+ * For example, with the data folder `/var/lib/quorum`, the server listens on `/var/lib/quorum/redis/redis.sock`. The
+ * Quorum process that owns it listens on `claim.sock` in the same folder and responds with its process ID.
  */
 
 import { createHash } from 'node:crypto'
@@ -28,38 +29,54 @@ import {
 
 export { NoPrivateRedis }
 
-/** A Redis (or Valkey) server that Quorum starts itself. It has no TCP port, only a unix socket for this user. */
+/**
+ * A Redis (or Valkey) server that Quorum starts itself. It has no TCP port, only a Unix socket that is restricted to
+ * the current user.
+ */
 export interface PrivateRedis {
-  /** For `REDIS_URL`: `unix:///folder/redis.sock`, percent-encoded like a `file:` URL. */
+  /**
+   * The server's address for `REDIS_URL`, such as `unix:///folder/redis.sock`. It is percent-encoded like a `file:`
+   * URL.
+   */
   readonly url: string
   readonly socketPath: string
   /** The process id of the server. It changes with `restart()`. */
   readonly pid: number
   /** Stops the server after it has saved its data. The data of a `test` server is deleted. */
   stop(): Promise<void>
-  /** Stops the server by SIGKILL. No data is lost: what it has written is in the kernel's buffers. */
+  /** Kills the server with `SIGKILL`. This loses no data, because its writes are already in the kernel's buffers. */
   kill9(): Promise<void>
-  /** Starts the server again with its data and the same `url`. Stops it first if it runs. */
+  /** Starts the server again with the same data and `url`. Stops it first if it is running. */
   restart(): Promise<void>
 }
 
 export interface PrivateRedisOptions {
-  /** The server stores its files in `redis/` in this folder. Both are created with mode 0700. */
+  /** The data folder. The server stores its files in the subfolder `redis/`. Both are created with mode 0700. */
   dir: string
-  /** Path of redis-server or valkey-server. @default the first one on PATH and in the usual folders */
+  /**
+   * The path of `redis-server` or `valkey-server`.
+   * @default the first one found on `PATH` or in the usual install locations
+   */
   binary?: string | undefined
-  /** `test`: `stop()` deletes the data. @default 'lab' */
+  /**
+   * With `test`, `stop()` also deletes the server's data.
+   * @default 'lab'
+   */
   kind?: 'lab' | 'test' | undefined
-  /** Gets the line that says that a damaged file was repaired. @default console.error */
+  /**
+   * Called with a message if a damaged data file had to be repaired.
+   * @default console.error
+   */
   warn?: (line: string) => void
 }
 
-/** Unix sockets take about 104 bytes on macOS and 108 on Linux. */
+/** The longest socket path that we use. The system's limit is about 104 bytes on macOS and 108 on Linux. */
 const maxSocketPathBytes = 99
 
 /**
- * Starts a server and resolves when it answers PING. The server stops with this process, also after a crash.
- * @throws NoPrivateRedis when the folder is in use, no recent server is installed, or it does not start
+ * Starts a server and resolves once it responds to `PING`. The server stops when this process exits, even after a
+ * crash.
+ * @throws NoPrivateRedis if the folder is in use, no recent enough server is installed, or the server fails to start
  */
 export async function startPrivateRedis(options: PrivateRedisOptions): Promise<PrivateRedis> {
   const binary = requireServer(options.binary === undefined ? serverNames : [options.binary])
@@ -97,6 +114,7 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
   }
 }
 
+/** Returns the absolute path of the server binary. Throws if none is installed or its version is too old. */
 function requireServer(names: readonly string[]): string {
   const server = findServer(names)
   if (!server) {
@@ -110,20 +128,26 @@ function requireServer(names: readonly string[]): string {
 
 const getSocketPath = (dir: string): string => join(chooseSocketFolder(resolve(dir, 'redis')), 'redis.sock')
 
-/** The address that the server of a data folder has while it runs. */
+/** Returns the URL at which the private server of a data folder can be reached while it is running. */
 export const privateRedisUrl = (dir: string): string =>
   pathToFileURL(getSocketPath(dir)).href.replace(/^file:/, 'unix:')
 
 export const isPrivateRedisRunning = (dir: string): Promise<boolean> => isSocketListening(getSocketPath(dir))
 
-/** The server of a process that has just ended answers for a moment longer, so the process itself is asked. */
+/**
+ * Returns whether a running Quorum process owns the private server. Checks the claim socket rather than the server's,
+ * because the server keeps responding for a moment after its owner has exited.
+ */
 export async function isPrivateRedisClaimed(dir: string): Promise<boolean> {
   return isSocketListening(join(dirname(getSocketPath(dir)), 'claim.sock'))
 }
 
 export const hasPrivateRedisData = (dir: string): boolean => existsSync(resolve(dir, 'redis'))
 
-/** Sockets are in the data folder. If its path is too long for a socket, they get a folder in the temporary folder. */
+/**
+ * Returns the folder for the sockets. That is the server's own folder, unless its path is too long for a Unix socket,
+ * in which case we use a subfolder of the system's temporary folder.
+ */
 function chooseSocketFolder(folder: string): string {
   if (Buffer.byteLength(join(folder, 'redis.sock')) <= maxSocketPathBytes) return folder
 
@@ -131,7 +155,10 @@ function chooseSocketFolder(folder: string): string {
   return join(tmpdir(), `quorum-${folderHash}`)
 }
 
-/** Creates a folder that only this user can read. @throws NoPrivateRedis if it belongs to somebody else */
+/**
+ * Creates the folder if necessary and makes it accessible only to the current user.
+ * @throws NoPrivateRedis if it belongs to another user
+ */
 async function makePrivate(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 })
   const stat = await lstat(folder)
@@ -143,8 +170,9 @@ async function makePrivate(folder: string): Promise<void> {
 }
 
 /**
- * Makes sure that only this process uses the folder. It listens on a socket there. Unlike a file with a process id, a
- * socket stops answering when its process is killed.
+ * Locks the folder for this process by listening on the socket at `path`. Unlike a PID file, a socket stops responding
+ * when its process is killed.
+ * @throws NoPrivateRedis if another process holds the lock
  */
 async function claimFolder(path: string, folder: string): Promise<Server> {
   const holderPid = await readSocketReply(path)
@@ -166,7 +194,7 @@ async function releaseClaim(claim: Server): Promise<void> {
   await once(claim, 'close')
 }
 
-/** Returns what the process that listens on a socket answers, or undefined if nobody listens. */
+/** Connects to a socket and returns the response, or `undefined` if no process is listening. */
 async function readSocketReply(path: string): Promise<string | undefined> {
   const socket = createConnection(path)
   try {

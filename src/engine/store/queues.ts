@@ -1,12 +1,12 @@
 /**
- * Opens BullMQ queues and workers with settings that let one process continue the jobs of another.
+ * Creates BullMQ queues and workers, configured so that one process can take over the jobs of another.
  *
- * BullMQ gives a running job a lock in Redis, which its process keeps renewing. When the lock expires, the job is
- * "stalled" and goes to another process. Quorum relies on this after a crash, so a job may stall practically any number
- * of times, and every processor must be safe to run again from the top.
+ * BullMQ holds a lock in Redis for each running job, which the job's process keeps renewing. If the lock expires, the
+ * job is considered "stalled" and is handed to another process. Quorum relies on this to recover from crashes, so a job
+ * may stall practically any number of times, and every processor must be safe to run again from the top.
  *
- * The rest of the file covers cases in which BullMQ alone misbehaves: a Redis that refuses writes, a job that one
- * process runs twice at once, a clock that is set back, and writes lost in a reconnect.
+ * This file also works around cases that BullMQ doesn't handle well: Redis rejecting writes, one process running the
+ * same job twice at the same time, the clock being set back, and writes being lost in a reconnect.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import {
@@ -28,24 +28,28 @@ import { findWriteRefusal } from './write-probe.ts'
 interface Installation {
   redis: Redis
   prefix: string
-  /** How long an unresponsive process keeps its jobs. @default takeover.lockDuration */
+  /**
+   * How long an unresponsive process keeps its jobs before another one may take them over.
+   * @default takeover.lockDuration
+   */
   takeoverMs?: number | undefined
 }
 
 /**
- * When a process is killed, another one continues its jobs after about 9 s (8.6 to 9.4 measured). With shorter locks, jobs
- * of busy processes were taken over too. A crash is no failure of the job, so BullMQ must never end a job for it.
+ * The BullMQ settings for taking over stalled jobs. When a process is killed, another one resumes its jobs after about
+ * 9 s (we measured 8.6 to 9.4 s). With shorter locks, jobs were also taken from processes that were merely busy.
+ * `maxStalledCount` is effectively unlimited, because a crash isn't the job's fault and must not fail it.
  */
 export const takeover = { lockDuration: 10_000, stalledInterval: 5_000, maxStalledCount: 1_000_000 } as const
 
-/** Opens a BullMQ queue. Errors of its connection are logged where the connection was made. */
+/** Opens a BullMQ queue. Connection errors are ignored here, because the code that created the connection logs them. */
 export function openQueue<T = unknown>(name: string, { redis, prefix }: Installation, defaults: JobsOptions): Queue<T> {
   const queue = new Queue<T>(name, {
     connection: redis as never,
     prefix,
     defaultJobOptions: defaults,
-    // BullMQ asks for the version once. If Redis is away just then, the queue repeats that error for as long as the
-    // process lives. `refuseOldServer` checks the version instead.
+    // BullMQ only queries the Redis version once. If Redis is down at that moment, the queue keeps throwing that error
+    // for the life of the process. We check the version in `refuseOldServer` instead.
     skipVersionCheck: true,
   })
   queue.on('error', () => {})
@@ -54,7 +58,10 @@ export function openQueue<T = unknown>(name: string, { redis, prefix }: Installa
 
 const refusalBackoffMs = 1000
 
-/** If Redis refuses to hand out a job, BullMQ asks again without a pause, thousands of times a second. */
+/**
+ * A worker that pauses when Redis rejects the write needed to fetch a job. A plain BullMQ worker would retry
+ * immediately, thousands of times per second.
+ */
 class BackoffWorker<T> extends Worker<T> {
   protected override async moveToActive(token: string, name?: string): Promise<Job<T>> {
     try {
@@ -89,9 +96,12 @@ export function startQueueWorker<T>(
 }
 
 /**
- * A process that has lost a job's lock may take the job again while the older run goes on. BullMQ keeps one renewal for each
- * job id and stops it when that run ends, so the newer run would lose its lock too, and so would each one after it.
- * BullMQ also times its renewals by the wall clock, so it makes none for as long as that was set back.
+ * Wraps a processor so that it renews the job's lock itself in two cases in which BullMQ doesn't:
+ * - A process that has lost a job's lock picks up the same job again while its first run is still going. BullMQ keeps
+ *   one renewal per job ID and stops it when the first run finishes, so the second run would lose its lock too, and so
+ *   would every run after it.
+ * - The wall clock has been set back. BullMQ schedules renewals by that clock, so it renews nothing until the clock has
+ *   caught up.
  */
 function renewNeglectedLocks<T>(work: Processor<T>, lockMs: number): Processor<T> {
   const newestRuns = new Map<string, Job<T>>()
@@ -101,7 +111,7 @@ function renewNeglectedLocks<T>(work: Processor<T>, lockMs: number): Processor<T
     newestRuns.set(id, job)
     const wasClockSetBack = watchClockSetBack()
 
-    // Redis renews a lock only for the token that holds it, and a failed renewal is followed by the next.
+    // Ignoring errors is safe: Redis only renews a lock for the token that holds it, and the next tick tries again.
     const renewal = setInterval(() => {
       if (isRetaken || wasClockSetBack()) job.extendLock(token!, lockMs).catch(() => {})
     }, lockMs / 4).unref()
@@ -114,22 +124,31 @@ function renewNeglectedLocks<T>(work: Processor<T>, lockMs: number): Processor<T
   }
 }
 
-/** Queues a completed job again if Redis may have stored its completion and lost what it wrote before. */
+/**
+ * Makes the worker retry any job that completes after Redis reconnected during its run. Redis may have stored the job's
+ * completion but lost what the job wrote earlier.
+ */
 export function repeatAfterReconnect(worker: Worker, redis: Redis): void {
-  const reconnects = new WeakMap<Job, () => boolean>()
-  worker.on('active', (job) => reconnects.set(job, watchReconnect(redis)))
+  const reconnectChecks = new WeakMap<Job, () => boolean>()
+  worker.on('active', (job) => reconnectChecks.set(job, watchReconnect(redis)))
   worker.on('completed', (job) => {
-    if (reconnects.get(job)?.()) job.retry('completed').catch((error) => worker.emit('error', error))
+    if (reconnectChecks.get(job)?.()) job.retry('completed').catch((error) => worker.emit('error', error))
   })
 }
 
-/** Puts the running job back into its queue and runs it again after `ms`. Not counted as an attempt. */
+/**
+ * Postpones the running job by `ms`, without using up an attempt. Always throws, which is how a processor tells BullMQ
+ * that the job was delayed.
+ */
 export async function postpone(job: Job, token: string | undefined, ms: number): Promise<never> {
   await job.moveToDelayed(Date.now() + ms, token)
   throw new DelayedError()
 }
 
-/** The next time of a cron pattern after a moment, in milliseconds. Undefined for an invalid pattern or if there is none. */
+/**
+ * Returns the first time after `after` that matches a cron pattern, in epoch milliseconds. Returns `undefined` if the
+ * pattern is invalid or has no further match.
+ */
 export function findNextCronTime({ pattern, tz }: { pattern: string; tz: string }, after: number): number | undefined {
   try {
     return defaultRepeatStrategy(after, { pattern, tz }) || undefined

@@ -2,18 +2,18 @@
  * Signs and encrypts values with the installation's key, `QUORUM_KEY`.
  *
  * Jobs, approvals and chat messages all pass through Redis, and workers act on them with the cluster's credentials.
- * Write access to Redis must not be enough to order a job, so a record is stored as `SIGNATURE.JSON` (HMAC-SHA256), and
- * one with a wrong signature is treated as missing.
+ * Write access to Redis must not be enough to start a job, so records are stored as `SIGNATURE.JSON` (using
+ * HMAC-SHA256), and a record with an invalid signature is treated as missing.
  *
- * The signature also covers a purpose, which is the kind of record, and an id. For example, the signed record of one
- * job is invalid under the id of another. The keys for signing and for encrypting are derived separately, with HKDF.
+ * The signature also covers a "purpose" (the type of record) and an ID. For example, one job's signed record is invalid
+ * under another job's ID. Separate keys for signing and encryption are derived with HKDF.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto'
 import { canonical } from '../../core/canonical.ts'
 import { RecordMonitor } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
 
-/** Where an installation stores its records, and what signs them. */
+/** What a store needs to access an installation's records: the connection, the key prefix and the signer. */
 export type Keyspace = { redis: Redis; prefix: string; recordCrypto: RecordCrypto }
 
 const keyLength = 32
@@ -25,23 +25,28 @@ const ivLength = 12
 const tagLength = 16
 const headerLength = saltLength + ivLength + tagLength
 
-/** Checks the shape of a value whose signature is right. Returns it in the current format, or undefined to skip it. */
+/** Validates the shape of a correctly signed value. Returns it in the current format, or `undefined` to skip it. */
 type ReadValue = (purpose: string, id: string, value: unknown) => unknown
 
 /**
- * Signs what this installation stores in Redis, so that nobody who can write to Redis can order, approve or report
- * anything. A signature is valid for one purpose and one id: an entry that is copied to another place is refused.
- * `wrap` signs and does not hide; secrets need `encrypt`.
+ * Signs what this installation stores in Redis, so that write access to Redis isn't enough to forge an order, an
+ * approval or a report. A signature is only valid for one purpose and one ID, so a record that is copied elsewhere is
+ * rejected.
+ *
+ * `wrap` signs a value but leaves it readable. Use `encrypt` for secrets.
  */
 export class RecordCrypto {
-  /** An older copy of a record has a valid signature too. Stores register here to have that, and deletions, detected. */
+  /**
+   * Detects deleted records and records replaced by an older copy, which signatures can't reveal. Stores register with
+   * it.
+   */
   readonly monitor = new RecordMonitor()
   readonly #rootKey: Buffer
   readonly #signingKey: Buffer
   readonly #onBadSignature: (purpose: string) => void
   readonly #readValue: ReadValue
 
-  /** @param key 32 bytes, `QUORUM_KEY` */
+  /** @param key The installation's 32-byte key, `QUORUM_KEY`. */
   constructor(
     key: Buffer,
     onBadSignature = (_purpose: string) => {},
@@ -56,18 +61,22 @@ export class RecordCrypto {
   }
 
   #computeMac(purpose: string, id: string, body: string): Buffer {
-    // With the lengths, two different triples never give the same bytes.
+    // Prefix the lengths, so that two different combinations of purpose, ID and body can't produce the same input.
     return createHmac('sha256', this.#signingKey)
       .update(`${purpose.length}:${id.length}:${body.length}:${purpose}${id}${body}`)
       .digest()
   }
 
+  /** Serializes and signs a value. Returns `SIGNATURE.JSON`. */
   wrap(purpose: string, id: string, value: unknown): string {
     const body = JSON.stringify(value)
     return `${this.#computeMac(purpose, id, body).toString('base64url')}.${body}`
   }
 
-  /** The value, or undefined if it is unreadable or was not signed by this installation for this purpose and id. */
+  /**
+   * Verifies and parses the output of `wrap`. Returns `undefined` if the value is missing, has an invalid shape, or
+   * wasn't signed by this installation for this purpose and ID. A bad signature is also reported to `onBadSignature`.
+   */
   unwrap<T>(purpose: string, id: string, raw: unknown): T | undefined {
     if (typeof raw !== 'string' || raw === '') return undefined
 
@@ -78,12 +87,15 @@ export class RecordCrypto {
     return undefined
   }
 
-  /** The value as it was signed, in whatever format, or undefined if the signature is wrong. Reports nothing. */
+  /**
+   * Returns the value exactly as it was signed, or `undefined` if the signature is invalid. Unlike `unwrap`, this
+   * doesn't validate or upgrade the value, and doesn't report a bad signature.
+   */
   verify(purpose: string, id: string, raw: string): unknown {
     const dot = raw.indexOf('.')
     const body = raw.slice(dot + 1)
 
-    // Compared as text, because the same bytes can be written in several ways in base64url.
+    // Compare the signatures as text, because several base64url strings can decode to the same bytes.
     const actual = Buffer.from(raw.slice(0, dot))
     const expected = Buffer.from(this.#computeMac(purpose, id, body).toString('base64url'))
     if (dot < 0 || actual.length !== expected.length) return undefined
@@ -92,8 +104,8 @@ export class RecordCrypto {
   }
 
   /**
-   * Encrypts a text with AES-256-GCM and a key of its own (HKDF with a random salt).
-   * @param about what the text belongs to; `decrypt` needs the same value
+   * Encrypts a text with AES-256-GCM, using a key that is derived for this text alone (HKDF with a random salt).
+   * @param about Identifies what the text belongs to. `decrypt` must be given the same value.
    */
   encrypt(purpose: string, about: unknown, text: string): string {
     const salt = randomBytes(saltLength)
@@ -106,7 +118,10 @@ export class RecordCrypto {
     return Buffer.concat([salt, iv, cipher.getAuthTag(), ciphertext]).toString('base64url')
   }
 
-  /** The text, or undefined if it was not encrypted by this installation for `purpose` and `about`, or was changed. */
+  /**
+   * Decrypts the output of `encrypt`. Returns `undefined` if it was modified, or wasn't encrypted by this installation
+   * with the same `purpose` and `about`.
+   */
   decrypt(purpose: string, about: unknown, encrypted: unknown): string | undefined {
     if (typeof encrypted !== 'string') return undefined
 
@@ -132,7 +147,7 @@ export class RecordCrypto {
     return Buffer.from(hkdfSync('sha256', this.#rootKey, salt, `quorum encrypt v1 ${purpose}`, keyLength))
   }
 
-  /** A short name for any JSON value. Without the key nobody can compute it. */
+  /** Returns a short alphanumeric hash of any JSON value. The hash can't be computed without the key. */
   name(value: unknown): string {
     return this.#computeMac('name', '', canonical(value))
       .toString('base64url')

@@ -1,16 +1,17 @@
 /**
- * Notices when somebody other than Quorum deletes a record in Redis or puts back an older copy.
+ * Detects when someone other than Quorum deletes a record in Redis or replaces it with an older copy.
  *
- * Records are signed, but an older copy has a valid signature too, and a deleted record has none to check. So stores
- * report the revision of each record that they use, and `check` reads a few of them again each time it is called. For
- * example, if this process has seen revision 7 of an incident and Redis holds revision 5, the incident is reported as
- * `rolled-back`.
+ * Signatures can't reveal this, because an older copy is validly signed too, and a deleted record leaves nothing to
+ * verify. So stores report the revision of each record that they use, and every call to `check` reads a few of those
+ * records again. For example, if this process has seen revision 7 of an incident and Redis now holds revision 5, the
+ * incident is reported as `rolled-back`.
  *
- * The revisions are only in this process's memory, so a change made while no process runs is not detected here.
- *
- * A loss is also missed if Quorum overwrites it before the next check, or if an older text keeps the newer revision.
- * Ended jobs, the inbox, the delivery queue, single web chat messages, locks, caches and sign-ins can be deleted
- * unnoticed.
+ * Limitations:
+ * - The revisions are only kept in memory, so a change made while no process is running isn't detected here.
+ * - A loss is missed if Quorum overwrites the record before the next check, or if older content is stored with the
+ *   newer revision.
+ * - Finished jobs, the inbox, the delivery queue, individual web chat messages, locks, caches and sign-ins can be
+ *   deleted without being noticed.
  */
 
 export type RecordKind =
@@ -37,16 +38,16 @@ export type RecordKind =
   | 'team'
 
 export interface RecordState {
-  /** Never goes down while only Quorum writes the record. */
+  /** The record's version number. It never decreases as long as only Quorum writes the record. */
   revision: number
-  /** Quorum may delete the record from now on, or has done so. */
+  /** Set if Quorum has deleted the record or may do so at any time, so that its absence isn't reported as a loss. */
   mayBeDeleted?: boolean
 }
 
-/** Reads a record from Redis. Undefined if it is missing. */
+/** Reads a record's current state from Redis. Returns `undefined` if the record is missing. */
 type ReadRecord = (id: string) => Promise<RecordState | undefined>
 
-/** Starts or continues to monitor a record. A store calls this with a state that it has just written or read. */
+/** Starts monitoring a record, or updates its known state. A store calls this after writing or reading the record. */
 export type TrackRecord = (id: string, state: RecordState) => void
 
 export interface LostRecord {
@@ -61,19 +62,19 @@ interface TrackedRecord {
   usedAt: number
 }
 
-/** A record is monitored for this long after the process last used it. Redis must keep it for longer. */
+/** How long a record is monitored after this process last used it. The record must not expire from Redis any sooner. */
 export const monitorForMs = 24 * 3600_000
 const maxRecordsPerKind = 1000
 const readsPerKindAndCheck = 25
 
 /**
- * Detects records that were deleted from Redis or replaced by an older copy, which a signature cannot show. It remembers
- * the newest revision that this process has seen of each record, and compares Redis with that.
+ * Remembers the newest revision that this process has seen of each record, and compares it with what is in Redis to
+ * find deleted and rolled-back records.
  */
 export class RecordMonitor {
-  /** By kind and id, least recently used first. */
+  /** The monitored records by kind and ID. Within each kind, the least recently used record comes first. */
   readonly #records = new Map<RecordKind, Map<string, TrackedRecord>>()
-  /** The ids that the next checks read. */
+  /** For each kind, the IDs that `check` has yet to read in its current pass over the records. */
   readonly #unchecked = new Map<RecordKind, string[]>()
   readonly #now: () => number
 
@@ -81,26 +82,29 @@ export class RecordMonitor {
     this.#now = now
   }
 
-  /** Stores that register the same kind must use different ids for different records. */
+  /**
+   * Registers a store's way of reading its records, and returns the function with which the store reports their states.
+   * Stores that register the same kind must not use the same ID for different records.
+   */
   register(kind: RecordKind, read: ReadRecord): TrackRecord {
     const records = this.#records.get(kind) ?? new Map<string, TrackedRecord>()
     this.#records.set(kind, records)
 
     return (id, state) => {
       const known = records.get(id)
-      // A map keeps the order of insertion, so this moves the record to the end.
+      // Delete and re-insert the record to move it to the end of the map, which keeps insertion order.
       records.delete(id)
       records.set(id, { read, state: known ? pickNewer(known.state, state) : state, usedAt: this.#now() })
       if (records.size > maxRecordsPerKind) records.delete(records.keys().next().value!)
     }
   }
 
-  /** Stops monitoring all records so far, after Quorum itself has deleted them. */
+  /** Forgets all currently monitored records. Call this after Quorum itself has deleted them. */
   clear(): void {
     for (const records of this.#records.values()) records.clear()
   }
 
-  /** Reads the next few records of each kind. A lost record is returned once, and then forgotten. */
+  /** Checks the next few records of each kind and returns the lost ones. Each loss is only reported once. */
   async check(): Promise<LostRecord[]> {
     const checks = [...this.#records].flatMap(([kind, records]) => {
       const unchecked = this.#unchecked.get(kind) ?? []
@@ -122,13 +126,15 @@ export class RecordMonitor {
       return undefined
     }
 
-    // The state is taken before the read, because what this process writes meanwhile may be newer than the answer.
+    // Capture the known state before reading. This process may write a newer revision during the read, which would make
+    // the response look like a rollback.
     const known = record.state
     let stored: RecordState | undefined
     try {
       stored = await record.read(id)
     } catch (error) {
-      // A key of another type has replaced the record. Any other error says nothing about it.
+      // `WRONGTYPE` means that a key of another type has replaced the record, so treat it as missing. Any other error
+      // tells us nothing about the record.
       if (!String(error).includes('WRONGTYPE')) return undefined
     }
 
