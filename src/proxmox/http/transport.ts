@@ -1,12 +1,13 @@
 /**
- * Sends a request to one of the nodes of a cluster, and fails over to the others.
+ * Sends an HTTP request to one of a cluster's nodes (an endpoint), and fails over to the others.
  *
- * A read changes nothing, so it goes from endpoint to endpoint until one answers or its deadline ends. For example,
- * with 10 s and a first node that hangs, the next is asked after 5 s, and the first may still answer meanwhile. A read
- * that is known to be slow stays with the endpoint that has accepted it, because all others would pass it on to the same node.
+ * A read changes nothing, so we try endpoint after endpoint until one responds or the deadline expires. For example,
+ * with a 10 s deadline and a first node that hangs, we try the next node after 5 s, and still accept a late response
+ * from the first. A read that is known to be slow stays with the endpoint that accepted it, because the other endpoints
+ * would only forward it to the same node.
  *
- * A write goes to the next endpoint only if it was certainly not sent. Once it may have arrived, a failure is
- * `OutcomeUnknown`, and the caller must look for its effect instead of repeating it.
+ * A write only fails over if we are sure that it wasn't sent. Once it may have arrived, a failure throws
+ * `OutcomeUnknown`, and the caller must check whether the write took effect instead of repeating it.
  */
 import { Agent, type buildConnector, WebSocket } from 'undici'
 import { LostJob } from '../../core/errors.ts'
@@ -31,55 +32,68 @@ import { currentSendCheck } from './send-check.ts'
 import { NotConnected } from './tls.ts'
 
 export interface OutgoingRequest extends Call {
-  /** With its query. */
+  /** The URL path, including the query string. */
   url: string
   headers: Record<string, string>
   body?: string
-  /** It changes nothing, so it may be sent to several endpoints one after another: reads and logins. */
+  /** True for reads and logins, which change nothing and so can safely be sent to several endpoints. */
   repeatable: boolean
-  /** Slow even on a healthy node: one endpoint gets the whole time, and a timeout does not count against it. */
+  /**
+   * True if the request is slow even on a healthy node. One endpoint then gets the whole deadline, and a timeout isn't
+   * recorded as a failure of that endpoint.
+   */
   isSlow: boolean
-  /** A slow read that can occupy one of a node's API workers for many seconds. */
+  /** True for a slow read that can occupy one of a node's API workers for many seconds. */
   isHeavy: boolean
 }
 
 export interface Transport {
   /**
-   * Sends a request to the best endpoint and, if that fails, to the next one. A write is sent to another endpoint only if the
-   * first one cannot have received it. Throws `Unreachable`, `CertificateMismatch`, `CertificateUntrusted`, `OutcomeUnknown`, or the reason of the
-   * caller's signal.
+   * Sends a request to the best endpoint and, if that fails, to the next one. A write only fails over if the first
+   * endpoint can't have received it.
+   *
+   * @throws `Unreachable`, `CertificateMismatch`, `CertificateUntrusted`, `OutcomeUnknown`, or the abort reason of the
+   *   caller's signal.
    */
   send(outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference): Promise<HttpResponse>
-  /** Its certificate is verified like that of any request. `signal` destroys the connection. */
+  /** Opens a WebSocket, with the same certificate check as any request. Aborting `signal` destroys the connection. */
   openSocket(url: string, headers: Record<string, string>, signal?: AbortSignal): WebSocket
   close(): Promise<void>
 }
 
-/** pveproxy closes idle connections after 5 s. Closing them earlier avoids requests on a connection that is just ending. */
+/**
+ * How long we keep idle connections. pveproxy (Proxmox's HTTP server) closes them after 5 s, so we close them earlier
+ * to avoid sending a request on a connection that is being closed.
+ */
 const keepAliveMs = 3_000
-/** On a reused connection a dead endpoint looks like a slow one, so a heavy read takes only one that has just answered. */
+/**
+ * The keep-alive time for heavy reads. On a reused connection, a dead endpoint looks like a slow one, so these reads
+ * only reuse a connection that has just delivered a response.
+ */
 const heavyKeepAliveMs = 1000
 const maxConnections = 24
-/** With these a reverse proxy has stopped waiting, and the node may still be at work. */
+/** Statuses that mean that a reverse proxy stopped waiting. The node may still be working on the request. */
 const gatewayTimeoutStatuses = [504, 524]
-/** pveproxy sends WebSocket messages of at most 128 KiB. A much larger one ends the connection before it is stored. */
+/** WebSocket limits. pveproxy sends at most 128 KiB per message, so we disconnect rather than buffer far more. */
 const webSocket = { maxPayloadSize: 1024 * 1024, maxFragments: 1024 }
 
 interface TransportOptions extends ConnectionOptions {
   cluster: string
 }
 
+/** The state of one `send` call, across all of its attempts. */
 interface OpenCall {
   outgoing: OutgoingRequest
   deadline: Deadline
-  /** Whose pace it follows. */
+  /** The node whose response times apply to this call, or `wholeCluster` if any node can handle it. */
   subject: string
-  /** The requests of a read that may still be answered. */
+  /** The attempts of a read that are still in flight, each with the controller that aborts it. */
   requests: Map<Promise<HttpResponse>, AbortController>
 }
 
 export function createTransport(settings: TransportOptions): Transport {
   const { endpoints, connectTimeoutMs } = settings
+  // `pace` tracks the cluster's response times and extends our timeouts while the cluster is slow.
   const { pace } = endpoints
   const closing = new AbortController()
   const connections = createConnections(settings, () =>
@@ -88,18 +102,18 @@ export function createTransport(settings: TransportOptions): Transport {
   const agentOptions = {
     connect: connections.connect,
     connections: maxConnections,
-    // `Deadline` limits the whole request instead.
+    // Disable undici's timeouts, because a `Deadline` limits the whole request.
     headersTimeout: 0,
     bodyTimeout: 0,
   }
-  const keepFor = (ms: number): Agent.Options => ({ keepAliveTimeout: ms, keepAliveMaxTimeout: ms })
-  const readAgent = new Agent({ ...agentOptions, ...keepFor(keepAliveMs) })
-  // If the server closes a reused connection, nobody knows whether it received the write. So each write gets a new
-  // connection (`pipelining: 0` switches keep-alive off).
+  const keepAliveOptions = (ms: number): Agent.Options => ({ keepAliveTimeout: ms, keepAliveMaxTimeout: ms })
+  const readAgent = new Agent({ ...agentOptions, ...keepAliveOptions(keepAliveMs) })
+  // Use a new connection for each write (`pipelining: 0` disables keep-alive). If the server closed a reused
+  // connection, we couldn't tell whether it had received the write.
   const writeAgent = new Agent({ ...agentOptions, pipelining: 0, webSocket })
-  // Heavy reads are limited for each node, and take no connection from the quick ones.
-  const heavyAgent = new Agent({ ...agentOptions, ...keepFor(heavyKeepAliveMs), connections: null })
-  // Only a worker of pveproxy that is free accepts a new connection.
+  // Heavy reads are already limited per node. Give them their own pool so that they don't block quick reads.
+  const heavyAgent = new Agent({ ...agentOptions, ...keepAliveOptions(heavyKeepAliveMs), connections: null })
+  // Used while a slow read occupies one of pveproxy's workers: a new connection always goes to a free worker.
   const freshAgent = new Agent({ ...agentOptions, pipelining: 0, connections: null })
 
   let openCalls = 0
@@ -123,7 +137,10 @@ export function createTransport(settings: TransportOptions): Transport {
     return exchange(endpoints.hasBusyProxy(endpoint) ? freshAgent : usualAgent, options, signal, onSent)
   }
 
-  /** Tells the pace of the cluster how long the answer takes. Refusals say nothing, since Proxmox delays some of them. */
+  /**
+   * Waits for the response and reports its duration to `pace`. Error responses aren't recorded, because Proxmox
+   * deliberately delays some of them.
+   */
   async function measure(
     { outgoing, deadline, subject }: OpenCall,
     endpoint: string,
@@ -154,13 +171,13 @@ export function createTransport(settings: TransportOptions): Transport {
     return answer
   }
 
-  /** Gives the answer of this endpoint, or that of an earlier one which has only been late. */
-  async function attempt(call: OpenCall, endpoint: string, share: Deadline): Promise<HttpResponse> {
+  /** Sends the request to one endpoint. A read also accepts a late response to an earlier attempt. */
+  async function attempt(call: OpenCall, endpoint: string, attemptDeadline: Deadline): Promise<HttpResponse> {
     const { outgoing, deadline, requests } = call
     const controller = new AbortController()
     let isSent = false
     const signal = outgoing.repeatable ? controller.signal : deadline.signal
-    if (share.signal.aborted) throw new ExchangeFailed(isSent, share.signal.reason)
+    if (attemptDeadline.signal.aborted) throw new ExchangeFailed(isSent, attemptDeadline.signal.reason)
 
     const response = measure(
       call,
@@ -171,22 +188,24 @@ export function createTransport(settings: TransportOptions): Transport {
     )
     if (!outgoing.repeatable) return response
 
+    // Settle with this attempt's result, unless an earlier attempt first gets a response that isn't a gateway error.
     const answer = new Promise<HttpResponse>((resolve, reject) => {
-      for (const earlier of requests.keys())
-        earlier.then(
-          (late) => isGatewayStatus(late.status) || resolve(late),
+      for (const earlierResponse of requests.keys())
+        earlierResponse.then(
+          (lateResponse) => isGatewayStatus(lateResponse.status) || resolve(lateResponse),
           () => {},
         )
       response.finally(() => requests.delete(response)).then(resolve, reject)
     })
     requests.set(response, controller)
     try {
-      return await share.race(answer)
+      return await attemptDeadline.race(answer)
     } catch (error) {
-      if (!share.signal.aborted) throw error
-      // Reads for a node that hangs must not use up the connections to all endpoints.
-      if (!isSent || openCalls > maxConnections / 2) controller.abort(share.signal.reason)
-      throw new ExchangeFailed(isSent, share.signal.reason)
+      if (!attemptDeadline.signal.aborted) throw error
+      // The attempt timed out. Leave it open for a late response, unless it was never sent or many calls are open:
+      // reads that wait for a hung node must not use up the connections to all endpoints.
+      if (!isSent || openCalls > maxConnections / 2) controller.abort(attemptDeadline.signal.reason)
+      throw new ExchangeFailed(isSent, attemptDeadline.signal.reason)
     }
   }
 
@@ -215,7 +234,7 @@ export function createTransport(settings: TransportOptions): Transport {
         const answer = await attempt(call, endpoint, attemptDeadline)
         if (isGatewayStatus(answer.status)) {
           endpoints.recordFailure(endpoint)
-          // The gateway may have passed a write on, so no other endpoint gets it.
+          // The gateway may have forwarded the write, so don't send it to another endpoint.
           if (!outgoing.repeatable) return answer
 
           const isLate = gatewayTimeoutStatuses.includes(answer.status)
@@ -225,7 +244,7 @@ export function createTransport(settings: TransportOptions): Transport {
           continue
         }
 
-        // An endpoint that the caller insisted on does not become the first choice for others.
+        // Don't make an endpoint the first choice for other calls just because this caller insisted on it.
         const isForcedEndpoint = preference?.only !== undefined || preference?.onlyNode !== undefined
         if (isForcedEndpoint) endpoints.recordReachable(answer.endpoint)
         else endpoints.recordAnswer(answer.endpoint)
@@ -246,7 +265,7 @@ export function createTransport(settings: TransportOptions): Transport {
         })
         if (deadline.signal.aborted) break
 
-        // A reused connection may have been dead already, so one endpoint gets a second attempt.
+        // The request may have failed only because a reused connection was already dead, so allow one retry per call.
         if (sent && !attemptDeadline.signal.aborted && !hasRetried) {
           hasRetried = true
           untried.push(endpoint)
@@ -258,7 +277,10 @@ export function createTransport(settings: TransportOptions): Transport {
     throw chooseError(outgoing, settings, attempts)
   }
 
-  /** A WebSocket's own `close` waits for the server's answer without a limit, and undici does not hand out its socket. */
+  /**
+   * Creates an agent whose sockets are destroyed when `signal` aborts. We need this because `WebSocket.close` waits
+   * indefinitely for the server's reply, and undici doesn't expose the underlying socket.
+   */
   function createAbortableAgent(signal: AbortSignal): Agent {
     signal.throwIfAborted()
     const connect: buildConnector.connector = (options, callback) =>
@@ -285,10 +307,13 @@ export function createTransport(settings: TransportOptions): Transport {
   }
 }
 
-/** Proxmox delays the refusal of a token by 3 s. With less time, a refusal would look like a timeout. */
+/** Enough time for Proxmox to reject a token, which it delays by 3 s. With less, we would only see a timeout. */
 const tokenRefusalMs = 4_000
 
-/** While there are other endpoints to try, one gets half of the remaining time, but if possible enough to refuse a token. */
+/**
+ * Returns the deadline for one attempt while other endpoints remain to be tried. The attempt gets half of the remaining
+ * time, but at least `tokenRefusalMs` if more than that is left.
+ */
 function shortenDeadline(deadline: Deadline, stretch: Stretch): Deadline {
   const remainingMs = deadline.remainingMs()
   const shareMs = remainingMs > tokenRefusalMs ? Math.max(tokenRefusalMs, remainingMs / 2) : remainingMs / 2
@@ -301,7 +326,7 @@ function unwrapFailure(error: unknown): { sent: boolean; cause: unknown } {
 }
 
 function chooseError(call: Call, { cluster, endpoints }: TransportOptions, attempts: readonly Attempt[]): Error {
-  // A wrong certificate at a configured endpoint is the most useful error, because it does not go away by itself.
+  // Prefer a certificate error from a configured endpoint. It's the most useful one, because it won't fix itself.
   const causes = attempts.filter(({ endpoint }) => endpoints.isConfigured(endpoint)).map(({ cause }) => cause)
   const certificateError = causes.find(
     (cause) => cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted,

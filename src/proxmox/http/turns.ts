@@ -1,10 +1,13 @@
-/** Distributes a limited number of requests over many items: the one that has waited longest is next. */
+/**
+ * Shares a limited number of requests fairly among many items: the item that has waited longest goes next. The task
+ * poller uses this to decide which tasks' statuses and logs to fetch in each round.
+ */
 export class Turns<T extends object> {
   readonly #lastTurn = new WeakMap<T, number>()
   readonly #inProgress = new WeakSet<T>()
   #turn = 0
 
-  /** Up to `limit` candidates without a request in progress, urgent ones first. */
+  /** Returns up to `limit` candidates that have no request in progress, urgent ones first. */
   pick(candidates: readonly T[], limit: number, urgent: (candidate: T) => boolean): T[] {
     const rank = (item: T) => [urgent(item) ? 0 : 1, this.#lastTurn.get(item) ?? 0] as const
     return candidates
@@ -15,6 +18,7 @@ export class Turns<T extends object> {
       .map(({ one: item }) => item)
   }
 
+  /** Runs `work` as the item's turn, which moves the item to the back of the queue. */
   async take(item: T, work: () => Promise<void>): Promise<void> {
     this.#turn++
     this.#lastTurn.set(item, this.#turn)

@@ -1,16 +1,19 @@
 /**
- * Schemas for the answers under `/access`. In Proxmox a role is a set of privileges, and an entry of the access control
- * list gives a role to a user, group or token on a path such as `/vms/100`.
+ * Schemas for the responses under `/access`: permissions, roles, groups, realms and users.
+ *
+ * In Proxmox, a role is a set of privileges. An access control list (ACL) entry grants a role to a user, group or token
+ * on a path such as `/vms/100`.
  */
 import { z } from 'zod'
 import { Flag, ListText, Num, omitUndefined, Text } from './parse.ts'
 
+/** Maps each path to its privileges. A privilege's value says whether it also applies to the paths below. */
 export const PermissionsReply: z.ZodType<Record<string, Record<string, boolean>>> = z.record(
   z.string(),
   z.record(z.string(), Flag),
 )
 
-/** One line of the access control list. `who` is `user@realm`, `user@realm!token` or a group. */
+/** One ACL entry. `who` is a user (`user@realm`), a token (`user@realm!token`) or a group name. */
 export type AclEntry = z.output<typeof AclReply>[number]
 
 export const AclReply = z.array(
@@ -25,7 +28,7 @@ export const AclReply = z.array(
     .transform(({ ugid, roleid, ...row }) => ({ ...row, who: ugid, role: roleid })),
 )
 
-/** `builtIn`: a role of Proxmox itself, which nobody can change. */
+/** A role. `builtIn` marks the roles that ship with Proxmox and can't be changed. */
 export type AccessRole = z.output<typeof RolesReply>[number]
 
 export const RolesReply = z.array(
@@ -34,14 +37,17 @@ export const RolesReply = z.array(
     .transform(({ roleid, special, privs }) => ({ name: roleid, builtIn: special, privileges: privs })),
 )
 
-/** Members are `user@realm`. */
+/** The user groups. Members have the form `user@realm`. */
 export const GroupsReply = z.array(
   z
     .object({ groupid: z.string(), users: ListText.default([]) })
     .transform(({ groupid, users }) => ({ group: groupid, members: users })),
 )
 
-/** A list of accounts. The type is `pam`, `pve`, `ldap`, `ad` or `openid`; the default realm is preselected at login. */
+/**
+ * The realms, which are the sources of user accounts. `type` is `pam`, `pve`, `ldap`, `ad` or `openid`, and the default
+ * realm is preselected at login.
+ */
 export const RealmsReply = z.array(
   z
     .object({ realm: z.string(), type: z.string(), comment: z.string().optional(), default: Flag })
@@ -52,10 +58,10 @@ export const RealmOptionsReply: z.ZodType<Record<string, string>> = z
   .record(z.string(), Text)
   .transform(({ digest: _, ...options }) => options)
 
-/** The id is `user@realm`. */
+/** A Proxmox user and their API tokens. `id` has the form `user@realm`. */
 export type ProxmoxUser = z.output<typeof UsersReply>[number]
 
-/** Seconds since the epoch, or 0 for never. */
+/** An expiry time in seconds since the epoch, or 0 for never. */
 const Expiry = Num.default(0)
 
 export const UsersReply = z.array(
@@ -73,7 +79,7 @@ export const UsersReply = z.array(
     })),
 )
 
-/** True if the user has a second factor. Recovery keys alone do not make Proxmox ask for one at login. */
+/** Whether the user has a second factor. Recovery keys alone don't make Proxmox ask for one at login. */
 export const FactorsReply: z.ZodType<boolean> = z
   .array(z.object({ type: z.string().optional(), enable: z.unknown().optional() }))
   .transform((factors) => factors.some(({ type }) => type !== 'recovery'))

@@ -1,22 +1,22 @@
 /**
- * Parses Ceph's CRUSH map, which Proxmox returns as the text of `crushtool -d`.
+ * Parses Ceph's CRUSH map, which Proxmox returns as the text output of `crushtool -d`.
  *
- * The map is a tree of "buckets" (roots, racks, hosts) with the OSDs, the daemons of the disks, as leaves, and rules
- * that say how copies are spread over it. Each is a section such as `host pve1 {` … `item osd.0` … `}`.
+ * The map has a tree of buckets (roots, racks, hosts) whose leaves are the OSDs (one daemon per disk), and rules for
+ * spreading copies of the data over that tree. Each bucket or rule is a section like `host pve1 { … item osd.0 … }`.
  */
 import { z } from 'zod'
 
 export interface CrushBucket {
-  /** `host`, `rack`, `root`, … */
+  /** The kind of bucket, such as `host`, `rack` or `root`. */
   type: string
   name: string
-  /** The names of the buckets and OSDs directly below it. */
+  /** The names of the buckets and OSDs directly below this bucket. */
   items: string[]
 }
 
 export interface CrushRule {
   name: string
-  /** Such as `take default class ssd`, `chooseleaf firstn 0 type host` and `emit`. */
+  /** The rule's steps, such as `take default class ssd`, `chooseleaf firstn 0 type host` and `emit`. */
   steps: string[]
 }
 
@@ -29,6 +29,7 @@ const captureAll = (text: string, pattern: RegExp): string[] => [...text.matchAl
 
 function parseCrushMap(text: string): CrushMap {
   const map: CrushMap = { buckets: [], rules: [] }
+  // Strip the `#` comments, then match each `<type> <name> { <body> }` section.
   const sections = text.replace(/#.*/g, '').matchAll(/^(\S+) (\S+) \{$([^}]*)^\}/gm)
 
   for (const [, type = '', name = '', body = ''] of sections) {

@@ -1,9 +1,9 @@
 /**
- * The schema for Ceph's status, which Proxmox passes on in Ceph's own nested form. It is flattened here.
+ * The schema for Ceph's status. Proxmox forwards it in Ceph's own nested format, which we flatten here.
  *
- * An OSD is the daemon of one disk: "up" means that it runs, and "in" that Ceph places data on it. Objects are stored
- * in placement groups (PGs), whose states, such as `active+clean`, say whether they are usable and have all their
- * copies.
+ * An OSD is the daemon for one disk. It is "up" if it is running, and "in" if Ceph places data on it. Objects are
+ * stored in placement groups (PGs), whose states, such as `active+clean`, show whether they are usable and have all
+ * their copies.
  */
 import { z } from 'zod'
 import { Flag, Num, Text } from './parse.ts'
@@ -11,7 +11,7 @@ import { Flag, Num, Text } from './parse.ts'
 export type CephHealth = 'HEALTH_OK' | 'HEALTH_WARN' | 'HEALTH_ERR'
 
 export interface CephCheck {
-  /** `OSD_DOWN`, `PG_DEGRADED`, … */
+  /** Ceph's code for the problem, such as `OSD_DOWN` or `PG_DEGRADED`. */
   code: string
   severity: CephHealth
   message: string
@@ -19,7 +19,10 @@ export interface CephCheck {
   isMuted: boolean
 }
 
-/** Without an active manager, the figures about placement groups, objects and space are the last ones that it reported. */
+/**
+ * Ceph's overall status. If no manager is active, the numbers for placement groups, objects and space are stale: they
+ * are the last ones that a manager reported.
+ */
 export interface CephStatus {
   fsid: string
   health: CephHealth
@@ -31,24 +34,24 @@ export interface CephStatus {
   inOsdCount: number
   poolCount: number
   pgCount: number
-  /** The placement groups by their states, such as `['active', 'clean']`. */
+  /** How many placement groups are in each combination of states, such as `['active', 'clean']`. */
   pgStates: { states: string[]; count: number }[]
   objectCount: number
-  /** Copies of objects that are missing. */
+  /** The number of object copies that are missing. */
   degradedCopyCount: number
   degradedRatio: number
-  /** Copies that exist and have to move to another OSD. */
+  /** The number of object copies that exist but have to move to another OSD. */
   misplacedCopyCount: number
   misplacedRatio: number
   recoveryBytesPerSecond: number
   recoveryObjectsPerSecond: number
-  /** The stored data, counted once. The raw figures count every copy. */
+  /** The size of the stored data, counted once. The `raw` fields count every copy. */
   dataBytes: number
   rawUsedBytes: number
   rawTotalBytes: number
 }
 
-/** How far Ceph is on a node. `no-quorum` also shows for some seconds during every election of the monitors. */
+/** How far Ceph is set up on a node. `no-quorum` also appears for a few seconds during every monitor election. */
 export type CephState =
   | { state: 'not-installed' | 'not-initialized' | 'no-monitor' | 'no-quorum' }
   | { state: 'running'; status: CephStatus }
@@ -57,23 +60,23 @@ const Health = z.enum(['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'])
 const Message = z.object({ message: z.string() }).transform(({ message }) => message)
 const Check = z.object({ severity: Health, summary: Message, detail: z.array(Message).default([]), muted: Flag })
 
-/** Ceph leaves out the figures that are zero. */
-const Figure = Num.default(0)
+/** A number that Ceph omits when it is zero. */
+const NumOrZero = Num.default(0)
 
 const PgMap = z.object({
   pgs_by_state: z.array(z.object({ state_name: z.string(), count: Num })).default([]),
-  num_pgs: Figure,
-  num_pools: Figure,
-  num_objects: Figure,
-  degraded_objects: Figure,
-  degraded_ratio: Figure,
-  misplaced_objects: Figure,
-  misplaced_ratio: Figure,
-  recovering_bytes_per_sec: Figure,
-  recovering_objects_per_sec: Figure,
-  data_bytes: Figure,
-  bytes_used: Figure,
-  bytes_total: Figure,
+  num_pgs: NumOrZero,
+  num_pools: NumOrZero,
+  num_objects: NumOrZero,
+  degraded_objects: NumOrZero,
+  degraded_ratio: NumOrZero,
+  misplaced_objects: NumOrZero,
+  misplaced_ratio: NumOrZero,
+  recovering_bytes_per_sec: NumOrZero,
+  recovering_objects_per_sec: NumOrZero,
+  data_bytes: NumOrZero,
+  bytes_used: NumOrZero,
+  bytes_total: NumOrZero,
 })
 
 export const CephStatusReply: z.ZodType<CephStatus> = z

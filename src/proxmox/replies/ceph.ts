@@ -1,32 +1,32 @@
 /**
- * Schemas for Proxmox's answers about the parts of Ceph: OSDs (one daemon for each disk), monitors, managers, pools,
- * flags and the configuration. ceph-status.ts has the overall status.
+ * Schemas for Proxmox's responses about the parts of Ceph: OSDs (one daemon per disk), monitors, managers, pools, flags
+ * and the configuration. The overall status is in `ceph-status.ts`.
  *
- * Proxmox lists OSDs as the leaves of the CRUSH tree, in which Ceph groups them into "buckets" such as hosts and racks.
- * The tree is flattened here, and each OSD keeps the bucket directly above it.
+ * Proxmox lists OSDs as the leaves of Ceph's CRUSH tree, which groups them into buckets such as hosts and racks. We
+ * flatten the tree, and record each OSD's parent bucket.
  */
 import { z } from 'zod'
 import { Flag, Num, Text } from './parse.ts'
 
 const missingSizeBytes = 1024
-/** How far from a whole number the computed count of data chunks may be, because the rate is a float. */
+/** How far the computed number of data chunks may be from an integer, since it is derived from a float. */
 const chunkCountTolerance = 0.05
 
 export interface CephOsd {
   id: number
-  /** The machine that it last ran on, which need not be the name of its bucket. Undefined if Ceph does not say. */
+  /** The node that the OSD last ran on, which may differ from its bucket's name. `undefined` if Ceph doesn't say. */
   node: string | undefined
-  /** The CRUSH bucket directly above it. */
+  /** The OSD's parent in the CRUSH tree. */
   bucket: { type: string; name: string }
   isUp: boolean
-  /** Whether Ceph places data on it. */
+  /** Whether Ceph places data on this OSD. */
   isIn: boolean
-  /** `hdd`, `ssd` or `nvme`; empty before its first start. */
+  /** `hdd`, `ssd` or `nvme`. Empty until the OSD's first start. */
   deviceClass: string
-  /** 0 for an OSD that reports no size, because it is out or down. */
+  /** The capacity, or 0 if the OSD reports no size because it is out or down. */
   totalBytes: number
   usedBytes: number
-  /** Its share of the data, which is its size in TiB unless somebody changed it. */
+  /** Determines the OSD's share of the data. Equal to its size in TiB unless an admin has changed it. */
   crushWeight: number
   pgCount: number
   latencyMs: number
@@ -36,7 +36,7 @@ export type LocatedOsd = CephOsd & { node: string }
 
 export const isLocated = (osd: CephOsd): osd is LocatedOsd => osd.node !== undefined
 
-/** An OSD, or a bucket that contains others: a root, a rack, a host. */
+/** An item in the CRUSH tree: either an OSD or a bucket (root, rack, host) that contains other items. */
 const CrushItem = z.object({
   id: Num.default(-1),
   type: z.string().default('root'),
@@ -63,7 +63,7 @@ function listOsdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>
       isUp: item.status === 'up',
       isIn: item.in,
       deviceClass: item.device_class,
-      // Proxmox turns a missing size into 1 KiB.
+      // Proxmox reports a missing size as 1 KiB.
       totalBytes: item.total_space > missingSizeBytes ? item.total_space : 0,
       usedBytes: item.bytes_used,
       crushWeight: item.crush_weight,
@@ -74,18 +74,18 @@ function listOsdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>
 }
 
 export const CephOsdsReply: z.ZodType<Omit<CephOsd, 'node'>[]> = z.object({ root: CrushItem }).transform(({ root }) => {
-  // A host can be below several roots.
+  // Remove duplicates, because a host can appear under several roots.
   const byId = new Map(listOsdsBelow(root).map((osd) => [osd.id, osd]))
   return [...byId.values()].sort((a, b) => a.id - b.id)
 })
 
-/** The node by the id of the OSD. Ceph has no `hostname` for an OSD that has never started. */
+/** Maps OSD IDs to node names. An OSD that has never started has no `hostname` and is left out. */
 export const CephOsdNodesReply: z.ZodType<Map<number, string>> = z
   .object({ osd: z.array(z.object({ id: Num, hostname: Text.optional() })) })
   .transform(({ osd }) => {
     const nodes = new Map<number, string>()
     for (const { id, hostname } of osd) {
-      // The name of a node is its host name without the domain.
+      // A node's name is its host name without the domain.
       if (hostname) nodes.set(id, hostname.split('.')[0]!)
     }
     return nodes
@@ -94,13 +94,13 @@ export const CephOsdNodesReply: z.ZodType<Map<number, string>> = z
 export interface CephDaemon {
   name: string
   node: string
-  /** A monitor is `running`, a manager `active` or `standby`. Both can be `stopped` or `unknown`. */
+  /** `running` for a monitor, `active` or `standby` for a manager. Either can also be `stopped` or `unknown`. */
   state: string
 }
 
 export interface CephMonitor extends CephDaemon {
   isInQuorum: boolean
-  /** Whether its node reports the directory with its data. */
+  /** Whether the monitor's node reports that its data directory exists. */
   hasDirectory: boolean
 }
 
@@ -133,20 +133,26 @@ export interface CephPool {
   type: string
   size: number
   minSize: number
-  /** The k of an erasure-coded pool: any k of its `size` chunks hold all data. Undefined if the autoscaler does not report it. */
+  /**
+   * The `k` of an erasure-coded pool: any `k` of its `size` chunks are enough to restore the data. `undefined` for a
+   * replicated pool, or if it can't be derived from the autoscaler's status.
+   */
   dataChunkCount: number | undefined
   pgCount: number
   autoscaleMode: string
   crushRule: string
-  /** `rbd` for the disks of guests; Ceph's own pool has `mgr` or `mgr_devicehealth`. */
+  /** What the pool is used for: `rbd` for guest disks, or `mgr` or `mgr_devicehealth` for Ceph's own pool. */
   applications: string[]
-  /** Every copy counts. */
+  /** The used space, counting every copy. */
   rawUsedBytes: number
-  /** At 1 the pool is full. */
+  /** The used fraction of the pool, where 1 means full. */
   usedRatio: number
 }
 
-/** The autoscaler's `rate` is the raw space per byte of data: (k + m) / k. */
+/**
+ * Returns `k`, the number of data chunks of an erasure-coded pool. `size` is `k + m`, and the autoscaler's `rate` (raw
+ * bytes per byte of data) is `(k + m) / k`. For example, size 6 and rate 1.5 give 4.
+ */
 function countDataChunks(size: number, rate: number | undefined): number | undefined {
   if (!rate) return undefined
   const count = Math.round(size / rate)
@@ -187,18 +193,20 @@ export const CephFlagsReply: z.ZodType<string[]> = z
   .array(z.object({ name: z.string(), value: Flag }))
   .transform((flags) => flags.filter(({ value }) => value).map(({ name }) => name))
 
+/** Ceph's verdict on whether an action on a daemon, such as stopping it, is safe. */
 export const CephSafetyReply: z.ZodType<{ isSafe: boolean; reason: string }> = z
   .object({ safe: Flag, status: z.string().default('') })
   .transform(({ safe, status }) => ({ isSafe: safe, reason: status.trim() }))
 
+/** Maps node names to their Ceph versions. */
 export const CephVersionsReply: z.ZodType<Record<string, string>> = z
   .object({ node: z.record(z.string(), z.object({ version: z.object({ str: Text }) })).default({}) })
   .transform(({ node }) => Object.fromEntries(Object.entries(node).map(([name, { version }]) => [name, version.str])))
 
 export interface CephRelease {
-  /** `squid` */
+  /** The release's code name, such as `squid`. */
   name: string
-  /** Whether Proxmox has supported packages of it for the node. */
+  /** Whether Proxmox offers supported packages of this release for the node. */
   isInstallable: boolean
   isDefault: boolean
 }
@@ -211,7 +219,10 @@ export const CephReleasesReply: z.ZodType<CephRelease[]> = z.array(
   })),
 )
 
-/** Ceph treats spaces, hyphens and underscores in a key alike. */
+/**
+ * The `[global]` section of `ceph.conf`. Ceph treats spaces, hyphens and underscores in keys as equivalent, so we
+ * normalize them: `public network` becomes `public_network`.
+ */
 export const CephConfigReply: z.ZodType<Record<string, string>> = z.string().transform((text) => {
   const section = text.split(/^\[/m).find((part) => part.startsWith('global]')) ?? ''
   const settings = [...section.matchAll(/^[ \t]*(\w[\w -]*)=(.*)$/gm)]

@@ -1,29 +1,29 @@
 /**
- * Schemas for Proxmox's answers about the cluster's membership, replication and resource mappings.
+ * Schemas for Proxmox's responses about cluster membership, replication and resource mappings.
  *
- * Membership is kept by corosync. Each node has votes and an address on up to eight networks, the "links", and the
- * cluster is "quorate" while a majority of the votes is present. A QDevice is an outside host that adds votes. Values
- * from corosync's configuration arrive as text (`"nodeid": "3"`), which `Num` converts.
+ * Membership is managed by corosync. Each node has votes, and an address on each of up to eight networks called links.
+ * A QDevice is an external host that adds votes. Values from corosync's configuration arrive as strings
+ * (`"nodeid": "3"`), which `Num` converts to numbers.
  */
 import { z } from 'zod'
 import { Flag, listsOf, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 
 export interface Version {
-  /** `9.2.11`. */
+  /** The full version, such as `9.2.11`. */
   version: string
   major: number
   minor: number
 }
 
-export const isVersionAtLeast = ({ major, minor }: Version, first: Pick<Version, 'major' | 'minor'>): boolean =>
-  major > first.major || (major === first.major && minor >= first.minor)
+export const isVersionAtLeast = ({ major, minor }: Version, minimum: Pick<Version, 'major' | 'minor'>): boolean =>
+  major > minimum.major || (major === minimum.major && minor >= minimum.minor)
 
 export const VersionReply: z.ZodType<Version> = z.object({ version: Text }).transform(({ version }) => {
   const [major = 0, minor = 0] = version.split(/[.-]/).map(Number)
   return { version, major, minor }
 })
 
-/** `GET /cluster/status`; `cluster` is absent on a node that belongs to none. */
+/** The result of `GET /cluster/status`. `cluster` is omitted on a standalone node. */
 export interface ClusterStatus {
   cluster?: { name: string; quorate: boolean; nodes: number; version: number }
   members: ClusterMember[]
@@ -32,7 +32,7 @@ export interface ClusterStatus {
 export interface ClusterMember {
   name: string
   online: boolean
-  /** The node that answered. */
+  /** True for the node that handled the request. */
   local: boolean
   nodeid: number
   ip?: string
@@ -49,16 +49,16 @@ export const ClusterStatusReply: z.ZodType<ClusterStatus> = listsOf({
   clusters: rowsOf(['cluster'], ClusterRow),
 }).transform(({ members, clusters: [cluster] }) => omitUndefined({ members, cluster }))
 
-/** `GET /cluster/config/nodes`: the votes of all configured nodes, online or not. */
+/** A node's votes, from `GET /cluster/config/nodes`, which lists all configured nodes, online or not. */
 export interface Votes {
   name: string
   votes: number
 }
 
 export interface CorosyncNode extends Votes {
-  /** The address on each link, in the order of their numbers. */
+  /** The node's address on each link, ordered by link number. */
   links: string[]
-  /** The number of each of `links`. A cluster need not have link 0, and can skip numbers. */
+  /** The link number for each entry of `links`. Numbers can have gaps and don't have to start at 0. */
   linkNumbers: number[]
 }
 
@@ -72,17 +72,17 @@ export const VotesReply: z.ZodType<Votes[]> = CorosyncNodesReply.transform((node
   nodes.map(({ name, votes }) => ({ name, votes })),
 )
 
-/** `ring0_addr`, `ring1_addr`, …, in their order. */
+/** Collects the link addresses from the keys `ring0_addr` to `ring7_addr`, in that order. */
 function parseLinks(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 'linkNumbers'> {
   const linkNumbers = [0, 1, 2, 3, 4, 5, 6, 7].filter((number) => row[`ring${number}_addr`] !== undefined)
   return { linkNumbers, links: linkNumbers.map((number) => String(row[`ring${number}_addr`])) }
 }
 
-/** The state of the QDevice according to one node; empty if its service corosync-qdevice does not run. */
+/** The QDevice's state as seen by one node. Empty if `corosync-qdevice` isn't running on that node. */
 export interface QdeviceStatus {
-  /** `Connected`, or what else corosync says. */
+  /** The state that corosync reports, such as `Connected`. */
   state?: string
-  /** From its last poll call. The side that loses a split stays `Connected`, without the vote. */
+  /** Whether the QDevice cast its vote in the last poll. The losing side of a split stays `Connected` without it. */
   hasVote?: boolean
 }
 
@@ -92,22 +92,22 @@ export const QdeviceReply: z.ZodType<QdeviceStatus> = z
     omitUndefined({ state: reply.State, hasVote: reply['Last poll call']?.includes('(cast vote)') }),
   )
 
-/** A cluster node, as described to a host that joins. */
+/** An existing cluster node, as described to a host that wants to join. */
 export interface JoinMember extends CorosyncNode {
   nodeid: number
-  /** Where a joining host logs in. */
+  /** The address at which a joining host logs in. */
   address?: string
-  /** SHA-256 of its certificate, `AB:CD:…`. */
+  /** The SHA-256 fingerprint of the node's certificate, such as `AB:CD:…`. */
   fingerprint?: string
 }
 
-/** `GET /cluster/config/join`: everything that a joining host needs, except the password. */
+/** The result of `GET /cluster/config/join`: everything that a joining host needs except the password. */
 export interface JoinInfo {
-  /** The cluster's own name, which need not be the one in our configuration. */
+  /** The cluster's name in Proxmox, which may differ from its name in Quorum's configuration. */
   name: string
-  /** The version of corosync.conf, which grows with each change. */
+  /** The version of `corosync.conf`, which increases with each change. */
   version: number
-  /** The member where the host should log in. */
+  /** The name of the member that the joining host should log in to. */
   preferred: string
   members: JoinMember[]
 }
@@ -144,7 +144,7 @@ export const JoinInfoReply: z.ZodType<JoinInfo> = z
     members: nodelist.sort((a, b) => a.nodeid - b.nodeid),
   }))
 
-/** The id of a replication job is `100-0`. */
+/** The replication jobs configured in the whole cluster. An ID such as `100-0` starts with the guest's VMID. */
 export const ReplicationPlansReply = z.array(
   z
     .object({
@@ -165,10 +165,13 @@ export const ReplicationPlansReply = z.array(
     })),
 )
 
-/** A replication job as its source node sees it. */
+/** The state of a replication job, as reported by its source node. */
 export type ReplicationJob = z.output<typeof ReplicationReply>[number]
 
-/** `fail_count` is 0 after a success, and `last_sync` is 0 before the first one. A job has a `pid` while it runs, and no task. */
+/**
+ * A node's replication jobs. `fail_count` is 0 after a successful run, and `last_sync` is 0 until the first success. A
+ * running job has a `pid`, but no Proxmox task.
+ */
 export const ReplicationReply = z.array(
   z
     .object({
@@ -195,14 +198,14 @@ export const ReplicationReply = z.array(
     ),
 )
 
-/** One name for a USB device, a PCI device or a folder that some nodes have. */
+/** A cluster-wide name for a USB device, PCI device or directory that exists on some nodes. */
 export interface ResourceMapping {
   id: string
   nodes: string[]
   allowsLiveMigration: boolean
 }
 
-/** An entry of `map` is such as `id=10c4:ea60,node=pve1`. */
+/** The resource mappings. We take the nodes from the entries of `map`, which look like `id=10c4:ea60,node=pve1`. */
 export const ResourceMappingsReply: z.ZodType<ResourceMapping[]> = z.array(
   z.object({ id: Text, map: z.array(z.string()).default([]), 'live-migration-capable': Flag }).transform((row) => ({
     id: row.id,
@@ -211,7 +214,7 @@ export const ResourceMappingsReply: z.ZodType<ResourceMapping[]> = z.array(
   })),
 )
 
-/** `tag-style` in `GET /cluster/options`: an object, or its text from datacenter.cfg. */
+/** The `tag-style` setting from `GET /cluster/options`, either as an object or as its text in `datacenter.cfg`. */
 export const TagStyleReply = z
   .object({ 'tag-style': z.union([z.string(), z.record(z.string(), z.coerce.string())]).default({}) })
   .transform((options) => options['tag-style'])
@@ -219,7 +222,10 @@ export const TagStyleReply = z
 const Daemon = z.looseObject({ hostname: z.string().optional() })
 const Daemons = z.record(z.string(), Daemon).default({})
 
-/** `GET /cluster/ceph/metadata`: the nodes that run a part of Ceph. Monitors and the like are named `id@host`. */
+/**
+ * The nodes that run any Ceph daemon, from `GET /cluster/ceph/metadata`. Monitors, managers and metadata servers are
+ * keyed by `id@host`.
+ */
 export const CephNodesReply: z.ZodType<string[]> = z
   .object({ mon: Daemons, mgr: Daemons, mds: Daemons, osd: z.array(Daemon).default([]) })
   .transform(({ mon, mgr, mds, osd }) => {

@@ -1,16 +1,19 @@
 /**
- * Schemas for Proxmox's answers about single guests (VMs and containers): state, configuration, pending changes,
- * snapshots and addresses.
+ * Schemas for Proxmox's responses about individual guests: state, configuration, pending changes, snapshots and IP
+ * addresses.
  *
- * They remove Proxmox's quirks, so that callers need not know them. For example, a paused VM arrives as
- * `status: running` with `qmpstatus: paused`, which is QEMU's own state, and leaves here as `paused`.
+ * The schemas hide Proxmox's quirks from callers. For example, Proxmox reports a paused VM as `status: running` with
+ * `qmpstatus: paused` (QEMU's own state), and we return `paused`.
  */
 import { z } from 'zod'
 import { Flag, Num, omitUndefined, Text } from './parse.ts'
 
 type CommonStatus = 'running' | 'stopped' | 'paused' | 'suspended' | 'prelaunch' | 'io-error' | 'unknown'
 
-/** QEMU has more states than the common ones. Their words are kept, so that cards can show them; `judgeGuest` says what each means. */
+/**
+ * A guest's status. QEMU has more states than the common ones, and we keep their names so that chat cards can show
+ * them. `judgeGuest` decides what each one means.
+ */
 export type GuestStatus = CommonStatus | (string & z.$brand<'OtherStatus'>)
 
 export const GuestStatus = z
@@ -18,10 +21,10 @@ export const GuestStatus = z
   .regex(/^[\w-]{1,40}$/)
   .catch('unknown') as z.ZodType<GuestStatus>
 
-/** `GET …/config`: Proxmox's own keys; `digest` goes back with a change. */
+/** The result of `GET …/config`, with Proxmox's own keys. `digest` is sent back when changing the configuration. */
 export type GuestConfig = Record<string, string> & { digest?: string }
 
-/** An LXC's raw `lxc` key is a list of pairs; everything else is plain. */
+/** Converts every value to a string. A container's raw `lxc` key is a list of pairs, which becomes JSON. */
 export const GuestConfigReply: z.ZodType<GuestConfig> = z
   .record(z.string(), z.unknown())
   .transform((config) =>
@@ -35,14 +38,14 @@ export const GuestConfigReply: z.ZodType<GuestConfig> = z
 
 export interface GuestState {
   status: GuestStatus
-  /** Seconds. */
+  /** In seconds. */
   uptime: number
   name: string
   lock?: string
   haManaged: boolean
 }
 
-/** Proxmox calls each VM with a process `running`; whether it works shows in `qmpstatus`. */
+/** Returns a VM's actual status. Proxmox reports any VM that has a process as `running`, so prefer `qmpstatus`. */
 const refineStatus = (status: GuestStatus, qmpstatus: string): GuestStatus =>
   status === 'running' && qmpstatus !== '' ? GuestStatus.parse(qmpstatus) : status
 
@@ -79,18 +82,18 @@ export const NodeVmStatesReply = z.array(
     .transform(({ qmpstatus, ...row }) => ({ ...row, status: refineStatus(row.status, qmpstatus) })),
 )
 
-/** A setting that a running guest does not have yet: it takes effect with the next start. */
+/** A configuration change that won't take effect until the running guest is next started. */
 export interface PendingChange {
   key: string
-  /** The current value; absent: not set. */
+  /** The current value, or `undefined` if the setting isn't set. */
   now?: string
-  /** The new value; absent: removed. */
+  /** The new value, or `undefined` if the setting will be removed. */
   next?: string
 }
 
 const Setting = z.unknown().transform(String).optional()
 
-/** Proxmox also lists the settings that are not pending. */
+/** A guest's pending changes. Proxmox also lists the unchanged settings, so we filter those out. */
 export const PendingReply: z.ZodType<PendingChange[]> = z
   .array(z.object({ key: z.string(), value: Setting, pending: Setting, delete: Num.optional() }))
   .transform((rows) =>
@@ -102,14 +105,14 @@ export const PendingReply: z.ZodType<PendingChange[]> = z
 export interface GuestSnapshot {
   name: string
   description: string
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   takenAt: number
   hasMemory: boolean
-  /** The present state of the guest is based on it. */
+  /** Whether the guest's current state is based on this snapshot. */
   isCurrent: boolean
 }
 
-/** Proxmox lists the present state as a snapshot with the name `current`. */
+/** A guest's snapshots, oldest first. Drops the pseudo-snapshot `current`, which stands for the present state. */
 export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
   .array(
     z.object({
@@ -136,7 +139,7 @@ export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
       }))
   })
 
-/** Of two snapshots from the same second, the one with fewer ancestors is the older. */
+/** Counts a snapshot's ancestors. If two snapshots were taken in the same second, the older one has fewer. */
 function countAncestors(name: string, parentByName: ReadonlyMap<string, string | undefined>): number {
   const ancestors = new Set<string>()
   for (
@@ -151,7 +154,7 @@ function countAncestors(name: string, parentByName: ReadonlyMap<string, string |
 
 export const FeatureReply: z.ZodType<boolean> = z.object({ hasFeature: Flag }).transform(({ hasFeature }) => hasFeature)
 
-/** Without loopback and link-local addresses, IPv4 first. */
+/** Removes empty, loopback and link-local addresses, and sorts IPv4 before IPv6. */
 const selectReachable = (addresses: string[]): string[] =>
   addresses
     .filter((address) => !/^(?:$|127\.|169\.254\.|::1$|fe80:)/i.test(address))

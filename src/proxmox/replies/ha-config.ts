@@ -1,9 +1,9 @@
 /**
- * Schemas for the configuration of Proxmox's high availability (HA), which restarts guests when their node fails.
+ * Schemas for the configuration of Proxmox's high availability (HA). HA's current state is in `ha.ts`.
  *
- * A "resource" is a guest under HA. Where it should run is set by groups before Proxmox VE 9.0 and by affinity rules
- * from then on, and both forms are read. For example, the nodes `pve1:3,pve2` mean pve1 while it is online, and
- * otherwise pve2. ha.ts has what HA is doing at the moment.
+ * A "resource" is a guest that HA manages. Its preferred nodes are set by groups before Proxmox VE 9.0 and by affinity
+ * rules from 9.0 on, and we read both. For example, the node list `pve1:3,pve2` means pve1 while it is online, and pve2
+ * otherwise.
  */
 import { z } from 'zod'
 import { Flag, FlagOn, ListText, Num, omitUndefined, rowsOf, Text } from './parse.ts'
@@ -14,7 +14,7 @@ export interface RankedNode {
   priority: number
 }
 
-/** Proxmox writes `pve1:3,pve2`, in an order that changes from call to call. Here the highest priority comes first. */
+/** Parses a node list such as `pve1:3,pve2`, highest priority first. Proxmox's own order varies between calls. */
 const RankedNodes = ListText.transform((parts): RankedNode[] =>
   parts
     .map((part) => {
@@ -24,19 +24,19 @@ const RankedNodes = ListText.transform((parts): RankedNode[] =>
     .sort((a, b) => b.priority - a.priority || a.node.localeCompare(b.node, 'en', { numeric: true })),
 )
 
-/** A section of `resources.cfg`, with Proxmox's defaults for missing keys. */
+/** A guest's section in `resources.cfg`, with Proxmox's defaults filled in for missing keys. */
 export type HaResource = z.output<typeof HaResourcesReply>[number]
 
 export const HaResourcesReply = z.array(
   z
     .object({
-      /** `vm:100`, `ct:101`. */
+      /** The resource ID, such as `vm:100` or `ct:101`. */
       sid: z.string(),
-      /** Requested state; `enabled` is an old name of `started`. */
+      /** The requested state. `enabled` is an old name for `started`. */
       state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored']).default('started'),
       max_restart: Num.default(1),
       max_relocate: Num.default(1),
-      /** Since 9.0 this is a setting of the guest. Before that, its group had it. */
+      /** Whether HA moves the guest back to a preferred node. Before 9.0, this was a setting of its group. */
       failback: FlagOn,
       /** Groups exist only before 9.0. */
       group: z.string().optional(),
@@ -49,16 +49,16 @@ export const HaResourcesReply = z.array(
     ),
 )
 
-/** An affinity rule, which exists since 9.0. */
+/** An HA affinity rule, available since Proxmox VE 9.0. */
 export type HaRule = z.output<typeof HaRulesReply>[number]
 
 const ruleShape = {
   rule: z.string(),
   type: z.enum(['node-affinity', 'resource-affinity']),
   resources: ListText.transform((sids) => [...new Set(sids)].sort()),
-  /** Only a node affinity rule has nodes. */
+  /** Only used by node affinity rules. */
   nodes: RankedNodes,
-  /** With a strict node affinity rule, HA uses no other node. */
+  /** If set on a node affinity rule, HA never uses a node that the rule doesn't allow. */
   strict: Flag,
   /**
    * A resource affinity rule keeps its guests together (`positive`) or apart (`negative`). A `negative` node affinity
@@ -67,14 +67,14 @@ const ruleShape = {
   affinity: z.enum(['positive', 'negative']).optional(),
   disable: Flag,
   comment: Text.optional(),
-  /** Parameter → why the HA manager ignores the rule. Proxmox sends one text or a list. */
+  /** Why the HA manager ignores the rule, by parameter. Proxmox sends either one message or a list. */
   errors: z.record(z.string(), z.union([Text.transform((text) => [text]), z.array(Text)])).default({}),
   digest: z.string().optional(),
-  /** The keys of the row that are not listed here. A later version may use them to change what the rule means. */
+  /** Any keys that this schema doesn't know. A later Proxmox version may use them to change the rule's meaning. */
   unknownKeys: z.array(z.string()),
 }
 
-/** Adds `unknownKeys` to a row. `order` is only the rule's position in the file. */
+/** Adds `unknownKeys` to a row. Ignores `order`, which is only the rule's position in the file. */
 function addUnknownKeys(row: object): object {
   const unknownKeys = Object.keys(row).filter((key) => key !== 'order' && !Object.hasOwn(ruleShape, key))
   return { ...row, unknownKeys: unknownKeys.sort() }
@@ -87,7 +87,7 @@ export const HaRulesReply = rowsOf(
     .transform(({ disable, ...row }) => omitUndefined({ ...row, disabled: disable })),
 )
 
-/** An HA group, which rules have replaced in 9.0. */
+/** An HA group. Proxmox VE 9.0 replaced groups with rules. */
 export type HaGroup = z.output<typeof HaGroupsReply>[number]
 
 export const HaGroupsReply = z.array(
@@ -95,7 +95,7 @@ export const HaGroupsReply = z.array(
     .object({
       group: z.string(),
       nodes: RankedNodes,
-      /** HA uses no other node. */
+      /** If set, HA only uses the group's nodes. */
       restricted: Flag,
       nofailback: Flag,
       comment: Text.optional(),
@@ -104,11 +104,11 @@ export const HaGroupsReply = z.array(
     .transform(omitUndefined),
 )
 
-/** It has exactly one of the two. */
+/** The cluster's HA placement settings. Exactly one of the two fields is set. */
 export interface HaAffinities {
-  /** Affinity rules, from Proxmox VE 9. */
+  /** The affinity rules, used from Proxmox VE 9 on. */
   rules?: HaRule[]
-  /** HA groups, until all nodes run Proxmox VE 9. */
+  /** The HA groups, used until all nodes run Proxmox VE 9. */
   groups?: HaGroup[]
 }
 
@@ -117,25 +117,25 @@ const ShutdownPolicy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 
 /** The settings of `datacenter.cfg` that we use. */
 export interface ClusterOptions {
-  /** Proxmox's default is `conditional`. */
+  /** What HA does with a node's guests when the node shuts down. Proxmox's default is `conditional`. */
   shutdownPolicy?: ShutdownPolicy
-  /** How many guests the HA service of a node works on at a time. */
+  /** How many guests a node's HA service works on at the same time. */
   maxWorkers?: number
   /** How HA chooses among equally preferred nodes: `static` or `dynamic`. Proxmox's default is `basic`. */
   scheduler?: string
-  /** HA chooses a node again whenever it starts a stopped guest. */
+  /** Whether HA picks a node again whenever it starts a stopped guest. */
   rebalancesOnStart?: boolean
-  /** HA migrates running guests by itself to even out the load. It needs another scheduler than `basic`. */
+  /** Whether HA automatically migrates running guests to balance the load. Needs a scheduler other than `basic`. */
   rebalancesByLoad?: boolean
 }
 
-/** A setting with several keys is an object in most versions, and the text of the file in others. */
+/** Parses a setting with several keys. Most Proxmox versions send an object, but some send `a=1,b=2`. */
 const parseProperties = (setting: unknown): unknown =>
   typeof setting === 'string' ? Object.fromEntries(setting.split(',').map((pair) => pair.split('='))) : setting
 
 const HaOptions = z.preprocess(parseProperties, z.object({ shutdown_policy: ShutdownPolicy.optional() }))
 
-/** These settings exist since 7.3. */
+/** The scheduler settings, available since Proxmox VE 7.3. */
 const SchedulerOptions = z.preprocess(
   parseProperties,
   z.object({ ha: z.string().optional(), 'ha-rebalance-on-start': Flag, 'ha-auto-rebalance': Flag }),
@@ -153,13 +153,13 @@ export const ClusterOptionsReply: z.ZodType<ClusterOptions> = z
     }),
   )
 
-/** The HA manager's answer to a migration request; empty before 9.0. */
+/** The HA manager's response to a migration request: which other guests move too, and which ones block the move. */
 export interface HaMove {
   comigrated: string[]
   blocking: { sid: string; cause: string }[]
 }
 
-/** Before 9.0 the answer is null. */
+/** Before Proxmox VE 9.0 the response is `null`, so both lists are empty. */
 export const HaMoveReply: z.ZodType<HaMove> = z
   .object({
     'comigrated-resources': z.array(z.string()).optional(),

@@ -1,18 +1,19 @@
 /**
  * Schemas for the current state of Proxmox's high availability (HA).
  *
- * One node, the master, runs the cluster resource manager (CRM), which decides where each guest ("service") runs. A
- * local resource manager (LRM) on every node carries that out. "Fencing" makes sure that a lost node is off before its
- * guests start elsewhere.
+ * One node, the master, runs the cluster resource manager (CRM), which decides where each guest (or "service") runs. A
+ * local resource manager (LRM) on every node carries out those decisions. "Fencing" ensures that a lost node is powered
+ * off before its guests start elsewhere.
  *
- * Proxmox offers this state twice: as a list of mixed entries made for display, and as the managers' raw data.
+ * Proxmox provides this state in two forms: a list of mixed entries meant for display (`HaStatusReply`), and the
+ * managers' raw data (`ManagerStatusReply`).
  */
 import { z } from 'zod'
 import { Flag, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 
 const entryTypes = ['quorum', 'master', 'fencing', 'lrm', 'service'] as const
 
-/** An entry of the HA status. Most fields belong to one type of entry. */
+/** An entry in the HA status list. Most fields are only set for one `type` of entry. */
 export type HaEntry = z.output<typeof HaEntryRows>[number]
 
 const HaEntryRows = rowsOf(
@@ -30,13 +31,13 @@ const HaEntryRows = rowsOf(
       crm_state: z.string().optional(),
       request_state: z.string().optional(),
       'armed-state': z.string().optional(),
-      /** `freeze` or `ignore`, while HA is disarmed or being disarmed. */
+      /** `freeze` or `ignore`. Set while HA is disarmed or being disarmed. */
       resource_mode: z.string().optional(),
       max_restart: Num.optional(),
       max_relocate: Num.optional(),
-      /** Since 9.0. */
+      /** Only since Proxmox VE 9.0. */
       failback: Flag.optional(),
-      /** Before 9.0. */
+      /** Only before Proxmox VE 9.0. */
       group: z.string().optional(),
     })
     .transform(({ quorate, crm_state, request_state, resource_mode, max_restart, max_relocate, ...row }) => {
@@ -55,8 +56,9 @@ const HaEntryRows = rowsOf(
 )
 
 /**
- * A disarmed manager lists a guest that was removed from HA until it is armed again, although it has no more say over it.
- * Its state is `deleting`. The mode `ignore` hides every state, and there only the lack of a requested state shows it.
+ * Filters out guests that were removed from HA while it is disarmed. The manager no longer controls them, but keeps
+ * listing them with the state `deleting` until HA is armed again. In `ignore` mode every state reads `ignore`, so there
+ * we recognize them by the missing requested state.
  */
 function withoutRemovedGuests(entries: HaEntry[]): HaEntry[] {
   if (!entries.some(({ armedState }) => armedState === 'disarmed')) return entries
@@ -68,15 +70,15 @@ function withoutRemovedGuests(entries: HaEntry[]): HaEntry[] {
 
 export const HaStatusReply: z.ZodType<HaEntry[]> = HaEntryRows.transform(withoutRemovedGuests)
 
-/** `GET /cluster/ha/status/manager_status`: the state of the HA manager, with details that the HA status list lacks. */
+/** The HA manager's state, from `GET /cluster/ha/status/manager_status`. More detailed than the HA status list. */
 export interface ManagerStatus {
   quorate: boolean
-  /** The node that answered. Without quorum it answers with its last known data. */
+  /** The node that handled the request. If it has no quorum, it returns its last known data. */
   answeredBy: string
   master?: string
-  /** Seconds: when the master last updated it. */
+  /** When the master last updated this state, in seconds since the epoch. */
   timestamp?: number
-  /** Node → `online`, `maintenance`, `unknown`, `fence` or `gone`. */
+  /** Maps each node to `online`, `maintenance`, `unknown`, `fence` or `gone`. */
   nodes: Record<string, string>
   services: Record<string, ManagedService>
   lrms: Record<string, { mode?: string; state?: string; timestamp?: number }>
@@ -90,7 +92,7 @@ const ManagedService = z
     node: z.string().optional(),
     /** Proxmox's raw CRM state. */
     state: z.string(),
-    /** Target node of a migration. */
+    /** The target node of a migration. */
     target: z.string().optional(),
     running: Flag,
     maintenance_node: z.string().optional(),

@@ -1,14 +1,14 @@
 /**
- * Schemas for the answers that the health checks read: SMART values of disks, ZFS and LVM pools, certificates, package
+ * Schemas for the responses that the health checks use: SMART values of disks, ZFS and LVM pools, certificates, package
  * sources, replication, and the file systems inside a VM.
  *
- * The last come from the guest agent, a program inside the VM. Whoever controls the VM controls that answer, so its
- * size and numbers are limited.
+ * The file systems are reported by the guest agent, which runs inside the VM. Whoever controls the VM also controls
+ * that response, so we limit its size and the numbers in it.
  */
 import { z } from 'zod'
 import { Flag, Num, Text } from './parse.ts'
 
-/** Firmware reports all sorts of things, so a value of another type is kept as text and spoils no other disk. */
+/** A SMART value as a string. Firmware can report any type, and one odd value must not fail the whole disk list. */
 const SmartValue = z.unknown().transform((value) => (typeof value === 'string' ? value : JSON.stringify(value)))
 
 export type DiskHealth = z.output<typeof DiskHealthReply>[number]
@@ -17,9 +17,9 @@ export const DiskHealthReply = z.array(
   z.object({
     devpath: z.string(),
     serial: SmartValue.default('unknown'),
-    /** `PASSED` or `OK`, `UNKNOWN`, or what smartctl says is wrong. */
+    /** `PASSED`, `OK`, `UNKNOWN`, or the problem that `smartctl` reports. */
     health: SmartValue.default('UNKNOWN'),
-    /** The remaining life in percent, which is negative for a disk past its rated life, or `N/A`. */
+    /** The remaining life in percent, or `N/A`. Negative if the disk is past its rated life. */
     wearout: SmartValue.default('N/A'),
   }),
 )
@@ -45,7 +45,7 @@ const flattenRows = (rows: readonly ZfsRow[] = []): ZfsRow[] =>
 
 export type ZfsDetails = z.output<typeof ZfsDetailsReply>
 
-/** `status` and `errors` are the paragraphs of `zpool status` with these names. */
+/** A ZFS pool's details. `status` and `errors` are the paragraphs with those names in `zpool status`. */
 export const ZfsDetailsReply = z
   .object({ status: Text.default(''), errors: Text.default(''), children: z.array(ZfsRow).optional() })
   .transform(({ status, errors, children }) => ({ status, errors, rows: flattenRows(children) }))
@@ -66,11 +66,12 @@ export const CertificatesReply = z.array(
     .transform(({ filename, notafter }) => ({ filename, expiresAtSeconds: notafter })),
 )
 
+/** The fingerprint of the cluster's root CA certificate, or `undefined` if it isn't listed. */
 export const AuthorityFingerprintReply: z.ZodType<string | undefined> = z
   .array(z.object({ filename: z.string().optional(), fingerprint: z.string().optional() }))
   .transform((certificates) => certificates.find(({ filename }) => filename === 'pve-root-ca.pem')?.fingerprint)
 
-/** `acme` can also name only the account. */
+/** Whether a node's configuration has any ACME domains. The `acme` key alone may only specify an account. */
 export const UsesAcmeReply: z.ZodType<boolean> = z
   .record(z.string(), z.unknown())
   .transform(
@@ -92,7 +93,7 @@ export const AptSourcesReply = z
 
 export type ReplicationRun = z.output<typeof ReplicationRunsReply>[number]
 
-/** A time is 0 for what has not happened. */
+/** The run status of a node's replication jobs. A time of 0 means that the event hasn't happened yet. */
 export const ReplicationRunsReply = z.array(
   z
     .object({
@@ -120,7 +121,7 @@ export const ReplicationRunsReply = z.array(
     })),
 )
 
-/** Proxmox passes on whatever the guest has written, so every part of an agent's answer has a limit. */
+/** Proxmox forwards whatever the guest agent sends, so we limit every part of the response. */
 const maxFileSystems = 1000
 const AgentText = z.string().transform((text) => text.slice(0, 256))
 const AgentBytes = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
@@ -141,11 +142,14 @@ const AgentFileSystemRow = z
     usedBytes: row['used-bytes'] ?? 0,
     /** 0 if the agent reports no sizes. */
     totalBytes: row['used-bytes'] === undefined ? 0 : (row['total-bytes'] ?? 0),
-    /** Its key in the VM's configuration, if it lies on one disk that shows it. */
+    /** The disk's key in the VM's configuration, if the file system is on a single disk that we can identify. */
     disk: row.disk.length === 1 ? findDiskKey(row.disk[0]) : undefined,
   }))
 
-/** Linux reports a SCSI disk without a serial number of its own as `0QEMU_QEMU_HARDDISK_drive-scsi0`. */
+/**
+ * Returns a disk's configuration key, such as `scsi0`, from its serial number. Linux reports a SCSI disk without a
+ * custom serial number as `0QEMU_QEMU_HARDDISK_drive-scsi0`.
+ */
 function findDiskKey(address: unknown): string | undefined {
   const serial = z.object({ serial: AgentText }).safeParse(address).data?.serial ?? ''
   return /drive-(scsi\d{1,2})$/.exec(serial)?.[1]

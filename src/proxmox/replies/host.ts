@@ -1,31 +1,31 @@
 /**
- * Schemas for Proxmox's answers about one node as a machine: hardware, disks, package repositories, clock and log.
+ * Schemas for Proxmox's responses about a node as a machine: hardware, disks, package repositories, clock and log.
  *
- * Proxmox leaves out what it does not know, and its fields differ between versions, so most have a default or a
- * fallback. For example, the kernel's release comes from `current-kernel` where that exists, and otherwise from the
- * text in `kversion`.
+ * Proxmox omits values that it doesn't know, and its fields differ between versions, so most fields have a default or a
+ * fallback. For example, we take the kernel release from `current-kernel` if it exists, and otherwise from the
+ * `kversion` string.
  */
 import { z } from 'zod'
 import { Flag, ListText, Num, omitUndefined, Text } from './parse.ts'
 
 export interface HostStatus {
-  /** As the kernel names them: `vmx`, `svm`, `hypervisor`. */
+  /** The CPU flags as the kernel names them, such as `vmx`, `svm` or `hypervisor`. */
   flags: string[]
   sockets: number
-  /** Physical cores. */
+  /** The number of physical cores. */
   cores: number
-  /** Hardware threads. */
+  /** The number of hardware threads. */
   cpus: number
-  /** Bytes. */
+  /** The total memory in bytes. */
   memory: number
-  /** Bytes of the root file system. */
+  /** The size of the root file system in bytes. */
   rootTotal: number
-  /** `x86_64`; absent before 8. */
+  /** The CPU architecture, such as `x86_64`. Not reported before Proxmox VE 8. */
   machine?: string
   kernel: string
-  /** Seconds. */
+  /** In seconds. */
   uptime: number
-  /** `9.2.11`. */
+  /** The Proxmox VE version, such as `9.2.11`. */
   version: string
 }
 
@@ -58,28 +58,28 @@ export const HostStatusReply: z.ZodType<HostStatus> = z
     }),
   )
 
-/** Proxmox reports 100 minus the percentage used, and NVMe counts up to 255 percent on a disk past its rated life. */
+/** The lowest valid `wearout`. Proxmox reports 100 minus the percentage used, which NVMe counts up to 255. */
 const lowestWearout = -155
 
-/** `wearout` is the remaining life in percent, or a text such as `N/A`. */
+/** Returns a disk's remaining life from 0 to 100, or `undefined` if `wearout` is implausible or text like `N/A`. */
 function parseLifeLeftPercent(wearout: unknown): number | undefined {
   const isPlausible = typeof wearout === 'number' && wearout >= lowestWearout && wearout <= 100
   return isPlausible ? Math.max(0, wearout) : undefined
 }
 
-/** A disk or a partition. */
+/** A node's disks and partitions. */
 export const DisksReply = z.array(
   z
     .object({
       devpath: z.string(),
-      /** Of a partition: `/dev/sda`. */
+      /** For a partition, the disk that it is on, such as `/dev/sda`. */
       parent: z.string().optional(),
       model: Text.default(''),
       serial: Text.default(''),
       type: z.string().default('unknown'),
-      /** Bytes. */
+      /** In bytes. */
       size: Num.default(0),
-      /** `LVM`, `EFI`, `BIOS boot`, `ZFS`; absent if nothing is found on it. */
+      /** What it is used for, such as `LVM`, `EFI`, `BIOS boot` or `ZFS`. Omitted if nothing was found on it. */
       used: Text.optional(),
       health: z.string().catch('UNKNOWN'),
       wearout: z.unknown().optional(),
@@ -97,6 +97,7 @@ export const DisksReply = z.array(
     ),
 )
 
+/** A node's PCI devices. The PCI class `0x02` stands for network controllers. */
 export const CardsReply = z.array(
   z
     .object({
@@ -115,13 +116,14 @@ export const CardsReply = z.array(
     ),
 )
 
-/** One of Proxmox's own repositories; `on` is absent if it is not configured at all. */
+/** Proxmox's standard package repositories. `on` is omitted for a repository that isn't configured at all. */
 export const RepositoriesReply = z
   .object({ 'standard-repos': z.array(z.object({ handle: z.string(), status: Flag.optional() })).default([]) })
   .transform((reply) => reply['standard-repos'].map(({ handle, status }) => omitUndefined({ handle, on: status })))
 
 const Repository = z.object({ URIs: z.array(z.string()), Enabled: Flag })
 
+/** The enabled repositories that need a subscription, each with its file and its position in that file. */
 export const EnterpriseRepositoriesReply = z
   .object({ files: z.array(z.object({ path: z.string(), repositories: z.array(Repository) })) })
   .transform(({ files }) =>
@@ -160,9 +162,9 @@ export const TimeReply: z.ZodType<number> = z.object({ time: Num }).transform(({
 
 export interface NodeClock {
   nowSeconds: number
-  /** `America/Bogota`. */
+  /** The time zone's name, such as `America/Bogota`. */
   timeZone: string
-  /** How far the local time is ahead of UTC now. */
+  /** How far the local time is currently ahead of UTC. */
   offsetSeconds: number
 }
 
@@ -174,23 +176,25 @@ export const ClockReply: z.ZodType<NodeClock> = z
     offsetSeconds: localtime - time,
   }))
 
+/** The parameters for requesting one page of a node's system log. */
 export interface SyslogPage {
-  /** The node's local time, `2026-03-01 14:05:00`. */
+  /** In the node's local time, such as `2026-03-01 14:05:00`. */
   since: string
   until: string
-  /** A systemd unit. */
+  /** The systemd unit to filter by. */
   service?: string | undefined
-  /** Counts from 0. */
+  /** The zero-based index of the first line. */
   start: number
-  /** At least 1: Proxmox takes 0 for 50. */
+  /** The maximum number of lines. Must be at least 1, because Proxmox treats 0 as 50. */
   limit: number
 }
 
-/** `total` counts the lines of all pages. */
+/** One page of the system log. `total` is the number of lines on all pages. */
 export const SyslogReply: z.ZodType<{ lines: string[]; total: number }> = z
   .object({ lines: z.array(z.object({ t: Text.default('') })), total: Num.optional() })
   .transform(({ lines, total }) => ({ lines: lines.map(({ t }) => t), total: total ?? lines.length }))
 
+/** The node's wake-on-LAN setting, or `undefined` if it has none. */
 export const NodeConfigReply: z.ZodType<string | undefined> = z
   .object({ wakeonlan: Text.optional() })
   .transform(({ wakeonlan }) => wakeonlan)

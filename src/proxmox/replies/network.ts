@@ -1,6 +1,6 @@
 /**
- * Schemas for the network interfaces of a node. Proxmox saves a change as pending until it is applied, and lists the
- * interfaces with their pending changes, so a listed setting need not be in effect yet.
+ * Schemas for a node's network interfaces. Proxmox keeps changes pending until they are applied, but already includes
+ * them when it lists the interfaces, so a listed setting may not be in effect yet.
  */
 import { z } from 'zod'
 import { Flag, ListText, Num, omitUndefined } from './parse.ts'
@@ -9,7 +9,7 @@ export type HostInterface = z.output<typeof HostInterface>
 const HostInterface = z
   .object({
     iface: z.string(),
-    /** `eth`, `bridge`, `bond`, `vlan`, … */
+    /** The kind of interface, such as `eth`, `bridge`, `bond` or `vlan`. */
     type: z.string(),
     active: Flag,
     autostart: Flag,
@@ -18,7 +18,7 @@ const HostInterface = z
     gateway: z.string().optional(),
     bridge_ports: ListText,
     bridge_vlan_aware: Flag,
-    /** The interfaces that a bond joins. */
+    /** For a bond, its member interfaces. */
     slaves: ListText,
     bond_mode: z.string().optional(),
     'vlan-id': Num.optional(),
@@ -39,16 +39,16 @@ const HostInterface = z
     })
   })
 
-/** `changes` is the difference between the active configuration and changes that are not applied yet, if there are any. */
+/** A node's interfaces. If there are pending changes, `changes` is their diff against the active configuration. */
 export const NetworkReply = z
   .object({ interfaces: z.array(HostInterface), changes: z.string().optional() })
   .transform(omitUndefined)
 
 export interface NetworkAddress {
-  /** The interface: `vmbr0`. */
+  /** The interface's name, such as `vmbr0`. */
   iface: string
   address: string
-  /** `172.16.1.103/24`. */
+  /** The address with its prefix length, such as `172.16.1.103/24`. */
   cidr?: string
 }
 
@@ -71,14 +71,17 @@ export const AddressesReply: z.ZodType<NetworkAddress[]> = z
     return addresses
   })
 
-/** A bridge or an SDN vnet. */
+/** A network that guests can connect to: a bridge or a software-defined virtual network (SDN vnet). */
 export interface GuestNetwork {
   name: string
-  /** Whether a guest whose card has a VLAN tag can start on it. */
+  /** Whether a guest whose network card has a VLAN tag can start on this network. */
   takesVlans: boolean
 }
 
-/** A Linux bridge that is not VLAN aware takes a tag too if it has a port, on which Proxmox then creates that VLAN. */
+/**
+ * A node's bridges and vnets. A Linux bridge that isn't VLAN-aware still accepts tags if it has a port, because Proxmox
+ * then creates the VLAN on that port.
+ */
 export const GuestNetworksReply: z.ZodType<GuestNetwork[]> = z
   .array(
     z.object({

@@ -1,11 +1,11 @@
-/** The schema for `apt/versions`, in which Proxmox names the installed version of a package `OldVersion`. */
+/** The schema for a node's installed packages (`apt/versions`). Proxmox calls the installed version `OldVersion`. */
 import { z } from 'zod'
 import { Text } from './parse.ts'
 
 export interface InstalledPackage {
   name: string
   version: string
-  /** `Installed`, or how far dpkg has come: `UnPacked`, `HalfConfigured`, `HalfInstalled`. */
+  /** `Installed`, or how far dpkg got: `UnPacked`, `HalfConfigured` or `HalfInstalled`. */
   state: string
 }
 
