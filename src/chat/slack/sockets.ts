@@ -1,6 +1,8 @@
 /**
- * Keeps one Socket Mode connection to Slack open. Slack ends each connection after some hours, so a normal end is
- * followed by a new connection at once. Only a failed attempt waits, from 0.5 s doubling up to 30 s.
+ * Keeps a Socket Mode (WebSocket) connection to Slack open.
+ *
+ * Slack closes every connection after a few hours, so we reconnect immediately after a disconnect. We only wait after a
+ * failed attempt, starting at 0.5 s and doubling up to 30 s.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Logger, SocketModeReceiver } from '@slack/bolt'
@@ -11,7 +13,10 @@ import { callTimeoutMs, sdkOptions } from './clients.ts'
 const firstRetryDelayMs = 500
 const maxRetryDelayMs = 30_000
 const closeTimeoutMs = 1000
-/** The SDK would wait five minutes for the handshake, and for ever for the greeting that follows it. */
+/**
+ * Base timeout for the WebSocket handshake and the greeting that Slack sends after it. The SDK would wait five minutes
+ * for the handshake, and forever for the greeting.
+ */
 const greetingTimeoutMs = 5000
 
 interface SocketOptions {
@@ -23,15 +28,18 @@ interface SocketOptions {
 
 export interface Socket {
   receiver: SocketModeReceiver
-  /** Connects, and connects again whenever the connection ends. Resolves after the first try. */
+  /** Connects, and reconnects whenever the connection closes. Resolves after the first attempt, even if it failed. */
   keepConnected(): Promise<void>
   isConnected(): boolean
   close(): Promise<void>
 }
 
 /**
- * A socket that is reconnected here and not by Slack's SDK: that leaves 5 s without a socket at each refresh, and if Slack
- * refuses the new one, an unhandled rejection (socket-mode 3.1.0, SocketModeClient.delayReconnectAttempt).
+ * Creates the socket, which connects once `keepConnected` is called.
+ *
+ * We turn off the SDK's auto-reconnect, because it leaves a 5 s gap each time Slack refreshes the connection, and
+ * causes an unhandled rejection if Slack rejects the new one (socket-mode 3.1.0,
+ * `SocketModeClient.delayReconnectAttempt`).
  */
 export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): Socket {
   const receiver = new SocketModeReceiver({
@@ -58,24 +66,24 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
     }
   }
 
-  /** The first call asks Slack to close the socket, and the second ends the wait of 30 s for its answer. */
+  /** Force-closes the socket. The first call sends a close request, and the second skips the 30 s wait for a reply. */
   function dropSocket(): void {
     client.websocket?.disconnect()
     client.websocket?.disconnect()
   }
 
-  async function connectUntilClosed(onFirstTry: () => void): Promise<void> {
+  async function connectUntilClosed(onAttemptFinished: () => void): Promise<void> {
     let waitMs = firstRetryDelayMs
     while (!closeController.signal.aborted) {
       const disconnected = new Promise<void>((resolve) => client.once('disconnected', () => resolve()))
       try {
-        // Each failure adds time, so that a slow network still gets its socket.
+        // The timeout grows with each failure, so that we can still connect over a slow network.
         await connect(greetingTimeoutMs + waitMs)
-        onFirstTry()
+        onAttemptFinished()
         waitMs = firstRetryDelayMs
         await disconnected
       } catch (error) {
-        onFirstTry()
+        onAttemptFinished()
         if (closeController.signal.aborted) return
         log.warn({ error: (error as Error)?.message, againInMs: waitMs }, 'no socket to Slack')
         await pause(waitMs, undefined, { signal: closeController.signal }).catch(() => {})

@@ -1,6 +1,8 @@
 /**
- * Renders a table as Slack's table block. Slack refuses the whole message if a table exceeds its limits, so the rows
- * that do not fit are replaced by a last row such as "and 12 more", and extra columns are named below the table.
+ * Renders a table as a Slack table block.
+ *
+ * Slack rejects the whole message if a table exceeds its limits. So we replace the rows that don't fit with a final row
+ * such as "and 12 more", and list the headings of the omitted columns below the table.
  */
 import type { KnownBlock, TableBlock } from '@slack/types'
 import { andMore } from '../../core/cards/name-list.ts'
@@ -13,10 +15,13 @@ import { translate } from '../texts.ts'
 import { smallText } from './budget.ts'
 import { cut, cutEscaped, dateFormats } from './texts.ts'
 
-/** Slack's limits are 100 rows, 20 columns and 10,000 characters in all cells (docs.slack.dev, table block). */
+/**
+ * Size limits for a table. Slack allows 100 rows, 20 columns and 10,000 characters across all cells (docs.slack.dev,
+ * table block). We leave room for the "and 12 more" row. `note` is the maximum length of the note below the table.
+ */
 const limits = { rows: 99, columns: 20, characters: 9000, note: 200 }
 
-/** A table, and below it the headings of the columns that Slack has no room for. */
+/** Returns the table block, followed by a note that lists the omitted columns if there are any. */
 export function tableBlocks(table: Table, language: Language): KnownBlock[] {
   if (table.columns.length === 0) return []
   const { columns, rows } = arrangeTable(table)
@@ -32,11 +37,12 @@ export function tableBlocks(table: Table, language: Language): KnownBlock[] {
   return blocks
 }
 
-/** Rows that do not fit are counted in the last row. Slack refuses empty cells and rows of different lengths. */
+/** Builds the table block from as many rows as fit, and adds a row that says how many were omitted. */
 function tableBlock(columns: string[], rows: string[][], language: Language): TableBlock {
   const width = Math.min(columns.length, limits.columns)
+  // Pad every row to the same width, because Slack rejects rows of different lengths.
   const paddedRows = [columns, ...rows].map((row) => Array.from({ length: width }, (_, i) => row[i] ?? ''))
-  // A cell can hold a name or a shell line, so it is cut only as far as one row needs to fit.
+  // A cell may contain a name or a shell command, so truncate it only enough to make sure that one row fits.
   const maxCellLength = Math.floor(limits.characters / Math.max(width, 4))
 
   const shownRows: ReturnType<typeof toCell>[][] = []
@@ -56,7 +62,7 @@ function tableBlock(columns: string[], rows: string[][], language: Language): Ta
     shownRows.push(noteRow.map((text) => toCell(text, maxCellLength)))
   }
 
-  // Slack cuts off what is wider than its column, unless the column wraps.
+  // Enable wrapping, or Slack would cut off text that is wider than its column.
   return {
     type: 'table',
     rows: shownRows,
@@ -64,7 +70,7 @@ function tableBlock(columns: string[], rows: string[][], language: Language): Ta
   }
 }
 
-/** Only rich text shows times in the reader's zone. */
+/** Builds a cell. Uses rich text if it has timestamps, because only rich text can show the reader's time zone. */
 function toCell(text: string, maxLength: number) {
   const parts = splitTimestamps(text)
   if (parts.every((part) => typeof part === 'string')) return rawText(text, maxLength)
@@ -76,4 +82,5 @@ function toCell(text: string, maxLength: number) {
   return { type: 'rich_text' as const, elements: [{ type: 'rich_text_section' as const, elements }] }
 }
 
+/** Builds a plain cell. Slack rejects empty cells, so an empty text becomes a dash. */
 const rawText = (text: string, maxLength: number) => ({ type: 'raw_text' as const, text: cut(text, maxLength) || '–' })

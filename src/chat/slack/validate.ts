@@ -1,9 +1,9 @@
 /**
- * Asks Slack whether it accepts what Quorum draws.
+ * Checks that Slack accepts the blocks that Quorum renders. Used by the `doctor` diagnostics.
  *
- * Slack's exact rules for blocks can be checked only by Slack itself, and a refused message would otherwise show only
- * when somebody needs it. So a sample of each kind of message and view goes through the real renderers to
- * `blocks.validate`, which posts nothing.
+ * Only Slack can check its exact rules for blocks, and otherwise we wouldn't notice a rejected message until a user
+ * needed it. So we pass a sample of each kind of message and view through the real renderers and send it to the
+ * `blocks.validate` API, which doesn't post anything.
  */
 import type { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
@@ -18,20 +18,20 @@ import { render } from './render.ts'
 
 const requestTimeoutMs = 5000
 const maxReasons = 3
-/** With any other error Slack has not looked at the blocks. */
-const refusalCodes = ['invalid_blocks', 'invalid_message', 'invalid_view']
+/** The error codes that mean that Slack rejected the blocks. Any other error means that it didn't check them. */
+const rejectionCodes = ['invalid_blocks', 'invalid_message', 'invalid_view']
 
-type Kind = keyof ReturnType<typeof drawSamples>
+type Kind = keyof ReturnType<typeof renderSamples>
 
 interface Validation {
   kind: Kind
   outcome: 'accepted' | 'refused' | 'unchecked'
-  /** Slack's own words; empty if it accepts. */
+  /** The error from Slack or from the failed request. Empty if the sample was accepted. */
   reason: string
 }
 
-/** One of each kind of card and view. Together they have every block and element that Quorum uses. */
-function drawSamples() {
+/** Renders one sample of each kind of card and view. Together they cover every block and element that Quorum uses. */
+function renderSamples() {
   const look = { language: 'en', simulated: 'SAMPLE' } as const
   const time = timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })
   const renderSample = (parts: Partial<Message>) => ({
@@ -97,14 +97,17 @@ function drawSamples() {
   }
 }
 
-/** The calls follow each other, because Slack does not publish their rate limit. After one without a verdict, none is made. */
+/**
+ * Validates every sample. The requests are sequential, because Slack doesn't publish a rate limit for this API. Once a
+ * sample can't be checked, the remaining ones are reported as `unchecked` without a request.
+ */
 export async function validateCards(access: { botToken: Secret; apiUrl?: string | undefined }): Promise<Validation[]> {
   const client = createQuietClient(access.botToken, access.apiUrl, requestTimeoutMs)
   const validations: Validation[] = []
 
-  for (const [kind, sample] of Object.entries(drawSamples())) {
-    const last = validations.at(-1)
-    const verdict = last?.outcome === 'unchecked' ? last : await validate(client, sample)
+  for (const [kind, sample] of Object.entries(renderSamples())) {
+    const previous = validations.at(-1)
+    const verdict = previous?.outcome === 'unchecked' ? previous : await validate(client, sample)
     validations.push({ ...verdict, kind: kind as Kind })
   }
   return validations
@@ -115,18 +118,19 @@ async function validate(
   sample: NonNullable<webApi.BlocksValidateArguments>,
 ): Promise<Omit<Validation, 'kind'>> {
   try {
-    const answer = await client.blocks.validate(sample)
-    return answer.errors?.length
-      ? { outcome: 'refused', reason: describeRefusal(answer) }
+    const response = await client.blocks.validate(sample)
+    return response.errors?.length
+      ? { outcome: 'refused', reason: describeRejection(response) }
       : { outcome: 'accepted', reason: '' }
   } catch (error) {
     const { data, message } = error as Error & { data?: webApi.BlocksValidateResponse }
-    if (data && refusalCodes.includes(data.error ?? '')) return { outcome: 'refused', reason: describeRefusal(data) }
+    if (data && rejectionCodes.includes(data.error ?? ''))
+      return { outcome: 'refused', reason: describeRejection(data) }
     return { outcome: 'unchecked', reason: data?.error ?? message }
   }
 }
 
-function describeRefusal({ error = '', errors = [], response_metadata }: webApi.BlocksValidateResponse): string {
+function describeRejection({ error = '', errors = [], response_metadata }: webApi.BlocksValidateResponse): string {
   const details = errors.map(({ pointer, message, code }) => [pointer, message ?? code].filter(Boolean).join(': '))
   const reasons = details.length > 0 ? details : (response_metadata?.messages ?? [])
   return reasons.slice(0, maxReasons).join('; ') || error

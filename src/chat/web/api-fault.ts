@@ -1,6 +1,8 @@
 /**
- * The error answers of the web chat's API. Each is JSON with a stable `code`, what happened (`says`) and the next step
- * (`hint`), in the language of the browser. An unexpected error is logged, and the answer has only the id of its entry.
+ * Defines the error responses of the web chat's API.
+ *
+ * Each response is JSON with a stable `code`, a description (`says`) and a suggested next step (`hint`), in the
+ * browser's language. Unexpected errors are logged, and their response has the ID of the log entry instead of details.
  */
 
 import type { Context } from 'hono'
@@ -12,7 +14,7 @@ import { es } from '../../text/es.ts'
 
 const strings = defineTexts({ en, es })
 
-/** Errors of the API: HTTP status, then what happened and the next step. */
+/** The HTTP status for each error code, and a `[description, hint]` pair per language. */
 const faults = {
   'sign-in': {
     status: 401,
@@ -102,6 +104,7 @@ const faults = {
   },
 } as const
 
+/** An expected error that a route throws. `values` fills the `{placeholders}` in its description and hint. */
 export class ApiFault extends Error {
   readonly code: keyof typeof faults
   readonly values: Values
@@ -114,15 +117,18 @@ export class ApiFault extends Error {
 }
 
 export interface FaultPorts {
-  /** Says what an error means to a person. An error that it does not know is a bug in Quorum. */
+  /** Converts a known error to a user-facing one. Returns `undefined` for any other error, which indicates a bug. */
   explain(error: unknown): UserError | Unavailable | undefined
-  /** Logs a bug, and returns the id to find it in the log. */
+  /** Logs an unexpected error and returns the ID of the log entry. */
   report(error: unknown, about: Record<string, unknown>): string
 }
 
 export const webLocales = (c: Context): string[] => acceptLanguage(c.req.header('accept-language'))
 
-/** Answers a request with what went wrong, in the language of the person. */
+/**
+ * Builds the error response in the user's language. Apart from an `ApiFault`, the status is 503 if Redis is
+ * unreachable, and 500 for anything else.
+ */
 export function respondWithError(error: unknown, c: Context, { explain, report }: FaultPorts): Response {
   const language = pickLanguage(...webLocales(c)) ?? 'en'
   const sendError = (code: string, texts: readonly [string, string], values: Values, status: number) => {

@@ -1,9 +1,9 @@
 /**
- * The API of the course, in which each student has a simulated Proxmox cluster of their own.
+ * Defines the API routes for the built-in Proxmox course, in which each student has their own simulated cluster.
  *
- * A student's routes read that cluster, cut and restore the power or network of its nodes, and set the speed of its
- * clock. A teacher's routes show the progress, grades and chats of the whole class, and each checks first that a
- * teacher asks.
+ * The student routes return the state of that cluster, cut or restore a node's power or network, and set the speed of
+ * the simulated clock. The teacher routes return the progress, grades and chats of the whole class, and each of them
+ * first checks that the user is a teacher.
  */
 import type { Context, Hono } from 'hono'
 import { z } from 'zod'
@@ -16,10 +16,10 @@ import { readBody, readQuery, requests } from './requests.ts'
 import type { SessionEnv } from './session.ts'
 
 export interface ClassroomPorts {
-  /** Only `quorum class` has one. */
+  /** The URL and PIN with which students join. Only set when the server was started with `quorum class`. */
   invitation?: Invitation
   member(identity: string): Promise<Member>
-  /** The student's cluster as GET /api/lab describes one, and the open lesson. */
+  /** Returns the student's cluster, in the same format as `GET /api/lab`, and their current lesson. */
   lab(identity: string, language: Language): Promise<{ course: CourseState }>
   cluster(identity: string): Promise<{
     nodes(): { name: string }[]
@@ -28,7 +28,7 @@ export interface ClassroomPorts {
   }>
   roster(language: Language): Roster
   gradebook(language: Language): Gradebook
-  /** The messages of a student's course that have changed after `seq`, without their buttons. */
+  /** Returns the messages in a student's course chat that changed after sequence number `seq`, without buttons. */
   chat(student: string, seq: number): Promise<ListedMessage[]>
 }
 
@@ -39,13 +39,13 @@ const nodeChange = z.union([
   z.object({ network: z.enum(['up', 'cut']) }).transform(({ network }) => network),
 ])
 const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network', up: 'restore-network' } as const
-/** A faster clock would take the processor from the rest of the class. */
+/** The speed is capped because a faster clock would take CPU time away from the rest of the class. */
 const clockChange = z.object({ speed: z.number().min(1).max(50) })
 
 const readIdentity = (c: Context<SessionEnv>): string => readQuery(c, userQuery).user
 const chooseLanguage = (c: Context): Language => pickLanguage(...webLocales(c)) ?? 'en'
 
-/** What the page shows of the course. A student's routes name no student: each one is about the person who asks. */
+/** Registers the course routes. The student routes take no student parameter, and always apply to the current user. */
 export function classroomRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts): void {
   app.get('/api/classroom', async (c) => c.json(await classroom.member(readIdentity(c))))
   app.get('/api/classroom/lab', async (c) => c.json(await classroom.lab(readIdentity(c), chooseLanguage(c))))
@@ -67,10 +67,10 @@ export function classroomRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts
     return c.json({})
   })
 
-  teacherRoutes(app, classroom)
+  registerTeacherRoutes(app, classroom)
 }
 
-function teacherRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts): void {
+function registerTeacherRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts): void {
   async function requireTeacher(c: Context<SessionEnv>): Promise<void> {
     if (!(await classroom.member(readIdentity(c))).isTeacher) throw new ApiFault('not-a-teacher')
   }

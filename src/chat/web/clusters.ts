@@ -1,16 +1,20 @@
+/** Defines `GET /api/clusters`, which provides the data for the read-only cluster panel next to the web chat. */
 import type { Hono } from 'hono'
 import type { ClusterOverview } from './page/wire.ts'
 import { readQuery, requests } from './requests.ts'
 import type { SessionEnv } from './session.ts'
 
 export interface ClusterPorts {
-  /** The clusters that this person may see in the channel. The lab and the class do not provide it: they show their simulator. */
+  /**
+   * Lists the clusters that the user may see in the channel. Omitted for the simulated lab and `quorum class`, whose
+   * panel shows the simulator instead.
+   */
   listClusters?(identity: string, channel: string): Promise<ClusterOverview[]>
 }
 
 const userAndChannel = requests.message.pick({ user: true, channel: true })
 
-/** Serves the panel next to the chat, which shows the state of the clusters and cannot change them. */
+/** Registers the route, unless `listClusters` is omitted. */
 export function clusterRoute(app: Hono<SessionEnv>, { listClusters }: ClusterPorts): void {
   if (!listClusters) return
   app.get('/api/clusters', async (c) => {

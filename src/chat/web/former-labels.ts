@@ -1,16 +1,20 @@
 /**
- * Keeps the English field labels of the first release as aliases, because programs find a field by its label.
+ * Adds the English field labels of Quorum's first release to a message as aliases. Scripts that use the web API look up
+ * fields by label, so they would break when a label is renamed.
  *
- * The aliases are added only on the way to the web chat, whose API programs read. People do not see them.
+ * The aliases are only added to messages for the web chat, and are hidden from users.
  */
 import { type Field, forPrograms, type Message } from '../../core/message.ts'
 
-/** Today's label as a pattern, the former one, and the former wording of its values. */
-type Renaming = [label: string, formerLabel: string, formerWords?: [words: RegExp, former: string]]
+/**
+ * A regular expression for the current label, the old label (which can refer to groups as `$1`), and optionally a
+ * replacement that restores the old wording of the field's value.
+ */
+type LabelRename = [label: string, formerLabel: string, formerWords?: [words: RegExp, former: string]]
 
-const stepValues: Renaming[2] = [/^done$/, 'already so']
+const stepValueRename: LabelRename[2] = [/^done$/, 'already so']
 
-const renamings: Renaming[] = [
+const labelRenames: LabelRename[] = [
   // Guests and storages.
   ['(.+: )?Guests', '$1Machines'],
   ['Uptime', 'Up for'],
@@ -47,15 +51,15 @@ const renamings: Renaming[] = [
   ['Announced before each drill', 'Announced before'],
   ['Can start later by up to', 'May begin later by'],
 
-  // Blueprints, whose open steps have a number.
-  ['(\\d+. )?Create cluster (.+) on (.+)', '$1Cluster $2, from $3', stepValues],
-  ['(\\d+. )?Join (.+) to cluster (.+)', '$1$2 in cluster $3', stepValues],
-  ['(\\d+. )?VM (\\S+ \\(\\d+\\) on .+)', '$1Machine $2', stepValues],
-  ['(\\d+. )?HA for (.+), requested state (.+)', '$1HA: $2, wanted $3', stepValues],
-  ['(\\d+. )?HA node affinity rule (\\S+): (.+)', '$1HA: $2 prefers $3', stepValues],
+  // Blueprint steps. Those that are still to be done start with a number.
+  ['(\\d+. )?Create cluster (.+) on (.+)', '$1Cluster $2, from $3', stepValueRename],
+  ['(\\d+. )?Join (.+) to cluster (.+)', '$1$2 in cluster $3', stepValueRename],
+  ['(\\d+. )?VM (\\S+ \\(\\d+\\) on .+)', '$1Machine $2', stepValueRename],
+  ['(\\d+. )?HA for (.+), requested state (.+)', '$1HA: $2, wanted $3', stepValueRename],
+  ['(\\d+. )?HA node affinity rule (\\S+): (.+)', '$1HA: $2 prefers $3', stepValueRename],
   ['Not included', 'Not in it'],
 
-  // People, incidents and help.
+  // Users, incidents and help.
   ['Roles on this path', 'Roles there'],
   ['Roles on (/.*)', 'Holds on $1', [/^none$/, 'nothing']],
   ['Users no longer in the directory', 'Who is gone', [/^kept$/, 'stays']],
@@ -70,13 +74,13 @@ const renamings: Renaming[] = [
   ['Next step: (.+)', 'Next: $1'],
 ]
 
-/** These apply only to the card of one command, and take precedence there. */
-const renamingsByCommand: [command: RegExp, Renaming][] = [
+/** Renames that only apply if the command line matches the pattern. They take precedence over `labelRenames`. */
+const labelRenamesByCommand: [command: RegExp, LabelRename][] = [
   [/^(?:node|host) drain /, ['(.+) \\((?:vm|ct):(\\d+)\\)', '$1 ($2)', [/it is a template/, 'a template']]],
   [/^access realm test /, ['Users no longer in the directory', 'Who is gone', [/^kept$/, 'would stay']]],
 ]
 
-const rules = [...renamingsByCommand, ...renamings.map((renaming) => [/^/, renaming] as const)].map(
+const rules = [...labelRenamesByCommand, ...labelRenames.map((rename) => [/^/, rename] as const)].map(
   ([command, [label, formerLabel, formerWords]]) => ({
     command,
     pattern: new RegExp(`^${label}$`),
@@ -85,7 +89,7 @@ const rules = [...renamingsByCommand, ...renamings.map((renaming) => [/^/, renam
   }),
 )
 
-/** The aliases come last, and none takes the label of a field that the card has. */
+/** Appends the alias fields to the message, skipping any whose label is already used by a real field. */
 export function withFormerLabels(message: Message): Message {
   const { fields = [] } = message
   const aliases = [...fields.flatMap((field) => findAlias(field, message.request?.line)), ...findVmid(message)].filter(
@@ -102,10 +106,11 @@ function findAlias({ name, value }: Field, line = ''): Field[] {
   return [{ name: name.replace(pattern, formerLabel), value: formerWords ? value.replace(...formerWords) : value }]
 }
 
-/** These commands had the VMID as a field, which their title now names. */
-const linesWithVmid = /^(?:vm|ct) (?:cdrom|delete|reboot|reset|resume|shutdown|start|stop|suspend) /
+/** The commands whose cards used to have a `VMID` field. The VMID is now part of the title instead. */
+const commandsWithVmidField = /^(?:vm|ct) (?:cdrom|delete|reboot|reset|resume|shutdown|start|stop|suspend) /
 
+/** Rebuilds the old `VMID` field from the first number in the title that is followed by ` (`. */
 function findVmid({ title, request }: Message): Field[] {
-  const vmid = linesWithVmid.test(request?.line ?? '') ? /\b(\d+) \(/.exec(title)?.[1] : undefined
+  const vmid = commandsWithVmidField.test(request?.line ?? '') ? /\b(\d+) \(/.exec(title)?.[1] : undefined
   return vmid === undefined ? [] : [{ name: 'VMID', value: vmid }]
 }

@@ -1,9 +1,9 @@
 /**
- * The pages on which people enter a class run by `quorum class`, without accounts.
+ * Serves the pages on which users join a class that is run with `quorum class`. They don't need an account.
  *
- * A student gives a name and the PIN of the class the first time, and a personal PIN to return. The teacher's link
- * carries a key, which is posted in place of a PIN. `admit` decides who gets in; this file has the forms, the session
- * cookie, and a limit on wrong PINs for each network address.
+ * A student enters their name and the class PIN the first time, and their personal PIN after that. The teacher's link
+ * contains a key, which is submitted in place of a PIN. The `admit` callback decides who may join. This file provides
+ * the forms, sets the session cookie, and rate-limits wrong PINs per IP address.
  */
 import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
@@ -21,6 +21,7 @@ export interface Applicant {
   language: Language
 }
 
+/** The identity to sign in as, or the reason for the rejection. `limit` is the maximum class size or name length. */
 export type Admission =
   | { identity: string }
   | { refused: Exclude<keyof typeof en.errors, 'class-full' | 'bad-name'> }
@@ -97,10 +98,13 @@ const statusByRefusal = {
 
 const wrongPinsPerMinute = 10
 
-/** `/join` asks students for a name and a PIN. `/teach?key=…` is the teacher's link. Both open a session of the web chat. */
+/**
+ * Returns the routes for the student form (`/join`) and the teacher's link (`/teach?key=…`). Both forms post to
+ * `/join`, which starts a web chat session. A visitor without a session is redirected from `/` to `/join`.
+ */
 export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | undefined): Hono {
   const app = new Hono()
-  const admitFrom = limitWrongPins(admit)
+  const rateLimitedAdmit = limitWrongPins(admit)
 
   app.get('/', async (c, next) => {
     const session = await sessions.readSession(sessionCookie(c, publicUrl))
@@ -114,7 +118,7 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
     const language = chooseLanguage(c)
     const applicant = { name: String(name).normalize('NFC'), pin: String(pin), language }
 
-    const admission = await admitFrom(getConnInfo(c).remote.address ?? '', applicant)
+    const admission = await rateLimitedAdmit(getConnInfo(c).remote.address ?? '', applicant)
     if ('refused' in admission) {
       const { errors } = texts[language]
       const reason =
@@ -130,15 +134,18 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
   return app
 }
 
-/** Each address is counted by itself, so that a student who guesses keeps nobody else out. */
+/**
+ * Wraps `admit` with a limit on wrong PINs per minute. The limit is per IP address, so that one student who is guessing
+ * doesn't lock out the others.
+ */
 function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) => Promise<Admission> {
   const wrongCounts = new Map<string, number>()
-  let countedSinceMs = 0
+  let windowStartMs = 0
 
   return async (address, applicant) => {
-    if (steadyNow() - countedSinceMs > countingWindowMs) {
+    if (steadyNow() - windowStartMs > countingWindowMs) {
       wrongCounts.clear()
-      countedSinceMs = steadyNow()
+      windowStartMs = steadyNow()
     }
 
     const wrongCount = wrongCounts.get(address) ?? 0

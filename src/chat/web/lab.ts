@@ -1,23 +1,23 @@
 /**
- * Connects the web chat to the lab, in which Quorum runs against a simulated Proxmox cluster. The page reads that
- * cluster and causes failures in it through `/api/lab`, which is a proxy for the simulator's control API.
+ * Connects the web chat to the lab, a mode in which Quorum runs against a simulated Proxmox cluster. The page reads the
+ * cluster's state and triggers failures through `/api/lab`, which is a proxy for the simulator's control API.
  */
 import type { Context, Hono } from 'hono'
 import { ApiFault, webLocales } from './api-fault.ts'
 import type { SessionEnv } from './session.ts'
 
 const forwardTimeoutMs = 5000
-/** A reset answers once the lab's new worker has started. */
+/** A reset needs longer, because it only responds once the lab's new worker has started. */
 const resetTimeoutMs = 60_000
 
 export interface LabPorts {
-  /** The address of the simulated cluster's control API. Absent outside of the lab. */
+  /** The URL of the simulator's control API, or `undefined` outside the lab. */
   labControl: string | undefined
-  /** Tells the lab in which languages the person reads the incident that may follow. */
+  /** Called before each change with the browser's locales, so that a resulting incident is in the user's language. */
   labIsChanging?(locales: string[]): void
 }
 
-/** In the lab, requests below /api/lab are passed on to the simulated cluster. */
+/** Registers the routes that forward `/api/lab` requests to the simulator. Does nothing outside the lab. */
 export function labRoutes(app: Hono<SessionEnv>, { labControl, labIsChanging }: LabPorts): void {
   if (labControl === undefined) return
   app.post('/api/lab/*', (c, next) => {

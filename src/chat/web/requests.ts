@@ -1,8 +1,8 @@
 /**
- * Validates the requests of the web chat's API.
+ * Parses and validates requests to the web chat's API.
  *
- * Without sign-in, a request names its own `user`. With sign-in, that field is overwritten from the session before
- * validation, so no route can be made to act as somebody else.
+ * If sign-in is disabled, each request specifies its own `user`. If it is enabled, we overwrite that field with the
+ * session's identity before validation, so that no route can be used to impersonate another user.
  */
 import type { Context } from 'hono'
 import { z } from 'zod'
@@ -24,7 +24,10 @@ const channel = z
   .regex(/^(?:web:)?[\p{L}\p{N}_.-]{1,64}$/u, 'must be 1 to 64 letters, digits or ._-')
   .transform(withoutWeb)
 
-/** The requests of the API. Names come with or without `web:`. */
+/**
+ * The request schemas. User and channel names are accepted with or without the `web:` prefix. After parsing, a user
+ * always has the prefix and a channel doesn't.
+ */
 export const requests = {
   message: z.object({
     user: identity,
@@ -36,7 +39,7 @@ export const requests = {
     user: identity,
     messageId: z.string().min(1).max(64),
     actionId: z.string().refine(isActionId),
-    /** The `plan` of the button. */
+    /** The hash of the plan that the user is agreeing to, copied from the button's `plan`. */
     plan: z.string().max(64).optional(),
     values: z.record(z.string().max(64), z.union([z.string().max(4000), z.number(), z.boolean()])).optional(),
   }),
@@ -44,7 +47,10 @@ export const requests = {
   completion: z.object({ user: identity, channel, text: z.string().max(4000) }),
 }
 
-/** Reads a JSON body. @throws ApiFault `not-json`, `bad-json`, `bad-request` */
+/**
+ * Parses the JSON body and validates it against `schema`.
+ * @throws ApiFault `not-json`, `bad-json` or `bad-request`
+ */
 export async function readBody<T>(c: Context<SessionEnv>, schema: z.ZodType<T>): Promise<T> {
   if (!/^application\/json\s*(?:;|$)/i.test(c.req.header('content-type') ?? '')) throw new ApiFault('not-json')
 
@@ -59,15 +65,18 @@ export async function readBody<T>(c: Context<SessionEnv>, schema: z.ZodType<T>):
   return parseRequest(c, body, schema)
 }
 
-/** Reads the query, together with values from elsewhere, such as a header. @throws ApiFault `bad-request` */
+/**
+ * Validates the query string against `schema`. `otherValues`, such as a header's value, override its parameters.
+ * @throws ApiFault `bad-request`
+ */
 export const readQuery = <T>(c: Context<SessionEnv>, schema: z.ZodType<T>, otherValues: object = {}): T =>
   parseRequest(c, { ...c.req.query(), ...otherValues }, schema)
 
-/** Where people sign in, the session says who speaks, whatever the request has as its `user`. */
+/** Validates `value`. If there is a session, its identity replaces any `user` that the client sent. */
 function parseRequest<T>(c: Context<SessionEnv>, value: unknown, schema: z.ZodType<T>): T {
   const session = c.get('session')
-  const isMap = typeof value === 'object' && !Array.isArray(value)
-  const parsed = schema.safeParse(session && isMap ? { ...value, user: session.identity } : value)
+  const isObject = typeof value === 'object' && !Array.isArray(value)
+  const parsed = schema.safeParse(session && isObject ? { ...value, user: session.identity } : value)
   if (parsed.success) return parsed.data
 
   const issue = parsed.error.issues[0]!

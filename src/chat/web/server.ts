@@ -1,9 +1,10 @@
 /**
- * Assembles the web chat, Quorum's own alternative to Slack and Discord, as a Hono app.
+ * Builds the Hono app for the web chat, Quorum's built-in alternative to Slack and Discord.
  *
- * The order of the middleware matters. Every request is first checked for its `Host` and `Origin`, and then, unless it
- * is a GET, for its size. With sign-in, the API also needs a session; the page's files and the sign-in pages do not.
- * The routes for the simulated lab, real clusters and the course exist only if their ports are given.
+ * The middleware order matters. We first check every request's `Host` and `Origin` headers, and then its body size
+ * unless it is a GET. If sign-in is enabled, the API also requires a session, but the static files and sign-in pages
+ * don't. The routes for the simulated lab, real clusters and the course are only registered if their dependencies
+ * ("ports") are provided.
  */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
@@ -20,9 +21,9 @@ import { signInPages } from './sign-in.ts'
 import { streamRoute } from './stream.ts'
 
 interface CoursePorts {
-  /** Only where the course is on. */
+  /** Only set if the built-in Proxmox course is enabled. */
   classroom?: ClassroomPorts
-  /** Only in `quorum class`. */
+  /** Decides who may join the class. Only set when the server was started with `quorum class`. */
   admit?: Admit
 }
 
@@ -36,16 +37,17 @@ export type WebPorts = CoursePorts &
 
 const maxBodyBytes = 64 * 1024
 
-/** The web chat: its page, its JSON API and its event stream. */
+/** Creates the app that serves the web chat's page, JSON API and event stream. */
 export function webChat(ports: WebPorts): Hono<SessionEnv> {
   const { signIn, publicUrl, classroom } = ports
   const app = new Hono<SessionEnv>()
   app.onError((error, c) => respondWithError(error, c, ports))
   app.notFound((c) => respondWithError(new ApiFault('not-found'), c, ports))
 
-  app.use((c, next) => refuseOtherSites(c, publicUrl, next))
-  // Looking for a body builds a whole `Request`, which costs more than the rest of a GET. No route reads the body of one.
-  const limitBody = bodyLimit({ maxSize: maxBodyBytes, onError: refuseLargeBody })
+  app.use((c, next) => rejectCrossSiteRequests(c, publicUrl, next))
+  // Skip the size check for GET requests, whose body no route reads. Checking for a body constructs a full `Request`
+  // object, which costs more than the rest of a GET.
+  const limitBody = bodyLimit({ maxSize: maxBodyBytes, onError: rejectLargeBody })
   app.use((c, next) => (c.req.method === 'GET' ? next() : limitBody(c, next)))
   if (signIn === 'link') requireSignIn(app, ports)
 
@@ -60,11 +62,11 @@ export function webChat(ports: WebPorts): Hono<SessionEnv> {
   return app
 }
 
-function refuseLargeBody(): never {
+function rejectLargeBody(): never {
   throw new ApiFault('too-large')
 }
 
-/** Adds the pages on which people sign in, and closes the API to everybody without a session. */
+/** Registers the sign-in pages, and a middleware that rejects API requests without a session. */
 function requireSignIn(app: Hono<SessionEnv>, ports: WebPorts): void {
   const { sessions, publicUrl, admit } = ports
   if (sessions) app.route('/', signInPages(sessions, publicUrl))
@@ -99,8 +101,15 @@ function chooseCourseKind({ classroom, admit }: CoursePorts): CourseKind {
   return classroom ? 'on' : 'off'
 }
 
-/** Refuses requests that the page of another site makes a browser send, also by pointing its own name here (DNS rebinding). */
-async function refuseOtherSites(c: Context, publicUrl: string | undefined, next: () => Promise<void>): Promise<void> {
+/**
+ * Rejects requests that a browser sends on behalf of another site, and sets security headers on all others. The `Host`
+ * check prevents DNS rebinding, in which the other site points its own domain name at this server.
+ */
+async function rejectCrossSiteRequests(
+  c: Context,
+  publicUrl: string | undefined,
+  next: () => Promise<void>,
+): Promise<void> {
   const host = c.req.header('host') ?? ''
   if (!isOurHost(host, publicUrl)) throw new ApiFault('wrong-host', { name: host.replace(/:\d+$/, '') || '-' })
 

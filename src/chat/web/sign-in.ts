@@ -1,9 +1,10 @@
 /**
- * Signs people in to the web chat, which has no passwords.
+ * Implements passwordless sign-in for the web chat.
  *
- * Whoever runs Quorum makes a one-time link with `quorum web-login NAME`, and redeeming it sets a session cookie. The
- * chat can be reached both over plain HTTP on its own machine and over HTTPS through a proxy, so there are two cookies,
- * and the HTTPS address accepts only the one that plain HTTP cannot have set.
+ * The person who runs Quorum creates a one-time link with `quorum web-login NAME`, and redeeming the link sets a
+ * session cookie. The chat can be reached both over plain HTTP on its own machine and over HTTPS through a proxy, so
+ * there are two cookies. The HTTPS address only accepts the `__Host-` cookie, which can't have been set over plain
+ * HTTP.
  */
 import { type Context, Hono } from 'hono'
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
@@ -18,35 +19,37 @@ const texts = defineTexts({ en: en.pages, es: es.pages })
 
 interface Session {
   identity: string
-  /** Milliseconds since the epoch. */
+  /** When the session expires, in milliseconds since the epoch. */
   until: number
 }
 
-/** The link is used up or has expired (`gone`), or there were too many tries (`slow`). */
+/** `gone` means that the link has been used or has expired, and `slow` that there were too many attempts. */
 type LinkFailure = 'gone' | 'slow'
 
-/** One-time links and the sessions that they open. `checkLink` does not use a link up; `redeem` does. */
+/** Stores one-time links and the sessions that they start. `redeem` consumes a link, but `checkLink` doesn't. */
 export interface Sessions {
   checkLink(token: string): Promise<{ identity: string } | LinkFailure>
   redeem(token: string): Promise<(Session & { cookie: string }) | LinkFailure>
   open(identity: string): Promise<Session & { cookie: string }>
-  /** Finds the session of a cookie. One that is forged, expired or signed out has none. */
+  /** Returns the cookie's session, or `undefined` if the cookie is forged or expired, or the user has signed out. */
   readSession(cookie: string | undefined): Promise<Session | undefined>
   end(cookie: string | undefined): Promise<void>
 }
 
 /**
- * Returns the names of the two session cookies. Browsers accept the prefix `__Host-` only over TLS, from this very host
- * and for the path `/`. So chats below different paths of one host keep their sessions apart by the cookies' names.
+ * Returns the names of the HTTPS and HTTP session cookies.
+ *
+ * Browsers only accept a `__Host-` cookie if it is set over TLS, by the exact host, and for the path `/`. Chats under
+ * different paths of one host therefore can't scope their cookies by path, so we add the path to the cookie's name.
  */
 function getCookieNames(publicUrl: string | undefined): { secure: string; plain: string } {
   const suffix = getPublicPath(publicUrl).replaceAll(/[^\w-]/g, '.')
   return { secure: `__Host-quorum${suffix}`, plain: `quorum${suffix}` }
 }
 
-/** The session cookie of a request. At the public https address only the one with the prefix counts. */
+/** Returns the request's session cookie. At the public HTTPS address, only the `__Host-` cookie is accepted. */
 export function sessionCookie(c: Context, publicUrl: string | undefined): string | undefined {
-  // Sessions of Quorum 0.5.0 and earlier have the names without a path.
+  // Fall back to the cookie names without a path, which Quorum 0.5.0 and earlier used.
   const readCookie = (kind: 'secure' | 'plain'): string | undefined =>
     getCookie(c, getCookieNames(publicUrl)[kind]) ?? getCookie(c, getCookieNames(undefined)[kind])
 
@@ -59,15 +62,20 @@ export function sessionCookie(c: Context, publicUrl: string | undefined): string
 
 const isSecure = (publicUrl: string | undefined) => publicUrl?.startsWith('https://') === true
 
-/** Proxies can replace the `Host`, but not the `Origin`. */
+/**
+ * Returns whether the request came through the public HTTPS address. Also checks `Origin`, because a proxy may rewrite
+ * `Host` but leaves `Origin` intact.
+ */
 function isTlsRequest(c: Context, publicUrl: string | undefined): boolean {
   if (publicUrl === undefined || !isSecure(publicUrl)) return false
   return isPublicHost(c.req.header('host') ?? '', publicUrl) || c.req.header('origin') === new URL(publicUrl).origin
 }
 
 /**
- * `GET /sign-in?link=…` shows who would be signed in, and a button whose POST uses the link up and sets the cookie: chat platforms
- * open links to preview them. `POST /api/sign-out` ends the session.
+ * Returns the routes for signing in and out.
+ *
+ * `GET /sign-in?link=…` only shows the user's name and a button, because chat platforms fetch links to preview them.
+ * The button's POST consumes the link and sets the cookie. `POST /api/sign-out` ends the session.
  */
 export function signInPages(sessions: Sessions, publicUrl: string | undefined): Hono {
   const app = new Hono()
@@ -86,7 +94,7 @@ export function signInPages(sessions: Sessions, publicUrl: string | undefined): 
     if (typeof session === 'string') return sendLinkFailure(c, session)
 
     setSessionCookie(c, session, publicUrl)
-    // Relative, since a proxy can serve the chat below a path.
+    // Use a relative URL, because a proxy may serve the chat under a subpath.
     return c.redirect('./', 303)
   })
 
@@ -120,7 +128,7 @@ export function setSessionCookie(
 const chooseLanguage = (c: Context): Language =>
   pickLanguage(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
 
-/** With `no-referrer` the POST of our own form would have `Origin: null`. */
+/** Headers for pages with a form. With `no-referrer`, the browser would submit our form with `Origin: null`. */
 export const formHeaders = { ...plainPageHeaders, 'referrer-policy': 'same-origin' }
 
 function sendSignInPage(c: Context, link: string, identity: string): Response {

@@ -1,11 +1,11 @@
 /**
- * Pushes the messages of a channel to the browser as server-sent events.
+ * Streams a channel's messages to the browser as server-sent events.
  *
- * Every new message and every edit gets the next sequence number of its channel, `seq`. The stream sends whatever is
- * newer than the last `seq` that it sent, and then sleeps until the channel changes or a heartbeat is due. A browser
- * that reconnects sends that number as `Last-Event-ID`, so it continues where it stopped.
+ * Every new message and every edit gets the channel's next sequence number, `seq`. The stream sends everything newer
+ * than the last `seq` that it sent, then sleeps until the channel changes or a heartbeat is due. A browser that
+ * reconnects sends that number as `Last-Event-ID`, so it resumes where it left off.
  *
- * Session and role are checked on every read, so signing out or losing a role also takes effect on an open stream.
+ * We check the session and role on every read, so signing out or losing a role also affects streams that are open.
  */
 import type { Hono } from 'hono'
 import { streamSSE } from 'hono/streaming'
@@ -17,46 +17,48 @@ import { requireSession, type SessionEnv, type SessionPorts } from './session.ts
 import { type ReadPorts, readVisible } from './visible-messages.ts'
 
 const heartbeatMs = 15_000
-/** While Redis does not answer. */
+/** How often to retry while Redis is unreachable. */
 const retryMs = 1000
 
 interface StreamPorts extends SessionPorts, ReadPorts {
   channels: ReadPorts['channels'] & {
-    /** Calls `changed` whenever the channel may have something new. Returns a function that ends that. */
+    /** Calls `changed` whenever the channel may have changed. Returns a function that unsubscribes. */
     listen(channel: string, changed: () => void): () => void
   }
-  /** The messages about a failure of Redis, which are not stored yet. */
+  /** Lists the messages that report a Redis outage. They are held in memory because they can't be stored yet. */
   listHeld?(channel: string): ListedMessage[]
 }
 
-/** The messages of a channel and their edits as server-sent events. The event id is the `seq` from which it can go on. */
+/** Registers `GET /api/stream`. The ID of each event is the `seq` after which a client can resume. */
 export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
   app.get('/api/stream', async (c) => {
     const lastSeq = c.req.header('last-event-id')
     const { channel, after } = readQuery(c, requests.list, lastSeq === undefined ? {} : { after: lastSeq })
-    // A browser does not show comments to its page, which needs the heartbeat to notice a dead connection.
+    // The default heartbeat is an SSE comment, but browsers don't expose those to scripts. Our page needs the heartbeat
+    // to detect a dead connection, so it asks for a real event.
     const heartbeat = c.req.query('heartbeat') === 'event' ? 'event: heartbeat\ndata: \n\n' : ': \n\n'
 
-    const read = async (seq: number) => {
-      // Sessions and roles can end while the stream is open.
+    const readChanges = async (seq: number) => {
+      // Check the session again each time, because it can end while the stream is open. `readVisible` checks the role.
       if (ports.signIn === 'link') await requireSession(c, ports)
       return readVisible(c.get('session')?.identity, channel, seq, ports)
     }
-    // Without Redis no session can be checked. A stream that is open already still gets the messages that say why.
+    // The fallback for when Redis is down. We can't check sessions then, but a stream that is already open still
+    // receives the messages that explain the outage.
     const readHeld = (seq: number) => {
       const unseen = ports.listHeld?.(channel).filter((message) => message.seq > seq) ?? []
       if (unseen.length === 0) return undefined
 
-      const onlyHeld = { ...ports, channels: { after: async () => unseen } }
+      const heldOnlyPorts = { ...ports, channels: { after: async () => unseen } }
       return bestEffort(
-        readVisible(c.get('session')?.identity, channel, seq, onlyHeld),
+        readVisible(c.get('session')?.identity, channel, seq, heldOnlyPorts),
         'they need a role in the channel',
       )
     }
-    // This only checks that the person may read. Once the stream is open, an error could not be answered.
-    await read(Number.MAX_SAFE_INTEGER)
+    // Check access before opening the stream, while we can still send an error response. The result isn't needed.
+    await readChanges(Number.MAX_SAFE_INTEGER)
 
-    // By default nginx holds a response back until its buffer is full. This header turns that off.
+    // Turn off nginx's response buffering, which would delay events until the buffer is full.
     c.header('x-accel-buffering', 'no')
     return streamSSE(c, async (stream) => {
       let seq = after
@@ -66,10 +68,12 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
       await stream.write('retry: 1000\n\n')
 
       while (!stream.aborted) {
+        // Create the promise before reading, so that we don't miss a change that happens during the read.
         const wakeUp = new Promise<void>((resolve) => {
           wake = resolve
         })
-        const changed = await read(seq).catch(async (error: unknown) =>
+        // An `ApiFault` means that the user has lost access. Treat any other error as a Redis outage.
+        const changed = await readChanges(seq).catch(async (error: unknown) =>
           error instanceof ApiFault ? ('ended' as const) : readHeld(seq),
         )
         if (changed === 'ended') break
@@ -77,9 +81,9 @@ export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
           await stream.writeSSE({ id: String(message.seq), event: 'message', data: JSON.stringify(message) })
         }
 
-        const isBehind = changed !== undefined && changed.seq > seq
+        const mayHaveMore = changed !== undefined && changed.seq > seq
         seq = changed?.seq ?? seq
-        if (isBehind) continue
+        if (mayHaveMore) continue
 
         const timer = setTimeout(wake, changed ? heartbeatMs : retryMs)
         await wakeUp

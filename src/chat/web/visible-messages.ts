@@ -1,7 +1,9 @@
 /**
- * Decides which messages of a web chat channel a person may see, for both the list and the event stream. With sign-in,
- * a message with `onlyTo` is for that person alone, and the others need a role in the channel, except a person's own
- * lines and their answers. Without sign-in, all are visible.
+ * Decides which messages in a web chat channel a user may see. Used by both the message list and the event stream.
+ *
+ * If sign-in is disabled, all messages are visible. Otherwise a message with `onlyTo` is only visible to that user, and
+ * the rest require a role in the channel. A user without a role still sees their own messages and the bot's replies to
+ * them, so that `whoami` and `help` work.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import type { ListedMessage, Message } from '../../core/message.ts'
@@ -11,46 +13,47 @@ import { withPlainTimes } from './plain-times.ts'
 
 export interface ReadPorts {
   channels: { after(channel: string, seq: number): Promise<ListedMessage[]> }
-  /** Whether this person has a role in the channel. */
+  /** Returns whether the user has a role in the channel. */
   mayRead(identity: string, channel: string): Promise<boolean>
-  /** The id of the message that answers what was typed in another one. */
+  /** Returns the ID of the card that replies to the user message with this ID. */
   cardOf(message: string): string
-  /** The name that the configuration gives this person. */
+  /** Returns the user's display name from the configuration, if there is one. */
   nameOf?(identity: string): string | undefined
-  /** A private picture is stored apart from its message. */
+  /** Returns the message with its private image filled in. Private images are stored separately from messages. */
   insertPicture?(message: Message): Promise<Message>
 }
 
-interface Visible {
+interface VisibleChanges {
   messages: ChatMessage[]
-  /** The newest change that was looked at, also if the person may not see it. */
+  /** The sequence number of the newest change that was read, even if the user may not see that change. */
   seq: number
 }
 
 /**
- * Reads the messages that have changed after `seq`, as far as `identity` may see them. Without sign-in there is no identity, and all
- * are visible. People without a role in the channel see what they have typed there and its answers, so that `whoami` and `help` work.
- * @throws ApiFault `no-role` if that is nothing
+ * Returns the messages that changed after `seq` and that the user may see.
+ * @param identity `undefined` if sign-in is disabled
+ * @throws ApiFault `no-role` if the user has no role in the channel and hasn't posted there
  */
 export async function readVisible(
   identity: string | undefined,
   channel: string,
   seq: number,
   { channels, mayRead, cardOf, nameOf, insertPicture }: ReadPorts,
-): Promise<Visible> {
+): Promise<VisibleChanges> {
   const changed = await channels.after(channel, seq)
 
   const mayReadAll = identity === undefined || (await mayRead(identity, channel))
-  const ownLines = mayReadAll ? [] : (await channels.after(channel, 0)).filter(({ author }) => author === identity)
-  if (!mayReadAll && ownLines.length === 0) throw new ApiFault('no-role', { identity, channel })
+  const userMessages = mayReadAll ? [] : (await channels.after(channel, 0)).filter(({ author }) => author === identity)
+  if (!mayReadAll && userMessages.length === 0) throw new ApiFault('no-role', { identity, channel })
 
-  const ownIds = new Set(ownLines.flatMap(({ id }) => [id, cardOf(id)]))
+  const userMessageAndReplyIds = new Set(userMessages.flatMap(({ id }) => [id, cardOf(id)]))
   const messages = changed
     .filter(({ id, onlyTo }) => {
       if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
-      return mayReadAll || ownIds.has(firstCardOfBlock(id))
+      return mayReadAll || userMessageAndReplyIds.has(firstCardOfBlock(id))
     })
-    // Without sign-in only the page knows who is reading, so it is told whose a private picture is.
+    // Strip `onlyTo` except on private images. Without sign-in only the page knows who is reading, so it needs the
+    // field to decide whether to show the image.
     .map(({ onlyTo, ...listed }) => (onlyTo !== undefined && listed.message.image ? { ...listed, onlyTo } : listed))
     .map((listed) => withAuthorName(withPlainTimes(listed), nameOf?.(listed.author)))
 

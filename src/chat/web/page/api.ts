@@ -1,11 +1,12 @@
 /**
- * The page's client of the web chat's JSON API. A failed request throws a `Fault` with the server's explanation.
- * Posting a line or a click only queues it; the answer arrives later as a message in the channel's event stream.
+ * The browser's client for the web chat's JSON API. A failed request throws a `Fault` with the server's explanation.
+ *
+ * Posting a message or a click only queues it. The bot's reply arrives later through the channel's event stream.
  */
 import type { Language } from '../../../core/language.ts'
 import type { ApiError, ChatMessage, Completion, ListedChannel } from './wire.ts'
 
-/** A request that failed. `status` is 0 and the code `unreachable` if the server did not answer. */
+/** A failed request. If the server didn't respond, `status` is 0 and the error code is `unreachable`. */
 export class Fault extends Error {
   override readonly name = 'Fault'
   readonly status: number
@@ -18,7 +19,7 @@ export class Fault extends Error {
   }
 }
 
-/** Who types, and the language for the answers. No `user` if people sign in: the session says who it is. */
+/** The current user and the language for replies. `user` is omitted with sign-in, where the session provides it. */
 export interface Speaker {
   user?: string | undefined
   language: Language
@@ -36,12 +37,12 @@ export function streamUrl(channel: string): string {
   return relativeToPage(`/api/stream?${new URLSearchParams({ channel, heartbeat: 'event' })}`)
 }
 
-/** Turns a path of the server into an address that also works if a proxy serves the page below a path. */
+/** Makes an API path relative to the page, so that it also works if a proxy serves the chat under a subpath. */
 function relativeToPage(path: string): string {
   return `.${path}`
 }
 
-/** `thread`: the id of the message that this one answers. */
+/** Posts a message to the channel. `thread` is the ID of the message that it replies to, if any. */
 export function postMessage(speaker: Speaker, channel: string, text: string, thread?: string): Promise<{ id: string }> {
   return post('/api/messages', { user: speaker.user, channel, text, thread }, speaker)
 }
@@ -49,7 +50,7 @@ export function postMessage(speaker: Speaker, channel: string, text: string, thr
 export interface Click {
   messageId: string
   actionId: string
-  /** The `plan` of the button. */
+  /** The hash of the plan that the user is agreeing to, copied from the button's `plan`. */
   plan?: string | undefined
   values?: Record<string, string> | undefined
 }
@@ -69,7 +70,7 @@ export function complete(
   return request(`/api/complete?${query}`, { signal, headers: { 'accept-language': speaker.language } })
 }
 
-/** Reads something that depends on who asks. */
+/** Sends a GET request on behalf of the speaker, for endpoints whose response depends on the user. */
 export function getAs<T>(speaker: Speaker, path: string, signal: AbortSignal | null = null): Promise<T> {
   return request(withUser(path, speaker), { signal, headers: { 'accept-language': speaker.language } })
 }
@@ -101,7 +102,7 @@ async function request<T>(path: string, init: RequestInit = {}): Promise<T> {
   )
 }
 
-/** What a failed request answered. Any other error is a bug, and is thrown again. */
+/** Returns the API error of a failed request. Rethrows anything that isn't a `Fault`, since that indicates a bug. */
 export function toApiError(thrown: unknown): ApiError {
   if (thrown instanceof Fault) return thrown.error
   throw thrown

@@ -1,8 +1,8 @@
 /**
- * Adds a "Speak as …" button to the refusal to approve one's own request.
+ * Adds a "Speak as …" button to the error that users get when they try to approve their own request.
  *
- * In the lab, one person plays the whole team, so "ask a colleague" would be a dead end. The button exists only in the
- * page, because only the page knows whom the person speaks as.
+ * In the lab (Quorum running against a simulated cluster), one person plays the whole team, so "ask a colleague" would
+ * be a dead end. The page adds the button rather than the server, because only the page knows which user is selected.
  */
 import type { Action, Message } from '../../../core/message.ts'
 import { listMessages } from './hooks/use-answers.ts'
@@ -11,13 +11,16 @@ import { mapMessages, type Thread } from './timeline.ts'
 
 const actionPrefix = 'run.speak-as.'
 
-/** Returns the threads unchanged if nothing waits for approval, or if `user` can approve already. */
+/**
+ * Adds the button to the latest `own-approval` error. Returns the threads unchanged if nothing is awaiting approval, or
+ * if `user` is already an approver.
+ */
 export function withApproverButton(threads: Thread[], user: string, speakAsLabel: string): Thread[] {
   const messages = threads.flatMap(listMessages)
   const refusal = messages.findLast(({ message }) => message.error?.code === 'own-approval')
   if (!refusal || !messages.some(({ message }) => awaitsApproval(message))) return threads
 
-  // The refusal's hint lists the people who can approve.
+  // The error's hint lists the users who can approve.
   const hintWords = refusal.message.error!.hint.split(/[\s,]+/)
   const approvers = labPeople.filter((person) => hintWords.includes(person))
   const [approver] = approvers
@@ -28,7 +31,7 @@ export function withApproverButton(threads: Thread[], user: string, speakAsLabel
   return mapMessages(threads, (listed) => (listed === refusal ? { ...listed, message } : listed))
 }
 
-/** Returns the person to speak as if the action is that of the button above, and otherwise undefined. */
+/** Returns the user to switch to if the action ID belongs to a "Speak as …" button, and `undefined` otherwise. */
 export function readApprover(actionId: string): string | undefined {
   return actionId.startsWith(actionPrefix) ? actionId.slice(actionPrefix.length) : undefined
 }

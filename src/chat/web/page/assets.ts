@@ -1,9 +1,9 @@
 /**
- * Collects the files of the web chat's page. Unlike the rest of this folder, it runs on the server.
+ * Collects the static files of the web chat's page. Unlike the rest of this folder, this module runs on the server.
  *
- * There is no bundler: the browser loads the compiled modules one by one, and Preact and htm through an import map. The
- * files are read once into memory, without the modules of features that are off. The server's settings reach the page
- * as `data-` attributes of `<html>`.
+ * There is no bundler. The browser loads the compiled modules individually, and finds Preact and htm through an import
+ * map. We read the files into memory once, leaving out the modules of disabled features. Server settings are passed to
+ * the page as `data-` attributes on `<html>`.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -17,13 +17,15 @@ interface Asset {
   type: string
 }
 
-/** `class`: the server is `quorum class`, which has nothing but the course. */
+/**
+ * Whether the built-in course is enabled. `class` means that the server runs `quorum class`, which has only the course.
+ */
 export type CourseKind = 'off' | 'on' | 'class'
 
-/** What the panel shows next to a channel that is not part of the course. */
+/** Which cluster the side panel shows outside the course: none, the lab's simulated one, or the real ones. */
 export type ClusterKind = 'none' | 'lab' | 'real'
 
-/** The modules of `src/core/` that the page imports, served as `/core/NAME`. They import nothing themselves. */
+/** The modules in `src/core/` that the page imports, served as `/core/NAME`. They have no runtime imports. */
 const coreScripts = ['cards/replies.js', 'job-id.js', 'message.js', 'table.js']
 
 const courseStyles = ['course/lesson.css', 'course/teacher.css']
@@ -35,8 +37,8 @@ const compiledFolder = join(root, 'dist/src/chat/web/page')
 const indexHtml = readFileSync(join(sourceFolder, 'index.html'), 'utf8')
 
 /**
- * The page loads only files of this server, runs no eval and no inline script except those of `index.html`, and turns
- * no string into HTML (Trusted Types).
+ * Restricts the page to files from this server. It forbids `eval`, inline scripts other than those in `index.html`, and
+ * turning strings into HTML (Trusted Types).
  */
 export const contentSecurityPolicy = [
   "default-src 'none'",
@@ -51,9 +53,9 @@ export const contentSecurityPolicy = [
 ].join('; ')
 
 /**
- * Every file of the page by its URL path. With `signIn: 'link'` the page offers no choice of person and sends no `user`, since
- * the session says who speaks.
- * @throws Error if the scripts are not built
+ * Returns all of the page's files, keyed by URL path. With `signIn: 'link'`, the page has no user selector and doesn't
+ * send a `user`, because the session identifies the user.
+ * @throws Error if the scripts haven't been built
  */
 export function pageAssets({
   signIn = 'none',
@@ -90,7 +92,7 @@ export function pageAssets({
   return assets
 }
 
-/** Listed from the sources, so that files in dist/ whose source was deleted are not served. */
+/** Lists the page's compiled scripts. It scans the source folder, so that stale files in `dist/` aren't served. */
 function listScripts(): string[] {
   return readdirSync(sourceFolder, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && name !== 'assets.ts')
@@ -112,15 +114,15 @@ function readScript(path: string): Asset {
   return { body: Buffer.from(code), type: 'text/javascript; charset=utf-8' }
 }
 
-/** Removes whole lines of comments, and indentation: together a fifth of our code. */
+/** Strips whole-line comments and indentation to make the script smaller. */
 function withoutComments({ body, type }: Asset): Asset {
   const code = body.toString().replace(/^[ \t]*(?:\/\*\*[\s\S]*?\*\/|\/\/.*)\n/gm, '')
   return { body: Buffer.from(code.replace(/^[ \t]+/gm, '')), type }
 }
 
 /**
- * Shortens imports of `core/` by two folders, because `src/chat/web/page/` is served as `/page/`. Unchanged, they would
- * climb out of the path below which a proxy serves the page.
+ * Rewrites imports of `core/` to go up two fewer folders, because `src/chat/web/page/` is served as `/page/`. Otherwise
+ * they would point outside the subpath under which a proxy serves the chat.
  */
 function withServedCorePaths({ body, type }: Asset): Asset {
   return { body: Buffer.from(body.toString().replaceAll('../../../core/', '../core/')), type }
