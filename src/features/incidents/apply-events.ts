@@ -1,12 +1,15 @@
 /**
- * Folds the watcher's events into incidents. An incident is resolved when all of its problems are over.
+ * Applies cluster events to incidents: opens new incidents, updates existing ones, and resolves an incident once all of
+ * its problems are over.
  *
- * For example, `node.lost` opens an incident and marks the node's guests as down, `guest.running` marks one as up
- * again, and `node.back` ends the problem. The incident resolves when all its guests are seen running at once. An event
- * that needs no action and joins no incident becomes a "notice", which is shown but alerts nobody.
+ * For example, `node.lost` opens an incident and marks the node's guests as down, `guest.running` marks one of them as
+ * running again, and `node.back` ends the problem. The incident is resolved when all its guests are seen running at the
+ * same time. An event that needs no action and belongs to no incident becomes a "notice", which is shown in the chat
+ * but doesn't alert anyone.
  *
- * This is pure: `IncidentUpdater` calls it and stores the result. An incident's id is derived from its first event, and an
- * event whose key is already in a timeline is skipped, so the same events can be applied again after a crash.
+ * `applyEvents` is pure: `IncidentUpdater` calls it and stores the result. It is safe to apply the same events again
+ * after a crash, because an incident's ID is derived from its first event, and we skip any event that is already in a
+ * timeline.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
@@ -31,36 +34,37 @@ import { beginsOutage, findHaObstacles, followsGuests, updateNodeList, updateOut
 import type { ClusterReading } from './read-cluster.ts'
 import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
 
-/** What applying events needs, with whatever could be read of the cluster after them. */
+/** What `applyEvents` needs besides the events, including whatever we could read of the cluster after them. */
 export interface EventContext extends Partial<ClusterReading> {
-  /** Milliseconds, the clock of incidents. */
+  /** The current time in milliseconds, on the incident clock (which can run fast or be paused in the lab). */
   now: number
   severities: Severities
-  /** Maintenance windows, in which an incident alerts nobody. */
+  /** The maintenance windows. An incident that a window covers doesn't alert anyone. */
   windows?: readonly OncallMaintenanceWindow[] | undefined
-  /** The nodes that only a person can power on. */
+  /** The nodes that have to be powered on by hand. */
   manualPowerNodes?: readonly string[] | undefined
-  /** Makes a short id from a value, always the same for the same value. */
+  /** Derives a short ID from a value. The same value always gives the same ID. */
   makeId(value: unknown): string
 }
 
-/** Returns the new and the changed incidents. `before` has the open incidents and those that ended lately. */
+/** Applies the events and returns the new and changed incidents. `before` has the unresolved and recent ones. */
 export function applyEvents(
   before: readonly Incident[],
   events: readonly ClusterEvent[],
   context: EventContext,
 ): Incident[] {
   const incidents = new Map(before.map((incident) => [incident.id, incident]))
-  const counts = new Map<string, number>()
-  for (const { kind } of events) counts.set(kind, (counts.get(kind) ?? 0) + 1)
+  const countsByKind = new Map<string, number>()
+  for (const { kind } of events) countsByKind.set(kind, (countsByKind.get(kind) ?? 0) + 1)
 
   for (const event of events) {
-    // The recovery of 50 guests at once gets one reply in the thread, not 50.
-    const sharesLine = counts.get(event.kind)! > maxOwnLines
+    // Let a burst of similar events share one reply in the chat thread, so 50 recovered guests don't get 50 replies.
+    const sharesLine = countsByKind.get(event.kind)! > maxOwnLines
     applyEvent(incidents, withSeverity(event, context.severities), { sharesLine }, context)
   }
 
-  // Incidents are never changed in place, so a new object is a changed one. Its higher version makes stale commits fail.
+  // Incidents are immutable, so any object that isn't in `before` is new or changed. Increment its version, so that
+  // commits based on the old version fail.
   const versions = new Map(before.map(({ id, version }) => [id, version]))
   return [...incidents.values()]
     .filter((incident) => !before.includes(incident))
@@ -70,84 +74,111 @@ export function applyEvents(
     }))
 }
 
+/**
+ * Where an event belongs:
+ *
+ * - `duplicate`: it has already been applied.
+ * - `nothing-to-end`: it reports the end of a fault that no incident is tracking.
+ * - `new-incident`: it starts a new incident.
+ * - `timeline-only`: it is added to the timeline of `incident`, but has no other effect.
+ * - `joins`, `reopens`: it is applied to `incident`, which `reopens` also opens again.
+ */
 type Placement =
   | { kind: 'duplicate' | 'nothing-to-end' | 'new-incident' }
   | { kind: 'timeline-only' | 'joins' | 'reopens'; incident: Incident }
 
-function placeEvent(event: ClusterEvent, all: readonly Incident[]): Placement {
-  const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
+function placeEvent(event: ClusterEvent, incidents: readonly Incident[]): Placement {
+  const isApplied = incidents.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
   if (isApplied) return { kind: 'duplicate' }
 
-  // A guest that does not start after the failure of its node needs no second incident, and no second alert.
+  // If an incident is already waiting for this guest to come back, as after the failure of its node, a failed start
+  // needs no second incident or alert.
   if (event.cause === 'failed-start') {
     const awaitsGuest = (open: Incident) => guestsStillDown(open).some(({ guest }) => guest === event.guest)
-    const incident = all.filter(isUnresolved).find(awaitsGuest)
+    const incident = incidents.filter(isUnresolved).find(awaitsGuest)
     if (incident) return { kind: 'timeline-only', incident }
   }
 
-  const match = findIncidentFor(all, event)
+  const match = findIncidentFor(incidents, event)
   if (match) return { kind: match.rule.reopens ? 'reopens' : 'joins', incident: match.incident }
-  // That a guest works again is no news if its incident was resolved long ago, or if there never was one.
+  // Ignore the news that a guest works again if its incident was resolved long ago, or if it never had one.
   return { kind: endsFault(event) ? 'nothing-to-end' : 'new-incident' }
 }
 
-/** Replaces the entries of `incidents` that the event changes. */
-function applyEvent(incidents: Map<string, Incident>, event: ClusterEvent, line: AppendOptions, context: EventContext) {
+/** Applies one event, and updates the `incidents` map with every incident that the event creates or changes. */
+function applyEvent(
+  incidents: Map<string, Incident>,
+  event: ClusterEvent,
+  appendOptions: AppendOptions,
+  context: EventContext,
+) {
   const { now, guests } = context
   const { at } = event
-  const all = [...incidents.values()]
-  const placement = placeEvent(event, all)
+  const allIncidents = [...incidents.values()]
+  const placement = placeEvent(event, allIncidents)
   if (placement.kind === 'duplicate' || placement.kind === 'nothing-to-end') return
   if (placement.kind === 'timeline-only') {
-    incidents.set(placement.incident.id, appendToTimeline(placement.incident, { at, event }, line))
+    incidents.set(placement.incident.id, appendToTimeline(placement.incident, { at, event }, appendOptions))
     return
   }
 
   const isExisting = placement.kind === 'joins' || placement.kind === 'reopens'
-  const before = isExisting ? placement.incident : createIncident(event, all, context)
-  // Events can arrive out of order, such as that of a task which is listed late, so `lastAt` must not go back.
+  const before = isExisting ? placement.incident : createIncident(event, allIncidents, context)
+  // Never move `lastAt` backwards. Events can arrive out of order, for example when Proxmox lists a task late.
   let incident = { ...before, lastAt: later(before.lastAt, at) }
-  // Guests run on for a while on a node that is only cut off. `correctDowntime` takes that time out of their downtime.
-  incident = appendToTimeline(incident, { at, event: correctDowntime(event, before) }, line)
+  // Guests keep running for a while on a node that is only cut off from the cluster. `correctDowntime` subtracts that
+  // time from their downtime.
+  incident = appendToTimeline(incident, { at, event: correctDowntime(event, before) }, appendOptions)
   if (placement.kind === 'reopens') incident = reopen(incident, now)
   incident = alignReportedDowntime(updateGuest(incident, event, guests))
 
+  // Record any new problem, raise the severity if needed, and decide whether to alert again.
   if (isUnresolved(incident) && event.severity !== 'info') {
     const problem = findNewProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])
     const isMoreSevere = !isHarmless(event) && isWorse(event.severity, incident.severity)
     if (isMoreSevere) incident = { ...incident, severity: event.severity }
-    // A new incident has its first alert already. `mustAlert` gets `before`, to notice a warning that turns critical.
+    // A new incident already has its first alert. Pass `before` to `mustAlert`, so that it can tell when a warning has
+    // become critical.
     if (isExisting && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
 
-  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
-  if (followsGuests(incident)) incident = addRecoveryFacts(incident, all, context, at)
+  if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, allIncidents)
+  if (followsGuests(incident)) incident = addRecoveryFacts(incident, allIncidents, context, at)
   incidents.set(incident.id, incident)
 
-  // The event can also end problems of other incidents than its own, so each of those may be over now.
+  // The event may also end problems in other incidents, so check whether each of those can be resolved as well.
   for (const id of [incident.id, ...endProblems(incidents, event)]) {
     incidents.set(id, resolveIfOver(incidents.get(id)!, context, at))
   }
 }
 
-/** A card is rendered from its incident alone, so a failure of a node or cluster stores all that its forecast needs. */
-function addRecoveryFacts(before: Incident, all: readonly Incident[], context: EventContext, at: string): Incident {
+/**
+ * Adds the facts needed to predict the recovery from a node or cluster failure. They have to be stored in the incident,
+ * because its card is rendered from the incident alone.
+ */
+function addRecoveryFacts(
+  before: Incident,
+  allIncidents: readonly Incident[],
+  context: EventContext,
+  at: string,
+): Incident {
   const { manualPowerNodes, hiddenGuests } = context
-  let incident: Incident = { ...before, manualPowerNodes, ...findHaObstacles(all.filter(isUnresolved)) }
-  // Only some readings check whether the token sees all guests. The others must not erase the warning.
+  let incident: Incident = { ...before, manualPowerNodes, ...findHaObstacles(allIncidents.filter(isUnresolved)) }
+  // Only some readings check whether our API token sees all guests, so don't let the others erase the warning.
   if (hiddenGuests) incident.hiddenGuests = hiddenGuests
   incident = updateNodeList(incident, 'awaitedBoots', context.awaitedBoots)
   incident = updateNodeList(incident, 'cutOffNodes', context.cutOffNodes)
   return updateOutage(incident, context, at)
 }
 
-/** Two processes that apply the same event derive the same id, so they cannot open two incidents. */
+/** Derives an incident's ID from its first event, so two processes applying that event can't open two incidents. */
 export const deriveIncidentId = (
   { cluster, key }: Pick<ClusterEvent, 'cluster' | 'key'>,
   makeId: EventContext['makeId'],
 ): string => `i-${makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`
 
+/** Creates an incident with an empty timeline. An `info` event creates a notice, which starts out resolved. */
 function createIncident(event: ClusterEvent, others: readonly Incident[], context: EventContext): Incident {
   const { kind, cluster, at, severity } = event
   const subject = getIncidentSubject(event)
@@ -165,7 +196,7 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
     isNotice: isNotice ? true : undefined,
     previous: isNotice ? undefined : previous?.id,
     version: 0,
-    // On-call notifies people whenever this count rises.
+    // On-call users are notified whenever this count goes up.
     alerts: isNotice ? 0 : 1,
     alertedAt: now,
     openedAt: at,
@@ -175,21 +206,27 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
     affected: [],
     timeline: [],
   }
-  // A person who acknowledged a cluster outage is not alerted again for a node that is still booting after it.
+  // Carry over an acknowledgement where it applies. A user who acknowledged a cluster outage shouldn't be alerted again
+  // for a node that is still booting after it.
   return inheritAcknowledgement(incident, event, others, context.now)
 }
 
-/** The problem that the event begins, unless the incident has it already. */
+/**
+ * Returns the problem that the event starts, or `undefined` if it starts none or the incident doesn't need to track it.
+ */
 function findNewProblem(incident: Incident, event: ClusterEvent): Problem | undefined {
   const problem = toProblem(event)
   const isKnown = incident.problems.some((known) => known.key === problem?.key && isActive(known))
-  // A failed node also takes its votes along. That is not a problem of its own.
+  // A failed node also takes its quorum votes with it, which we don't count as a separate problem.
   const isPartOfFailure = event.kind === 'quorum.margin' && incident.subject !== 'margin'
-  // A failed task can be listed after the success that followed it, and is then already over.
+  // Proxmox may list a failed task after the successful one that followed it. The problem is then already over.
   return isKnown || isPartOfFailure || isAlreadyOver(incident, event) ? undefined : problem
 }
 
-/** After the failure of a node or of the whole cluster, everything that ran there counts as down until it is seen running. */
+/**
+ * Adds a problem to the incident. If a node or the whole cluster has failed, also adds the guests that ran there, which
+ * count as down until we see them running.
+ */
 function addProblem(
   before: Incident,
   problem: Problem,
@@ -204,14 +241,18 @@ function addProblem(
   }
 
   if (!beginsOutage(event)) return incident
-  // Guests that this incident has seen running during the outage have not been down since its beginning.
+  // If the outage was already under way, this incident may have seen guests running during it. Count their downtime
+  // from this event instead of from the start of the outage.
   const downSince = before.problems.some(isActive) ? event.at : since
   return addGuests(incident, guests, (guest, { running }) => (running ? guest : markDown(guest, downSince)))
 }
 
-/** If pve1 fails at 10:00 and quorum is lost at 10:02, pve1's guests have been down since 10:00 in both incidents. */
-function continueDowntimes(incident: Incident, all: readonly Incident[]): Incident {
-  const others = all.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
+/**
+ * Copies the start of each guest's downtime from other unresolved incidents in which the guest is still down. For
+ * example, if pve1 fails at 10:00 and quorum is lost at 10:02, both incidents show pve1's guests as down since 10:00.
+ */
+function continueDowntimes(incident: Incident, allIncidents: readonly Incident[]): Incident {
+  const others = allIncidents.filter(({ id, state }) => id !== incident.id && state !== 'resolved')
   const downElsewhere = new Map(others.flatMap(guestsStillDown).map((down) => [down.guest, down]))
   const affected = incident.affected.map((entry) => {
     const other = downElsewhere.get(entry.guest)
@@ -220,13 +261,13 @@ function continueDowntimes(incident: Incident, all: readonly Incident[]): Incide
     const continued = { ...entry, downSince: other.downSince }
     if (other.cutOff !== 'ended' || other.cutOffSince === undefined) return continued
 
-    // It has run on a node that was cut off, so a downtime from before that is a separate one.
+    // The guest kept running for a while on a node that was cut off, so count any downtime before that separately.
     return { ...continued, downSeconds: markRunning(entry, Date.parse(other.cutOffSince), incident).downSeconds }
   })
   return { ...incident, affected }
 }
 
-/** Ends the problems that the event shows to be over, in all incidents; returns the ids of those that had one. */
+/** Marks the problems that the event ends as over, in all incidents. Returns the IDs of the incidents that changed. */
 function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): string[] {
   const isEnded = matchEndedProblems(event)
   const isOver = (problem: Problem) => isActive(problem) && isEnded(problem)
@@ -238,7 +279,10 @@ function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): str
   return changed.map(({ id }) => id)
 }
 
-/** Resolves an incident if its problems are over and its guests run again. Refreshes call it too, as no event may follow. */
+/**
+ * Resolves the incident if its problems are over and its guests are running again, and otherwise returns it unchanged.
+ * The periodic refresh also calls this, because there may be no further event to trigger it.
+ */
 export function resolveIfOver(
   incident: Incident,
   reading: Partial<ClusterReading> & { now: number },
@@ -246,7 +290,8 @@ export function resolveIfOver(
 ): Incident {
   if (incident.state === 'resolved' || incident.problems.some(isActive)) return incident
   if (guestsStillDown(incident).length > 0 || mayFailBack(incident, at)) return incident
-  // Only the failure of a node or of the cluster "follows guests", and needs a reading to confirm its end.
+  // For the failure of a node or of the whole cluster (`followsGuests`), a reading of the cluster must also confirm the
+  // recovery.
   if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
 
   const resolvedAt = new Date(reading.now).toISOString()
@@ -254,24 +299,27 @@ export function resolveIfOver(
   return { ...next, state: 'resolved', resolved: { at: resolvedAt } }
 }
 
-/** A guest that was recovered earlier may have failed again, so all of them must be seen running at the same moment. */
+/**
+ * Returns whether the reading confirms the recovery. All affected guests must be running in this one reading, because a
+ * guest that recovered earlier may have failed again since.
+ */
 function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
-  // While Ceph serves no data, guests are listed as running although their disks hang.
+  // During a Ceph outage, guests are listed as running even though their disks hang.
   if (incident.cephOutage || isQuorate === false) return false
 
   const isNodeBooting = nodes.some(({ name, answers }) => answers && incident.awaitedBoots?.includes(name))
-  const isOwnNodeSilent = nodes.some(({ name, answers }) => name === incident.node && !answers)
-  if (isNodeBooting || isOwnNodeSilent) return false
+  const isFailedNodeUnreachable = nodes.some(({ name, answers }) => name === incident.node && !answers)
+  if (isNodeBooting || isFailedNodeUnreachable) return false
 
-  // A guest that is `off` was stopped on request or deleted. Waiting for it would keep the incident open for ever.
+  // Don't wait for guests that are `off` (stopped on purpose or deleted), or the incident would stay open forever.
   const running = new Set(guests.filter((observed) => observed.running).map(({ guest }) => guest))
   return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))
 }
 
-/** HA moves guests back to their preferred node within this time after it returned, or not at all. */
+/** If HA moves guests back to their preferred node at all, it does so within this time after the node returns. */
 const failbackWindowMs = 120_000
 
-/** The incident stays open for those moves, so that it is not called over while its guests are about to migrate. */
+/** Returns whether HA may still move guests back to the failed node, in which case the incident must stay open. */
 function mayFailBack({ node, problems, affected, lastAt }: Incident, at: string): boolean {
   const isNodeFailure = problems.some(({ key }) => key === `node ${node}`)
   const haGuestsOfNode = affected.filter(({ haState, from }) => haState && from === node)

@@ -1,13 +1,13 @@
 /**
- * Turns one cluster's events into incidents, keeps these up to date, and posts their cards in the chat.
+ * Turns one cluster's events into incidents, keeps the incidents up to date, and posts their cards to the chat.
  *
- * `processEvents` reads the watcher's next events, sets aside those that a running job expects, applies the others to the
- * incidents, commits these together with the new position in the event log, and posts their cards. `refresh` makes the
- * changes that need no event. Every worker process does both, without a lock: a commit fails if another process has
- * changed the same data first, and the loser reads again.
+ * `processEvents` reads new events from the watcher's log and sets aside those that a running job expects. It applies
+ * the rest to the incidents, commits the incidents together with the new log position, and posts their cards. `refresh`
+ * makes the changes that aren't triggered by an event. Every worker process runs both without a lock: a commit fails if
+ * another process has changed the same data first, and we then read the data again.
  *
- * After a crash before the commit, the same events are applied again, and expected ones are shown again. After a crash
- * between commit and posting, `refresh` finds the incident among those not shown yet and posts it.
+ * If we crash before the commit, the same events are applied again and the expected ones are shown again. If we crash
+ * between the commit and the posting, `refresh` finds that the incident hasn't been shown yet and posts it.
  */
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
@@ -34,33 +34,40 @@ import { separateExpected } from './separate-expected.ts'
 interface Options extends ObserverOptions {
   cluster: string
   store: IncidentStore
-  /** Slows `refresh` while nothing is open. Set only where no other process can open an incident, as in a student's lab. */
+  /**
+   * The pause between refreshes while nothing is open. Only set it if no other process can open an incident, as in a
+   * student's lab.
+   */
   restMs?: number | undefined
   severities: Severities
   outbox: Outbox
+  /** The channels in which this cluster's incidents are posted. */
   posts: readonly IncidentChannel[]
-  /** What running jobs are about to cause, such as the loss of a node that they reboot. Those events open no incident. */
+  /** Returns the events that running jobs expect, such as the loss of a node they reboot. These open no incident. */
   expectations(): Promise<readonly Expectation[]>
-  /** Shows an expected event in the thread of its job. */
+  /** Shows an expected event in the chat thread of the job that caused it. */
   showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
-  /** Maintenance windows, in which an incident alerts nobody. */
+  /** Returns the maintenance windows. An incident that a window covers doesn't alert anyone. */
   windows(): Promise<readonly OncallMaintenanceWindow[]>
-  /** Ends the windows of guests in these events whose VMID now belongs to another guest. */
+  /** Ends the maintenance window of any guest in these events whose VMID has been reused for a different guest. */
   endMutesOfReplacedGuests?(events: readonly ClusterEvent[]): Promise<void>
-  /** Adds to the event of a lost storage what depends on that storage. */
+  /** Returns the events, with details added to each `storage.lost` event about what depends on that storage. */
   addStorageDependents?(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]>
-  /** Looks for the cause of guests that died or froze. */
+  /** Tries to find out why a guest died or froze. */
   diagnose?: Diagnose
-  /** `refresh` reads Wake-on-LAN addresses while the nodes are up. A "manual" node is one that only a person can power on. */
+  /**
+   * Support for powering nodes back on. `refresh` reads their Wake-on-LAN addresses while they are still up, and
+   * `listManualNodes` returns the nodes that have to be powered on by hand.
+   */
   power?: { refresh(signal: AbortSignal): Promise<void>; listManualNodes(nodes: readonly string[]): Promise<string[]> }
   audit: WriteAudit
-  /** Makes a short id from a value, always the same for the same value. */
+  /** Derives a short ID from a value. The same value always gives the same ID. */
   makeId(value: unknown): string
   log: Pick<Log, 'error'>
 }
 
 const maxEventsPerBatch = 500
-/** Keeps a forged event, which nobody can read, from causing a busy loop. */
+/** The pause between batches of events. It keeps a forged event, which `read` skips, from causing a busy loop. */
 const pauseBetweenEventsMs = 100
 const retryAfterConflictMs = 20
 const startBlockersIntervalMs = 30_000
@@ -71,11 +78,13 @@ export class IncidentUpdater {
   readonly #options: Options
   readonly #stop = new AbortController()
   readonly #observer: ClusterObserver
-  /** Logs and skips a stored incident that makes the code throw, which would otherwise block every new alert. */
+  /** Logs and skips a stored incident that makes our code throw, which would otherwise block all new alerts. */
   readonly #damageFilter: DamageFilter
-  /** Set by `refresh`, so that the diagnosis loop need not read the incidents itself. */
+  /**
+   * Whether an incident needs a diagnosis. Set by `refresh`, so the diagnosis loop needn't read incidents to find out.
+   */
   #hasUndiagnosedFaults = false
-  /** On the clock of `performance.now()`. While nothing is open, it lies `restMs` ahead. */
+  /** When the next refresh is due, as a `performance.now()` time. It is `restMs` ahead while nothing is open. */
   #nextRefreshAt = 0
   #loops: RunningLoop[] = []
 
@@ -85,6 +94,7 @@ export class IncidentUpdater {
     this.#damageFilter = new DamageFilter(options.log)
   }
 
+  /** Starts the background loops, which run until `stop` is called. */
   start(loops: Loops): this {
     const { store, events, cluster } = this.#options
     const { signal } = this.#stop
@@ -99,7 +109,7 @@ export class IncidentUpdater {
     const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(steadyNow(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
 
-    // A round that throws does not end its loop. Events whose batch was not committed are read again in the next round.
+    // A loop keeps running when a round throws. If a batch of events wasn't committed, the next round reads it again.
     this.#loops = [
       loops.start({ name: 'start-blockers', cluster, intervalMs: startBlockersIntervalMs }, readStartBlockers),
       loops.start({ name: 'wake-addresses', cluster, intervalMs: wakeAddressesIntervalMs }, readWakeAddresses),
@@ -124,19 +134,23 @@ export class IncidentUpdater {
     }
   }
 
-  /** Applies events from drills and from the start after a shutdown, after all of the watcher's. It is idempotent. */
+  /**
+   * Applies events that don't come from the watcher, such as those from a drill or from starting the cluster after a
+   * shutdown. The watcher's pending events are applied first. Reporting the same events again has no effect.
+   */
   async report(events: readonly ClusterEvent[]): Promise<void> {
     await this.processEvents()
     while ((await this.#applyAndCommit(events)) === 'conflict') await pause(retryAfterConflictMs, this.#stop.signal)
   }
 
+  /** Applies and commits the next batch of events. Returns `caught-up` if there is nothing left to do. */
   async #processBatch(): Promise<'stored' | 'conflict' | 'skipped' | 'caught-up'> {
     const { store, cluster, events, showExpected, addStorageDependents } = this.#options
     const position = await store.readPosition(cluster)
     if (position.isForged) return this.#skipForgedPosition(position)
 
-    // A `pending` problem is one that a job expected, such as the loss of a node that it reboots. If it lasts too long,
-    // it turns unexpected without any new event.
+    // Even without new events, we have to check the `pending` problems. These are problems that a job expected, such as
+    // the loss of a node that it reboots, and they become unexpected if they last too long.
     const logged = await events.read(position.cursor, maxEventsPerBatch)
     if (logged.length === 0 && position.pending.length === 0) return 'caught-up'
 
@@ -144,9 +158,10 @@ export class IncidentUpdater {
     const { expected, unexpected, pending } = await this.#separateExpected(newEvents, position)
     if (logged.length === 0 && unexpected.length === 0) return 'caught-up'
 
-    // These are shown before the commit, so that a crash repeats them instead of losing them.
+    // Show the expected events before committing, so that a crash repeats them instead of losing them.
     for (const { of: expectation, event } of expected) {
-      // A job on the whole cluster reports its progress on its own card, which dozens of events would bury.
+      // Skip jobs that shut down or start the whole cluster. They report progress on their own card, which dozens of
+      // events would bury.
       if (!findWholeClusterChange(expectation)) await showExpected(expectation, event)
     }
 
@@ -154,7 +169,10 @@ export class IncidentUpdater {
     return this.#applyAndCommit((await addStorageDependents?.(unexpected)) ?? unexpected, consumed)
   }
 
-  /** The position has an invalid signature. Its author must not choose what is replayed, so go on after the newest event. */
+  /**
+   * Audits a stored log position that has an invalid signature, and skips ahead to the newest event. Whoever forged the
+   * position must not be able to choose which events are replayed.
+   */
   async #skipForgedPosition(position: ReadPosition): Promise<'skipped'> {
     const { store, events, cluster, audit } = this.#options
     await audit({ kind: 'forged', cluster, result: 'forged-incident-cursor' })
@@ -163,22 +181,25 @@ export class IncidentUpdater {
     return 'skipped'
   }
 
+  /** Splits the events into those that running jobs expect and those that should be applied to incidents. */
   async #separateExpected(events: readonly ClusterEvent[], { pending }: ReadPosition) {
     const { now, expectations } = this.#options
-    // A power cut says nothing about whether the cluster behaves as its jobs expect.
+    // Leave out power cuts, which say nothing about whether the cluster is behaving as its jobs expect.
     const incidents = (await this.#readRecent()).filter((incident) => !isPowerCut(incident))
     const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
     const namedEvents = await this.#observer.addGuestNames(events)
     return separateExpected(namedEvents, await expectations(), { pending, problems, now: now() })
   }
 
+  /** Applies the events to the incidents and commits them, along with the new log position in `consumed`, if any. */
   async #applyAndCommit(events: readonly ClusterEvent[], consumed?: CommittedEvents): Promise<'stored' | 'conflict'> {
     const { store, severities, makeId, incidentNow, power } = this.#options
-    // This comes before the windows are read, or the mute of a deleted VM 100 would silence the new VM 100.
+    // Do this before reading the maintenance windows, or the window of a deleted VM 100 would silence a new VM 100.
     await this.#options.endMutesOfReplacedGuests?.(events)
     const reading = await this.#observer.readFor(events, await this.#readRecent())
 
-    // Asking Proxmox can take seconds. If somebody acknowledged meanwhile, the incidents from above would cause a conflict.
+    // Read the incidents again, because querying Proxmox can take seconds. If a user acknowledged one in the meantime,
+    // committing our earlier copy would cause a conflict.
     const recent = await this.#readRecent()
     const windows = await this.#options.windows()
     const manualPowerNodes = await power?.listManualNodes(await this.#observer.listNodeNames(events, reading))
@@ -186,8 +207,9 @@ export class IncidentUpdater {
     const apply = (incidents: readonly Incident[]) => applyEvents(incidents, events, context)
     const changed = this.#damageFilter.applyToIntact(recent, apply)
 
-    // If Redis has lost the position, old events are replayed, and their long-resolved incidents seem new. Creating
-    // those again would conflict for ever, so the events are applied once more, with the stored incidents included.
+    // Check whether any of the "new" incidents is already stored. This happens if Redis has lost the log position, so
+    // that old events are replayed and their long-resolved incidents look new. Creating those again would conflict
+    // forever, so apply the events a second time with the stored incidents included.
     const newIds = changed.filter(({ version }) => version === 1).map(({ id }) => id)
     const replayed = await store.getAll(newIds)
     if (replayed.length === 0) return this.#commit(recent, changed, consumed)
@@ -196,14 +218,18 @@ export class IncidentUpdater {
     return this.#commit(all, this.#damageFilter.applyToIntact(all, apply), consumed)
   }
 
-  /** Changes that need no event: expired acknowledgements, guests that run again, outdated data. Posts what was not shown. */
+  /**
+   * Applies the changes that aren't triggered by an event, such as an expired acknowledgement, a guest that is running
+   * again, or data that has become stale. Also posts any incidents whose latest change hasn't been shown.
+   */
   async refresh(): Promise<void> {
     const { store, cluster, windows, incidentNow, restMs = 0 } = this.#options
 
-    // Set before reading: set afterwards, it would undo the reset by a commit that has just opened an incident.
+    // Schedule the next refresh before reading. If we did it afterwards, we could overwrite the earlier time set by a
+    // concurrent commit that has just opened an incident.
     this.#nextRefreshAt = performance.now() + restMs
 
-    // An expected problem that lasts too long becomes an incident without another event.
+    // Check the problems that jobs expected. If one lasts too long, it becomes an incident without any new event.
     const { pending } = await store.readPosition(cluster)
     if (pending.length > 0) await this.processEvents()
 
@@ -212,14 +238,15 @@ export class IncidentUpdater {
     if (open.length > 0 || pending.length > 0) this.#nextRefreshAt = performance.now()
     this.#hasUndiagnosedFaults = open.some((incident) => listUndiagnosed(incident, incidentNow()).length > 0)
 
-    // One incident that fails must not stop the others, so the first error is thrown at the end.
+    // Collect errors and throw the first one at the end, so that one failing incident doesn't block the others.
     const errors: unknown[] = []
     const collectError = (error: unknown): void => void errors.push(error)
     if (open.length > 0) {
-      // Incidents affect each other: while Ceph or HA is down, no card may promise that its guests will restart.
+      // Look for obstacles across all open incidents. While Ceph or HA is down, no incident's card may promise that its
+      // guests will restart.
       const obstacles = { cephOutage: findCephOutageEvent(open), ...findHaObstacles(open) }
       const observation = { ...(await this.#observer.observe(open)), ...obstacles, windows: await windows() }
-      // A conflict needs no retry here, because the next refresh computes the same change again.
+      // There is no need to retry on a conflict, because the next refresh computes the same change again.
       const refreshOne = async (incident: Incident): Promise<void> => {
         const after = refreshIncident(incident, observation)
         if (after !== incident) await this.#commit([incident], [after])
@@ -233,7 +260,9 @@ export class IncidentUpdater {
     if (errors.length > 0) throw errors[0]
   }
 
-  /** Has a loop of its own, so that a node whose log is slow delays no other incident. */
+  /**
+   * Looks for the causes of guest faults. Runs in its own loop, so that a slow node log can't delay other incidents.
+   */
   async diagnoseFaults(): Promise<void> {
     const { diagnose, incidentNow } = this.#options
     if (!diagnose || !this.#hasUndiagnosedFaults) return
@@ -246,22 +275,22 @@ export class IncidentUpdater {
     })
   }
 
-  /** The incidents that may still change: open ones, and those that were resolved lately. */
+  /** Returns the incidents that may still change, which are the unresolved and the recently resolved ones. */
   async #readRecent(): Promise<Incident[]> {
     const { store, cluster, incidentNow } = this.#options
     return this.#damageFilter.keepReadable(await store.recent(cluster, incidentNow()))
   }
 
-  /** Stores all changes or none, and posts the cards of the changed incidents. */
+  /** Stores the changed incidents atomically and posts their cards. Returns `conflict` if another process was first. */
   async #commit(before: Incident[], after: Incident[], consumed?: CommittedEvents): Promise<'stored' | 'conflict'> {
     const { store, cluster, log } = this.#options
     const changes = after.map((changed) => ({ before: before.find(({ id }) => id === changed.id), after: changed }))
     const isStored = await store.commit(cluster, changes, consumed)
-    // An incident may be open now, whichever process has stored it.
+    // Make the next refresh due immediately. An incident may be open now, whether we stored it or another process did.
     this.#nextRefreshAt = performance.now()
     if (!isStored) return 'conflict'
 
-    // A card that fails must not hold up the others. `refresh` retries it.
+    // Only log a failure to post, so that it doesn't hold up the other cards. `refresh` retries it later.
     const logError = (err: unknown) => log.error({ cluster, err }, 'incidents could not be updated')
     for (const incident of after) await postIncident(incident, this.#options).catch(logError)
     return 'stored'

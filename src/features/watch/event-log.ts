@@ -1,13 +1,14 @@
 /**
- * Stores one cluster's events in a Redis stream, together with the watcher's state from which they were derived, and
- * the lease that decides which process may watch. The watcher writes; incidents, drills and commands read.
+ * Stores one cluster's events in a Redis stream, along with the watcher state that they were derived from and a lease
+ * that decides which process may watch the cluster. The watcher writes to the log, and incidents, drills and commands
+ * read from it. Each reader keeps its own cursor, which is the number of the last event that it has handled.
  *
- * One Lua script writes state and events, after checking the lease and the state's revision. So a crash stores both or
- * neither. If a process freezes, loses its lease and wakes up, its `append` is rejected and cannot duplicate the events
- * of its successor. Each reader keeps its own cursor, the number of the last event that it has handled.
+ * A single Lua script checks the lease and the state's revision, and then writes both the state and the events, so a
+ * crash stores either both or neither. If a process freezes, loses its lease and then resumes, its `append` is rejected
+ * and can't duplicate the events of the process that took over.
  *
- * Every entry is sealed (signed with Quorum's key) together with its position, so write access to Redis is not enough
- * to add or reorder events.
+ * Every entry is "sealed", meaning signed with Quorum's key. The signature also covers the entry's position, so write
+ * access to Redis isn't enough to add or reorder events.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
@@ -16,50 +17,55 @@ import type { RecordState, TrackRecord } from '../../engine/store/record-monitor
 import type { Redis } from '../../engine/store/redis.ts'
 import type { ClusterView } from './freshness.ts'
 
-/** The right to watch one cluster. It expires unless it is renewed; the next holder gets another token. */
+/** The exclusive right to watch one cluster. It expires unless it is renewed, and each new lease has a new token. */
 export interface Lease {
   token: string
 }
 
-/** The watcher's state as it was stored last. `append` accepts only changes to the newest revision. */
+/** The watcher's state as last stored. `append` only succeeds if it is given the latest revision. */
 export interface StoredState<S> {
-  /** Missing if none was stored yet or if the stored one is forged. */
+  /** Undefined if no state has been stored yet, or if the stored state is forged. */
   state?: S
   revision: number
-  /** Cursor of the newest event. */
+  /** The cursor of the newest event, or 0 if there are no events yet. */
   lastCursor: number
-  /** The stored state does not carry our seal: somebody else wrote to Redis. */
+  /** Set if the stored state has an invalid signature, which means that someone other than Quorum wrote to Redis. */
   isForged?: true
 }
 
-/** The watcher's heartbeat: its newest poll, stored even if nothing changed. */
+/** The watcher's latest poll. It is stored even if nothing changed, so it also serves as a heartbeat. */
 export interface Poll {
-  /** Milliseconds, wall clock. */
+  /** The wall-clock time of the poll, in milliseconds. */
   at: number
-  /** Milliseconds that the cluster has been watched in total. */
+  /** The total time for which the cluster has been watched, in milliseconds. */
   watchedMs: number
   view: ClusterView
-  /** The lost storages that Proxmox may still list as available, as `storage/node`. */
+  /** Storages that are lost although Proxmox may still list them as available, each as `storage/node`. */
   lostStorages?: readonly string[]
   templateVmids?: readonly number[]
 }
 
 export interface LoggedEvent {
-  /** Position in the log: 1, 2, 3… without gaps. */
+  /** The event's position in the log. Cursors start at 1 and have no gaps. */
   cursor: number
   event: ClusterEvent
 }
 
-/** Older events are deleted, so a reader that falls further behind misses them. */
+/** Roughly how many events the stream keeps. A reader that falls further behind misses the oldest ones. */
 const maxEvents = 20_000
-/** A shared snapshot, and the request for it, expire after this time. */
+/** How long a shared snapshot, and a reader's request to share snapshots, stay in Redis. */
 const sharedSnapshotTtlMs = 20_000
-/** A notification can be lost with the connection, so waiting readers also check this often. */
+/**
+ * The longest that `wait` blocks. Readers must check again this often, because a disconnect can lose a notification.
+ */
 const checkIntervalMs = 2000
 
 /**
- * KEYS lease counter; ARGV holder ttlMs. Returns the token, `COUNT:HOLDER`, or nil while another process holds the lease.
- * The count lets a holder notice that its lease had expired. `capLeaseLua` shortens a lease that a clock step prolonged.
+ * Acquires or renews the lease. Returns its token, `COUNT:HOLDER`, or nil if another process holds it. The count goes
+ * up with each new lease, so a holder can tell when its lease expired in between. `capLeaseLua` shortens a lease that
+ * was extended by a jump of the clock.
+ *
+ * KEYS: lease, lease counter. ARGV: holder, ttlMs.
  */
 const acquireScript = `
 ${capLeaseLua}
@@ -73,12 +79,16 @@ lease = redis.call('INCR', KEYS[2]) .. ':' .. ARGV[1]
 redis.call('SET', KEYS[1], lease, 'PX', ARGV[2])
 return lease`
 
-/** KEYS lease; ARGV token. A holder whose lease has expired must not delete its successor's. */
+/** Deletes the lease only if the token matches, so that an expired holder can't delete the next holder's lease. */
 const releaseScript = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`
 
-/** The revision makes a retry safe: if the reply to an append was lost, the same events are not added again. */
+/**
+ * Atomically appends the events, stores the new state and notifies readers of new events. Returns 0 without writing if
+ * the lease token or the revision doesn't match. The revision check makes retries safe: if the reply to an append gets
+ * lost, the same events aren't added twice.
+ */
 const appendScript = `
 local leaseKey, stateKey, streamKey, channel = unpack(KEYS)
 local token, revision, state, cursor, maxEvents = unpack(ARGV, 1, 5) -- The events follow.
@@ -92,7 +102,7 @@ redis.call('HSET', stateKey, 'revision', revision + 1, 'memory', state, 'last', 
 if #ARGV > 5 then redis.call('PUBLISH', channel, cursor) end
 return 1`
 
-/** KEYS lease poll; ARGV token poll. */
+/** Stores the latest poll, or returns 0 if the caller has lost the lease. KEYS: lease, poll. ARGV: token, poll. */
 const pollScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[2], ARGV[2])
@@ -100,7 +110,10 @@ return 1`
 
 type Options = Keyspace & { cluster: string }
 
-/** These names, like the purposes of the seals (`watch-…`), are in the stored data of earlier releases and must stay. */
+/**
+ * Builds the Redis keys and channel names for a cluster. Don't rename them or the `watch-…` labels that we sign with,
+ * because the data stored by earlier releases uses them.
+ */
 function buildKeys({ prefix, cluster }: Options) {
   const base = `${prefix}:watch:${cluster}`
   return {
@@ -114,21 +127,21 @@ function buildKeys({ prefix, cluster }: Options) {
     snapshotWanted: `${base}:wanted`,
     eventChannel: `${base}:events`,
     wakeChannel: `${base}:wake`,
-    /** What an entry is sealed with, so that a copy is invalid at another position or in another cluster. */
+    /** Builds the position that is signed with an entry, so that a copy is invalid elsewhere or in another cluster. */
     position: (...numbers: number[]) => `${base}#${numbers.join('.')}`,
   }
 }
 
-/** `S` is the type of the watcher's state. Processes that only read events can leave it out. */
+/** The event log of one cluster. `S` is the watcher's state type, which code that only reads events can omit. */
 export class EventLog<S extends object = object> {
   readonly #options: Options
   readonly #keys: ReturnType<typeof buildKeys>
-  /** Tells the record monitor which revision exists, so that it raises an alarm if Redis loses that revision. */
+  /** Tells the record monitor which revision exists, so that it can raise an alarm if Redis loses that data. */
   readonly #trackRecord: TrackRecord
   readonly #eventListeners = new Set<() => void>()
   readonly #wakeListeners = new Set<() => void>()
 
-  /** `subscriber` is a separate connection, because Redis accepts no other commands on one that subscribes. */
+  /** `subscriber` must be a separate connection, because Redis accepts no other commands on a subscribed connection. */
   constructor({ subscriber, ...options }: Options & { subscriber: Redis }) {
     this.#options = options
     this.#keys = buildKeys(options)
@@ -139,14 +152,14 @@ export class EventLog<S extends object = object> {
       if (channel === eventChannel) for (const listener of this.#eventListeners) listener()
       if (channel === wakeChannel) for (const listener of this.#wakeListeners) listener()
     }
-    // A failed subscription only costs time: readers and the watcher also run on timers.
+    // Ignore a failed subscription. It only causes delays, because readers and the watcher also run on timers.
     subscriber.subscribe(eventChannel, wakeChannel).catch(() => {})
     subscriber.on('message', notify)
-    // After a reconnect, readers must look for events whose notification they have missed.
+    // Wake the readers after a reconnect, since they may have missed notifications while we were disconnected.
     subscriber.on('ready', () => notify(eventChannel))
   }
 
-  /** Acquires or renews the lease. There is none to return while another process holds it. */
+  /** Acquires or renews the lease. Returns `undefined` if another process holds it. */
   async acquireLease(holder: string, ttlMs: number): Promise<Lease | undefined> {
     const { lease, leaseCounter } = this.#keys
     const token = await this.#options.redis.eval(acquireScript, 2, lease, leaseCounter, holder, ttlMs)
@@ -163,7 +176,10 @@ export class EventLog<S extends object = object> {
     return stored
   }
 
-  /** Returns the next `stored`. On a `conflict` nothing is stored: the lease is lost, or `stored` is stale. */
+  /**
+   * Stores the new state and appends its events atomically. Returns the value to pass as `stored` in the next call.
+   * Returns `conflict` and stores nothing if we have lost the lease or `stored` is out of date.
+   */
   async append(
     lease: Lease,
     stored: StoredState<S>,
@@ -186,7 +202,7 @@ export class EventLog<S extends object = object> {
     return next
   }
 
-  /** The events after a cursor (0: all that are stored), oldest first. Forged ones are skipped. */
+  /** Returns up to `limit` events after a cursor (0 to read from the start), oldest first. Skips forged events. */
   async read(after: number, limit = 100): Promise<LoggedEvent[]> {
     const { redis, recordCrypto } = this.#options
     let afterId = `${after}-0`
@@ -199,12 +215,12 @@ export class EventLog<S extends object = object> {
       })
       if (events.length > 0 || rows.length < limit) return events
 
-      // The whole page was forged, and an empty result would keep the reader from the genuine events after it.
+      // The whole page was forged, so read on. An empty result would keep the reader from the genuine events after it.
       afterId = rows.at(-1)![0]
     }
   }
 
-  /** Waits up to two seconds for an event after the cursor, or until the signal aborts. */
+  /** Waits for an event after the given cursor. Returns `none` after two seconds, or when the signal aborts. */
   async wait(after: number, signal: AbortSignal): Promise<'event' | 'none'> {
     let wakeUp = (_result: 'event' | 'none'): void => {}
     const woken = new Promise<'event' | 'none'>((resolve) => {
@@ -217,7 +233,7 @@ export class EventLog<S extends object = object> {
     signal.addEventListener('abort', giveUp)
 
     try {
-      // The listener is added before this read, or an event that is appended in between would wake nobody.
+      // Check for existing events only after adding the listener, or we could miss an event appended in between.
       const lastCursor = await this.#options.redis.hget(this.#keys.state, 'last')
       if (signal.aborted) return 'none'
       return Number(lastCursor ?? 0) > after ? 'event' : await woken
@@ -228,7 +244,7 @@ export class EventLog<S extends object = object> {
     }
   }
 
-  /** On a `conflict` the lease is lost, and the successor's newer poll is not overwritten. */
+  /** Stores the latest poll. Returns `conflict` if we have lost the lease, leaving the new holder's poll in place. */
   async recordPoll(lease: Lease, poll: Poll): Promise<'stored' | 'conflict'> {
     const { redis, recordCrypto } = this.#options
     const sealed = recordCrypto.wrap('watch-beat', this.#keys.base, poll)
@@ -240,7 +256,10 @@ export class EventLog<S extends object = object> {
     return readLastPoll(this.#options)
   }
 
-  /** Milliseconds, wall clock. If this time grows old, open incidents turn stale and the heartbeat of on-call stops. */
+  /**
+   * Returns the wall-clock time of the last poll in milliseconds, or `undefined` if there is none. If this gets too
+   * old, open incidents are marked as stale and the on-call heartbeat stops.
+   */
   async lastPolledAt(): Promise<number | undefined> {
     return (await this.lastPoll())?.at
   }
@@ -249,20 +268,21 @@ export class EventLog<S extends object = object> {
     return (await this.lastPoll())?.view
   }
 
-  /** Makes the watcher poll early, as after a webhook from Proxmox, in whichever process it runs. */
+  /** Asks the watcher to poll early, whichever process it runs in. Used after a webhook from Proxmox, for example. */
   async wake(): Promise<void> {
     await this.#options.redis.publish(this.#keys.wakeChannel, '')
   }
 
-  /** Returns the function that unsubscribes. */
+  /** Calls `callback` whenever any process calls `wake`. Returns a function that unsubscribes. */
   onWake(callback: () => void): () => void {
     this.#wakeListeners.add(callback)
     return () => this.#wakeListeners.delete(callback)
   }
 
   /**
-   * The watcher's newest snapshot, so that a drill need not send the same requests. Snapshots are large, so the watcher
-   * shares them only while somebody calls this, and the first calls find none.
+   * Returns the watcher's latest snapshot, so that a drill doesn't have to send the same requests to Proxmox. Snapshots
+   * are large, so the watcher only shares them while someone keeps calling this method. The first calls therefore
+   * return `undefined`.
    */
   async sharedSnapshot<T>(): Promise<T | undefined> {
     const { redis, recordCrypto } = this.#options
@@ -271,6 +291,7 @@ export class EventLog<S extends object = object> {
     return recordCrypto.unwrap<T>('watch-look', base, sealed)
   }
 
+  /** Stores the snapshot in Redis if any process has called `sharedSnapshot` recently. */
   async shareSnapshotIfWanted(snapshot: object): Promise<void> {
     const { redis, recordCrypto } = this.#options
     if (!(await redis.exists(this.#keys.snapshotWanted))) return
@@ -279,7 +300,7 @@ export class EventLog<S extends object = object> {
     await redis.set(this.#keys.snapshot, sealed, 'PX', sharedSnapshotTtlMs)
   }
 
-  /** Lets the record monitor notice lost data: there is no revision if the state or the newest event is missing. */
+  /** Returns the revision for the record monitor, or `undefined` if Redis is missing the state or the newest event. */
   async #readRevision(): Promise<RecordState | undefined> {
     const [revision, last] = await this.#options.redis.hmget(this.#keys.state, 'revision', 'last')
     if (!revision) return undefined
@@ -289,19 +310,20 @@ export class EventLog<S extends object = object> {
   }
 }
 
-/** This and `readStoredState` also serve readers that need no events, and so no subscription. */
+/** Returns the watcher's latest poll. This and `readStoredState` can be used without subscribing to events. */
 export async function readLastPoll(options: Options): Promise<Poll | undefined> {
   const keys = buildKeys(options)
   return options.recordCrypto.unwrap('watch-beat', keys.base, await options.redis.get(keys.lastPoll))
 }
 
+/** Reads the watcher's stored state and verifies its signature. */
 export async function readStoredState<S extends object>(options: Options): Promise<StoredState<S>> {
   const keys = buildKeys(options)
   const [revision, sealed, last] = await options.redis.hmget(keys.state, 'revision', 'memory', 'last')
   const stored = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
   if (!sealed) return stored
 
-  // A forged state keeps its revision and cursor, without which no `append` could replace it.
+  // Return the revision and cursor even if the state is forged, because `append` needs them to replace it.
   const position = keys.position(stored.revision, stored.lastCursor)
   const state = options.recordCrypto.unwrap<S>('watch-memory', position, sealed)
   return state ? { ...stored, state } : { ...stored, isForged: true }

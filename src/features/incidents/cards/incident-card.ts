@@ -1,11 +1,14 @@
 /**
- * Renders an incident's card, for its channels, the direct messages of on-call and `incident show`. It has three forms:
+ * Renders an incident's chat card, which is shown in channels, in direct messages to on-call users and by
+ * `incident show`. The card has three forms:
  *
- * - Open or acknowledged: what is broken, what happens next by itself and what to do (together, the "outlook"), with buttons.
- * - Resolved: the outcome and the downtimes.
- * - A notice, which collects events that need no action: only a title.
+ * - An open or acknowledged incident shows buttons and its "outlook": what is broken, what will happen automatically,
+ *   and what the user should do.
+ * - A resolved incident shows the outcome and the downtimes.
+ * - A notice, which collects events that need no action, shows only a title.
  *
- * Rendering depends only on the stored incident and the reader's language and time zone, so any process can repeat it.
+ * The result depends only on the stored incident and the reader's language and time zone, so any process can render the
+ * same card.
  */
 import { asDetail } from '../../../core/cards/marks.ts'
 import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
@@ -44,16 +47,19 @@ import {
 import { describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 import { incidentTitle, titleWithAck } from './incident-title.ts'
 
-/** Further commands get no button, and only stand in the text. */
-const maxCommands = 5
-const maxDowntimes = 12
-const maxNotified = 6
+/** The most suggested commands that get a button. Any others only appear in the card's text. */
+const maxCommandButtons = 5
+const maxListedDowntimes = 12
+const maxListedNotifications = 6
 
-/** A sentence that does not apply is left out of the card, as is a field with an empty value. */
+/** A sentence of the card's text, or `undefined` to leave it out. Fields with an empty value are left out too. */
 type Sentence = string | undefined
 type CardBody = { sentences: Sentence[]; log: string[]; fields: Field[]; actions: Action[] }
 
-/** Renders the card for a chat, where the buttons follow "What to do" and the log is behind a button. */
+/**
+ * Renders the card for a chat. It hides the log behind a button, and puts the "What to do" field directly above the
+ * buttons.
+ */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
   const card = wholeIncidentCard(incident, context)
   if (card.log) {
@@ -63,11 +69,13 @@ export function incidentCard(incident: Incident, context: RenderContext): Messag
   return moveAdviceLast(card, context)
 }
 
+/** Returns the command that shows the incident in full. */
 export const toShowLine = ({ id }: Incident): string => `incident show ${id}`
 
 /**
- * Rearranges the card for people so that nothing stands between "What to do" and the buttons. Chats print details
- * after all other fields, so the details become a line of the text. Programs still read the fields as they were.
+ * Adds an `abridged` layout for human readers, in which nothing comes between "What to do" and the buttons. Chats print
+ * detail fields after all other fields, so we turn the details into a line of the text instead. API clients still get
+ * the original fields.
  */
 function moveAdviceLast(card: Message, { strings }: RenderContext): Message {
   const { next, action } = strings.ha.outlook.labels
@@ -85,7 +93,7 @@ function moveAdviceLast(card: Message, { strings }: RenderContext): Message {
 /** Renders every part of the card, including the log, for `incident show`. */
 export function wholeIncidentCard(incident: Incident, context: RenderContext): Message {
   const card: Message = { title: titleWithAck(incident, context), state: incidentCardState(incident) }
-  // Programs that read the chat's API get the event, the id and the state as data.
+  // Attach the event, the incident's ID and its state as structured data for clients of the chat's API.
   const event = mainEvent(incident)
   if (event) Object.assign(card, toMessageEvent(event))
   if (incident.isNotice) return card
@@ -99,26 +107,27 @@ export function wholeIncidentCard(incident: Incident, context: RenderContext): M
   card.fields = body.fields.filter(({ value }) => value)
   if (body.actions.length > 0) card.actions = body.actions
 
-  // In a power cut, the UPS's own text replaces this one, and its fields and buttons come first.
+  // For a power cut, the text from the UPS shutdown rule replaces ours, and its fields and buttons come first.
   return addPowerCut(card, incident, context)
 }
 
-/** The card's colour. The first rule that applies wins. */
+/** Returns the card's state, which determines its colour. The first rule that applies wins. */
 export function incidentCardState(incident: Incident): State {
   const { state, severity, isNotice, staleSince, problems, hiddenGuests } = incident
   if (isNotice) return 'info'
-  // Guests that the API token may not see could still be down, so green would claim too much.
+  // If some guests are hidden from our API token, they could still be down, so don't show the incident as green.
   if (state === 'resolved') return hiddenGuests ? 'warning' : 'ok'
   if (isOffOnPurpose(incident)) return 'info'
-  // The cluster cannot be read or the watcher has stopped, so the problems may have changed unseen.
+  // We can't read the cluster or the watcher has stopped, so the problems may have changed without us noticing.
   if (staleSince !== undefined) return 'stale'
 
-  // An acknowledgement repairs nothing, so it does not count here. With degraded data everything still runs.
+  // An acknowledgement doesn't fix anything, so it doesn't affect the colour. Degraded Ceph data isn't a failure,
+  // because everything is still running.
   const hasFailure = problems.some((problem) => isActive(problem) && problem.kind !== 'ceph.degraded')
   return severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
-/** A node that was announced as off until further notice, such as a spare, is no failure while nothing else is wrong. */
+/** Returns whether the incident is only about a node announced as off until further notice, such as a spare. */
 export function isOffOnPurpose(incident: Incident): boolean {
   const { announced, node, staleSince } = incident
   if (!announced || node === undefined || staleSince !== undefined) return false
@@ -162,6 +171,7 @@ function buildResolvedBody(incident: Incident, context: RenderContext): CardBody
   return { sentences, log: listFaultEvidence(incident), fields, actions: failback ? [failback] : [] }
 }
 
+/** Returns the text of an unresolved incident's card: what is broken, its likely cause, and any caveats. */
 function describeFailure(incident: Incident, { broken }: IncidentOutlook, context: RenderContext): Sentence[] {
   const texts = context.strings.incidents
   const { staleSince, problems, timeline } = incident
@@ -170,31 +180,35 @@ function describeFailure(incident: Incident, { broken }: IncidentOutlook, contex
   if (staleSince) sentences.push(interpolate(texts.stale, { since: formatIsoTime(staleSince, context) }))
   sentences.push(broken, causeText(findEventToExplain(incident), context))
 
-  // A failure in a period without a watcher has only a range of times. The outlook may have given that range already.
-  const namesBeginning = broken.includes(formatIsoTime(incident.openedAt, context))
-  if (!namesBeginning) sentences.push(describeUnseenBeginning(incident, context))
+  // If the failure began while no watcher was running, we only know a range of times. Add that range unless the outlook
+  // already mentions it.
+  const mentionsStartTime = broken.includes(formatIsoTime(incident.openedAt, context))
+  if (!mentionsStartTime) sentences.push(describeUnseenBeginning(incident, context))
 
-  // A job, such as a drill, caused more than it had announced, or for longer.
+  // Mention it if a job, such as a drill, caused more trouble than it had announced, or for longer.
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
   if (unpredicted) sentences.push(interpolate(texts.beyond[unpredicted.why], unpredicted))
 
-  // No event ends such a problem, for example a failed backup that names no guest.
+  // Some problems are never ended by an event, such as a failed backup that doesn't mention a guest.
   const mustBeResolvedByHand = problems.some((problem) => problem.byHand && isActive(problem))
   if (mustBeResolvedByHand) sentences.push(texts.byHand)
   return sentences
 }
 
-/** The event whose likely cause the card names. Failed backups of guests have Proxmox's own reason for each. */
+/**
+ * Returns the event whose likely cause the card explains. Skips a guest's failed backup, which has Proxmox's reason.
+ */
 function findEventToExplain(incident: Incident): IncidentEvent | undefined {
   if (isOutage(incident)) return findCurrentOutageEvent(incident)
   const event = mainEvent(incident)
   return event?.kind === 'backup.failed' && event.guest !== undefined ? undefined : event
 }
 
-/** Why the newest start of an affected guest has failed, while that guest does not run. */
+/** Returns Proxmox's error lines for the latest failed start of an affected guest that still isn't running. */
 function listStartErrorLines({ timeline, affected }: Incident): string[] {
   const waiting = new Set(affected.filter(({ state }) => state !== 'running').map(({ guest }) => guest))
   const isOpenFailure = ({ kind, cause, values, guest = '' }: IncidentEvent): boolean =>
+    // `/start$/` matches the types of start tasks, such as `qmstart` and `vzstart`.
     waiting.has(guest) && (cause === 'failed-start' || (kind === 'task.failed' && /start$/.test(String(values?.type))))
   return timeline.findLast(({ event }) => event && isOpenFailure(event))?.event?.raw?.split('\n') ?? []
 }
@@ -203,16 +217,18 @@ export const takeOverAction = runAction('incident take')
 export const handOverAction = runAction('page handover')
 export const acceptHandoverAction = runAction('page accept')
 
+/** Returns the buttons for an unresolved incident. */
 function listActions(incident: Incident, { commands }: IncidentOutlook, { strings }: RenderContext): Action[] {
   const { state } = incident
   const actions: Action[] = []
   if (state === 'open') actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
-  for (const { line, label } of commands.slice(0, maxCommands)) actions.push({ id: runAction(line), label })
+  for (const { line, label } of commands.slice(0, maxCommandButtons)) actions.push({ id: runAction(line), label })
   actions.push({ id: 'note', label: strings.actions.note })
   actions.push({ id: 'resolve', label: strings.actions.resolve })
   if (state === 'acknowledged') actions.push({ id: handOverAction, label: strings.incidents.handOver })
   if (findPendingHandover(incident)) actions.push({ id: acceptHandoverAction, label: strings.incidents.acceptHandover })
-  // Last, and not in the place of Acknowledge: a colleague's late click on that button must not take the incident over.
+  // Put "take over" last instead of where Acknowledge was. Otherwise a colleague who clicks Acknowledge a moment too
+  // late would take over the incident.
   if (state === 'acknowledged') actions.push({ id: takeOverAction, label: strings.incidents.takeOver })
   return actions
 }
@@ -222,17 +238,20 @@ function describeHiddenGuests({ hiddenGuests }: Incident, { strings, language }:
   return interpolate(strings.incidents.hiddenGuests, { reason: describeReason(hiddenGuests, language) })
 }
 
-/** Names the guests instead of saying "all run again": others may be down for a reason that this incident does not know. */
+/**
+ * Describes what became of the affected guests. We list them by name instead of saying that all guests are running
+ * again, because others may be down for reasons that this incident doesn't know about.
+ */
 function describeOutcome(incident: Incident, context: RenderContext): Sentence {
   const { outcome, leftDown } = context.strings.incidents
   const { affected } = incident
   const down = guestsStillDown(incident)
-  // A person can resolve an incident while guests are still down.
+  // A user can resolve an incident while guests are still down.
   if (down.length > 0)
     return interpolate(leftDown, { guests: joinInSentence(down.map(getGuestName), context.language) })
   if (!followsGuests(incident)) return undefined
 
-  // Only what was seen is claimed: a guest whose process runs is not said to answer.
+  // Group the guests by what we observed, so we don't claim that a guest responds just because its process runs.
   const listSighted = (...sightings: ReturnType<typeof findSighting>[]): AffectedGuest[] =>
     affected.filter((guest) => guest.state === 'running' && sightings.includes(findSighting(guest)))
   const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
@@ -253,10 +272,10 @@ function describeDowntimes(incident: Incident, { strings, language }: RenderCont
   if (longestFirst.length === 0) return undefined
 
   const parts = longestFirst.map((guest) => `${getGuestName(guest)} ${formatGuestDowntime(guest, incident)}`)
-  return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(parts, language, maxDowntimes) })
+  return interpolate(strings.incidents.downtimes, { guests: joinFirstNames(parts, language, maxListedDowntimes) })
 }
 
-/** The time is that of the first acknowledgement, so its person is named and not one who took over later. */
+/** Describes how long the first acknowledgement took and who made it, even if someone else took over later. */
 function describeFirstAck(incident: Incident, context: RenderContext): Sentence {
   const { mtta } = measureResponseTimes(incident)
   const person = incident.timeline.find(({ act }) => act?.kind === 'ack')?.act?.by
@@ -264,14 +283,18 @@ function describeFirstAck(incident: Incident, context: RenderContext): Sentence 
   return interpolate(context.strings.incidents.ackedAfter, { time: formatDuration(mtta), who: context.nameOf(person) })
 }
 
-/** Who is on it, which maintenance window covers it, and who was notified. A detail is shown small, and last. */
+/**
+ * Returns the fields about the response to the incident: who is handling it, which maintenance window covers it, and
+ * who was notified. Fields wrapped in `asDetail` are shown last and in small print.
+ */
 function listResponseFields(incident: Incident, context: RenderContext): Field[] {
   const labels = context.strings.incidents.fields
   const state = { name: labels.state, value: describeState(incident, context) }
   const notifications = listNewestNotifications(incident)
   const value = notifications.map((notification) => notificationText(notification, context)).join('\n')
   const short = notifications.map((notification) => plainNotificationText(notification, context)).join('\n')
-  // Before a shutdown on battery, the channel must see whether anybody was woken.
+  // Show this field prominently during a power cut, because the channel needs to see whether anyone was woken up before
+  // the cluster shuts down.
   const notified = isPowerCut(incident)
     ? buildOncallField(incident, value, context)
     : asDetail({ name: labels.told, value })
@@ -284,7 +307,7 @@ function listResponseFields(incident: Incident, context: RenderContext): Field[]
   ]
 }
 
-/** `acknowledged by ana until …`, for cards and tables. */
+/** Describes the incident's state for cards and tables, such as `acknowledged by ana until …`. */
 export function describeState({ state, ack, resolved, lastAt }: Incident, context: RenderContext): string {
   const { isOpen, isAcknowledged, isResolved, isRecovered } = context.strings.incidents
   if (state === 'resolved') {
@@ -297,7 +320,7 @@ export function describeState({ state, ack, resolved, lastAt }: Incident, contex
   return interpolate(isAcknowledged, { who: context.nameOf(ack.by), until: formatIsoTime(ack.until, context) })
 }
 
-/** Describes the handover that waits for an answer. The text is empty if there is none. */
+/** Describes the handover to a colleague that is waiting for a reply. Returns an empty string if there is none. */
 export function describePendingHandover(incident: Incident, context: RenderContext): string {
   const handover = findPendingHandover(incident)
   if (!handover) return ''
@@ -315,21 +338,21 @@ function describeMaintenance({ announced: window }: Incident, context: RenderCon
   return why === undefined ? interpolate(texts.announced, values) : interpolate(texts.announcedWhy, { ...values, why })
 }
 
-/** Who was notified, each with the newest result. */
+/** Returns the most recent notifications, keeping only the latest result for each recipient and method. */
 function listNewestNotifications({ timeline }: Incident): Notification[] {
   const newest = new Map<string, Notification>()
   for (const { told: notification } of timeline) {
     if (!notification) continue
-    // The platform is cut from `ana (discord)`, so that this delivery replaces an earlier failure to reach `ana`.
-    const who = `${notification.how} ${notification.to.replace(/ \(.*\)$/, '')}`
-    // Deleting moves the person to the end of the map, which is the part that is shown.
-    newest.delete(who)
-    newest.set(who, notification)
+    // Strip the platform from `ana (discord)`, so that this delivery replaces an earlier failure to reach `ana`.
+    const recipientKey = `${notification.how} ${notification.to.replace(/ \(.*\)$/, '')}`
+    // Delete the old entry first so that the recipient moves to the end of the map, which is the part that we show.
+    newest.delete(recipientKey)
+    newest.set(recipientKey, notification)
   }
-  return [...newest.values()].slice(-maxNotified)
+  return [...newest.values()].slice(-maxListedNotifications)
 }
 
-/** Seconds from the creation of the incident until it was acknowledged (MTTA) and resolved (MTTR). */
+/** Returns the seconds from the incident's creation to its first acknowledgement (MTTA) and its resolution (MTTR). */
 export function measureResponseTimes({ learntAt, firstAckAt, resolved }: Incident): { mtta?: number; mttr?: number } {
   const secondsUntil = (at: string) => Math.max(0, Math.round((Date.parse(at) - Date.parse(learntAt)) / 1000))
 
@@ -339,7 +362,10 @@ export function measureResponseTimes({ learntAt, firstAckAt, resolved }: Inciden
   return times
 }
 
-/** The answer to a typed acknowledgement. The incident's own card shows the rest, and nothing is repaired yet. */
+/**
+ * Builds the reply to a typed acknowledgement. It is brief because the incident's card shows the rest, and its state is
+ * `info` because nothing has been fixed yet.
+ */
 export const acknowledgedAnswer = (incident: Incident, context: RenderContext): Message => ({
   title: interpolate(context.strings.incidents.acknowledgedTitle, { title: incidentTitle(incident, context) }),
   state: 'info',

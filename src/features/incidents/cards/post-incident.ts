@@ -1,9 +1,10 @@
 /**
- * Shows an incident in the chat: a card in each channel of its cluster, and a reply in the card's thread for each thing
- * that happened. Call this after storing a change of an incident.
+ * Posts an incident to the chat: a card in each of its cluster's channels, and replies in the card's thread for the
+ * entries in its timeline. Call `postIncident` after storing a change to an incident.
  *
- * It is idempotent. The outbox posts a message once for each key and edits it from then on, and keys depend only on
- * incident, channel and line. If two processes race, the outbox keeps the message with the higher `order`.
+ * Posting is idempotent. The outbox posts one message per key and edits that message from then on, and our keys depend
+ * only on the incident, the channel and the reply's `line` number in the thread. If two processes race, the outbox
+ * keeps the message with the higher `order`.
  */
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { type Reply, routeReply } from '../../../core/cards/replies.ts'
@@ -15,45 +16,51 @@ import { findFirstLine, isImplied } from './event-steps.ts'
 import { incidentCard } from './incident-card.ts'
 import { type RenderContext, threadLines } from './incident-lines.ts'
 
-/** A channel that gets the incidents of a cluster, with its language and time zone. */
+/** A channel in which a cluster's incidents are posted, with the language and time zone to render them in. */
 export interface IncidentChannel {
   target: Target
   renderContext: RenderContext
 }
 
+/** Posts or updates the incident's card in every channel, along with replies for the timeline entries not yet shown. */
 export async function postIncident(
   incident: Incident,
   { posts: channels, outbox, store }: { posts: readonly IncidentChannel[]; outbox: Outbox; store: IncidentStore },
 ): Promise<void> {
   const lastPostedSeq = await store.shownUpTo(incident.id)
   const newEntries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
-  // Only a power cut's buttons need a cluster on the card. All others take it from the incident.
+  // Only the buttons of a power cut need the cluster to be stored with the card. Other buttons get it from the
+  // incident.
   const cluster = findButtonCluster(incident)
 
   for (const channel of channels) {
     const { target, renderContext } = channel
     const message = incidentCard(incident, renderContext)
-    // The card comes first, because its replies need its thread.
+    // Queue the card first, because the replies go into its thread.
     await outbox.put({ key: cardKey(incident.id, target), target, cluster, message, order: incident.version })
     for (const reply of buildReplies(incident, newEntries, channel)) await outbox.put(reply)
   }
 
-  // This comes last: after a crash above, the incident is still marked as not shown, and a worker process posts it again.
+  // Do this last. After a crash above, the incident is still marked as not shown, so a worker posts it again.
   await store.markShown(incident)
 }
 
+/** Builds the outbox items for the thread replies that report these timeline entries in one channel. */
 function buildReplies(incident: Incident, entries: TimelineEntry[], { target, renderContext }: IncidentChannel) {
   const thread = cardKey(incident.id, target)
   return threadLines(incident, entries, renderContext).flatMap(({ line, message, order }) => {
-    // Many similar events, such as the recovery of 50 guests, share one line, whose reply is edited as they arrive.
+    // A burst of similar events, such as the recovery of 50 guests, shares one `line` number and therefore one reply,
+    // which is edited as more events arrive.
     const entry = entries.findLast((candidate) => candidate.line === line)!
     const isSharedLine = entry.crowd !== undefined
     const reply: Reply = { ...message, thread }
 
-    // "Fencing pve1" and "pve1 is fenced" get the same topic, so that people see the second in place of the first.
+    // Give the start and end of one process the same topic, so that "pve1 is fenced" replaces "Fencing pve1" in the
+    // chat.
     const firstLine = findFirstLine(entry, incident.timeline)
     if (firstLine !== undefined) reply.topic = `${thread}.${firstLine}`
-    // "A vote is back" tells people nothing beside "pve1 is back". `routeReply` drops it except for the web chat's API.
+    // Hide replies that are implied by another one, such as "A vote is back" next to "pve1 is back". `routeReply` drops
+    // them everywhere except in the web chat, which keeps them for API clients.
     if (entry.event && !isSharedLine && isImplied(entry.event)) reply.isForPrograms = true
 
     const key = `${thread}.${line}`
@@ -61,8 +68,11 @@ function buildReplies(incident: Incident, entries: TimelineEntry[], { target, re
   })
 }
 
-/** `i-4f2a9c01.web.ops`. Keys are stored, so with another format each open incident would get a second card. */
+/**
+ * Returns the outbox key of an incident's card in a channel, such as `i-4f2a9c01.web.ops`. Don't change the format:
+ * keys are stored, so every open incident would get a second card.
+ */
 export const cardKey = (id: string, target: Target): string => `${id}.${target.replace(':', '.')}`
 
-/** Leads from a click or a reply in a thread to its incident, by the key of the card. Other cards have none. */
+/** Extracts the incident ID from the key of a card that a user clicked or replied to. Other cards give `undefined`. */
 export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
