@@ -1,9 +1,10 @@
 /**
- * The types of the audit trail, and what `audit` commands need to read it. src/engine/audit stores it.
+ * Defines the types of the audit trail, and the helpers that the `audit` commands use to read it. The trail itself is
+ * stored by src/engine/audit.
  *
- * The trail records who asked for what, who agreed, and each change that a job sends to Proxmox, before it is sent. Its
- * entries are numbered, and each is signed together with the signature (MAC) of the one before it, so that changes and
- * gaps show.
+ * The trail records who requested what, who approved it, and each change that a job sends to Proxmox, before it is
+ * sent. Entries are numbered, and each one is signed together with the previous entry's signature (MAC), so that we can
+ * detect modified or missing entries.
  */
 import type { Caller } from './command.ts'
 import { isJobId } from './job-id.ts'
@@ -12,11 +13,17 @@ import { type Identity, isRoleAtLeast } from './roles.ts'
 import type { Services } from './services.ts'
 
 /**
- * The kinds of entry. `asked`: somebody requested a change; the entry has its plan. `ordered`, `retried`: a job was queued.
- * `effect`: a call to Proxmox is about to be sent; `unsent`: it was not sent after all. `cancelled`: somebody cancelled a
- * job. `acknowledged`, `noted`, `resolved`: what somebody did about an incident. `forged`: Redis held something that this
- * installation had not signed. `lost`: a record in Redis was missing, or older than one seen before.
- * `trimmed`: a host has deleted its oldest entries after their retention time.
+ * The kinds of audit entry. The less obvious ones are:
+ *
+ * - `asked`: a user requested a change. The entry includes the plan.
+ * - `dropped`: a request was withdrawn before it started. `cancelled` means that a user cancelled a job.
+ * - `ordered`, `retried`: a job was queued.
+ * - `effect`: a call to Proxmox is about to be sent. `unsent` means that it wasn't sent after all.
+ * - `upid`: records the ID (UPID) of a Proxmox task that a job started.
+ * - `acknowledged`, `noted`, `resolved`: a user acted on an incident.
+ * - `forged`: Redis contained data that this installation hadn't signed.
+ * - `lost`: a record in Redis was missing, or older than a version that we had already seen.
+ * - `trimmed`: a host deleted its oldest entries because their retention time had passed.
  */
 export const auditKinds = [
   'asked',
@@ -47,123 +54,135 @@ export const auditKinds = [
 ] as const
 export type AuditKind = (typeof auditKinds)[number]
 
-/** One event, as the code that causes it reports it. */
+/** An event to record, in the form that callers pass to `WriteAudit`. */
 export interface AuditEntry {
   kind: AuditKind
   who?: Identity | undefined
   target?: Target | undefined
   cluster?: string | undefined
-  /** The card on which it can be seen. */
+  /** The key of the chat card that shows the event. */
   card?: string | undefined
+  /** The command's name, such as `vm start`. */
   path?: string | undefined
-  /** As typed; whatever looks like a secret is taken out before it is stored. */
+  /** The command line as typed. Anything that looks like a secret is removed before it is stored. */
   line?: string | undefined
-  /** The button. */
+  /** The ID of the button that was clicked. */
   action?: string | undefined
   plan?: { title: string; hash: string; fields: readonly Field[] } | undefined
   approvals?: readonly Identity[] | undefined
   job?: string | undefined
   effect?: { step: string; node: string; types: readonly string[]; id?: string | undefined } | undefined
   upids?: readonly string[] | undefined
-  /** The id of a sign-in link or session of the web chat that is no longer valid. It is not secret. */
+  /** The ID of a web chat session or sign-in link that is no longer valid. The ID isn't secret. */
   revoked?: string | undefined
-  /** `ok`, `warning`, `cancelled`, or the code of an error. */
+  /** The outcome, such as `ok`, `warning`, `cancelled` or an error code. */
   result?: string | undefined
 }
 
-/** Somebody, and the human that the configuration knows behind the identity. */
+/** A user's chat identity and, if the configuration lists that identity, the name of the person behind it. */
 export interface Who {
   identity: Identity
   person?: string
 }
 
-/** An entry as it is stored: numbered, dated, without secrets. */
+/** An entry as it is stored, with a sequence number and a timestamp added and secrets removed. */
 export interface AuditRecord extends Omit<AuditEntry, 'who' | 'approvals'> {
-  /** 1, 2, 3… without a gap. */
+  /** The sequence number, which starts at 1 and has no gaps. */
   seq: number
-  /** ISO 8601, the writer's clock. */
+  /** When the entry was written (ISO 8601), according to the clock of the process that wrote it. */
   at: string
   who?: Who
   approvals?: Who[]
 }
 
 /**
- * Writes to the trail. Resolves when the entry is stored; wait for it before doing what must not happen unrecorded.
- * @throws Unavailable `audit-gone` when Redis refuses
+ * Appends an entry to the trail, and resolves once it is stored. Await it before doing anything that must not happen
+ * without a record.
+ *
+ * @throws Unavailable `audit-gone` if Redis rejects the write
  */
 export type WriteAudit = (entry: AuditEntry) => Promise<void>
 
-/** The newest entry of the trail, as `SEQ.MAC`. A saved head shows later whether entries were removed or rewritten. */
+/** Identifies the trail's newest entry, as `SEQ.MAC`. A saved head lets us detect later removals and rewrites. */
 export type Head = string
 
-/** Numbers of entries, both included. */
+/** An inclusive range of sequence numbers. */
 export interface AuditRange {
   from: number
   to: number
 }
 
-/** What is wrong with the trail, and where. */
+/** A problem found while verifying the trail, and the range of entries that it affects. */
 export interface AuditFault extends AuditRange {
   code: 'other-key' | 'changed' | 'missing' | 'moved' | 'inserted' | 'unlinked' | 'cut' | 'rewritten' | 'damaged'
-  /** The file or folder in `QUORUM_DATA`, if the fault is there and not in Redis. A `damaged` file has no range: 0 to 0. */
+  /**
+   * The file or folder in `QUORUM_DATA`, if the problem is on disk instead of in Redis. A `damaged` file has no range,
+   * so `from` and `to` are both 0.
+   */
   file?: string
 }
 
+/** The result of verifying the trail. */
 export interface AuditVerdict {
-  /** How many entries were looked at; the first and last of them. */
+  /** How many entries were checked. `first` and `head` identify the oldest and the newest of them. */
   entries: number
   first?: number
   head?: Head
-  /** How many heads saved outside of Redis the trail was compared with. */
+  /** How many heads that were saved outside Redis we compared the trail with. */
   heads: number
-  /** Entries that are not on this host, because it was not running while they were in Redis. */
+  /** Entries that this host has no copy of, because it wasn't running while they were in Redis. */
   absent?: AuditRange[]
-  /** Empty: the trail is intact. */
+  /** The problems found. The list is empty if the trail is intact. */
   faults: AuditFault[]
 }
 
-/** An entry as it is read back. It has no record if its signature is wrong: somebody has changed it. */
+/** An entry read back from the trail. `record` is missing if the signature is invalid, meaning it was modified. */
 export interface ReadEntry {
-  /** As it claims. */
+  /** The sequence number that the entry claims to have. */
   seq: number
   mac: string
+  /** The MAC of the previous entry. */
   prev: string
   record?: AuditRecord
 }
 
-/** The end of the trail. */
+/** The most recent part of the trail. */
 export interface RecentRecords {
-  /** Oldest first, without modified entries. */
+  /** The records, oldest first. Modified entries are left out. */
   records: AuditRecord[]
-  /** No entry from this time on is missing. It is later than the time asked for if older entries were not read. */
+  /** The time from which `records` is complete. It is later than the requested time if older entries weren't read. */
   completeSinceMs: number
   hasModifiedEntries: boolean
 }
 
 export interface AuditTrail {
-  /** The newest `limit` that fit, oldest first. */
-  list(fits: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]>
-  /** The entries since a time, but only the newest `limit`, and none from the files: it is quick however long the trail is. */
+  /** Returns the newest `limit` entries that match, oldest first. A modified entry matches every filter. */
+  list(matches: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]>
+  /** Returns the newest `limit` entries since a time. Skips the archive files, so it is fast even for a long trail. */
   since(sinceMs: number, limit: number): Promise<RecentRecords>
-  /** @throws UserError `bad-head` for a text that is no head */
+  /**
+   * Checks that the trail is intact, and that it matches any previously saved `heads`.
+   *
+   * @throws UserError `bad-head` if one of `heads` is malformed
+   */
   verify(heads?: readonly Head[]): Promise<AuditVerdict>
 }
 
 export interface EntryFilter {
-  /** An identity, or the name of one of `people`. */
+  /** A chat identity, or the name of a person in the configuration's `people`. */
   who?: string | undefined
   job?: string | undefined
 }
 
 interface TrailFilter extends EntryFilter {
-  /** '' for all that the reader may see. */
+  /** The cluster's name, or an empty string for all clusters that the caller may see. */
   cluster: string
   limit: number
 }
 
 /**
- * The newest entries that fit, oldest first, of the clusters in which the reader is an admin. Entries about no cluster, or
- * about one that is no longer configured, are for admins of all clusters.
+ * Returns the newest matching entries, oldest first, from the clusters in which the caller is an admin. Entries that
+ * belong to no cluster, or to one that is no longer configured, are only shown to admins of all clusters.
  */
 export async function readTrail(
   { services, caller, channel }: { services: Services; caller: Caller; channel: Target },
@@ -185,7 +204,7 @@ export async function readTrail(
   }, filter.limit)
 }
 
-/** Whether an entry is about this job, and about somebody who requested or approved it. */
+/** Returns whether an entry is about the filter's job and was requested or approved by its user, if it has those. */
 export function matchesEntry({ who, approvals = [], job }: AuditRecord, filter: EntryFilter): boolean {
   if (filter.job !== undefined && !isJobId(job ?? '', filter.job)) return false
   if (filter.who === undefined) return true

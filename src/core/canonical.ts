@@ -1,4 +1,4 @@
-/** Writes JSON with sorted keys, so that equal values give the same bytes to sign or hash. */
+/** Serializes a value as JSON with sorted keys, so that equal values always give the same bytes to sign or hash. */
 export function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`
   if (value === null || typeof value !== 'object') return JSON.stringify(value) ?? 'null'

@@ -1,6 +1,9 @@
-/** Finds suggestions for a mistyped word, such as `web1` for `wbe1`. Longer words may have more mistakes. */
+/** Finds "did you mean" suggestions for a mistyped word, such as `web1` for `wbe1`. */
 
-/** Edits (insert, delete, replace, swap of neighbours) that turn `a` into `b`: optimal string alignment. */
+/**
+ * Returns how many edits it takes to turn `a` into `b`. An edit inserts, deletes or replaces a character, or swaps two
+ * adjacent ones. This is known as the optimal string alignment distance.
+ */
 export function editDistance(a: string, b: string): number {
   // rows[i][j] is the distance between the first i characters of `a` and the first j of `b`.
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)]
@@ -20,10 +23,13 @@ export function editDistance(a: string, b: string): number {
   return rows[a.length]![b.length]!
 }
 
-/** Longer words are cut, since the work grows with the product of both lengths. */
+/** We truncate words to this length, because `editDistance` takes time proportional to the product of both lengths. */
 const maxWordLength = 64
 
-/** "Did you mean": the candidates close to what was typed, closest first, at most `limit`; equally close ones as they came. */
+/**
+ * Returns up to `limit` candidates that are similar to `typed`, closest first. Ties keep their original order. The
+ * longer the typed word, the more typos it may contain.
+ */
 export function closestMatches(typed: string, candidates: Iterable<string>, limit = 3): string[] {
   const word = typed.toLowerCase().slice(0, maxWordLength)
   const maxDistance = countAllowedEdits(word)
@@ -41,7 +47,9 @@ function countAllowedEdits(word: string): number {
   return 3
 }
 
-/** A part of the candidate counts as closer than any typing mistake. */
+/**
+ * Returns 0.5 if `word` is a prefix or a long part of the candidate, which beats any typo, or else the edit distance.
+ */
 function measureDistance(word: string, candidate: string): number {
   const isPrefix = word.length >= 2 && candidate.startsWith(word)
   const isLongPart = word.length >= 4 && candidate.includes(word)

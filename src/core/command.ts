@@ -1,7 +1,10 @@
 /**
- * The contract of the files in commands/. A command never changes a cluster: it reads it and returns a plan, which is an answer,
- * a job for a worker, or a small change of Quorum's own data. Roles, confirmations and approvals are applied to that plan by
- * src/orders/, the same way for every command. The plan may be made several times, such as again before its job starts.
+ * Defines the interface that every chat command in commands/ implements. Start reading at `Command`.
+ *
+ * A command never changes a cluster itself. It reads the cluster and returns a plan, which is one of three things: an
+ * answer to show, a job for a worker to run, or a small immediate action such as a change to Quorum's own data. The
+ * code in src/orders/ then applies roles, confirmations and approvals to the plan, in the same way for every command. A
+ * command may be planned several times, for example again just before its job starts.
  */
 
 import type { z } from 'zod'
@@ -16,205 +19,258 @@ import type { Identity, RequiredRole, Role } from './roles.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**
- * `reads` answers at once; `changes` shows the plan and runs; `endangers` wants a confirmation;
- * `destroys` wants a confirmation and an approval.
+ * How dangerous a command is, which decides what has to happen before it runs:
+ *
+ * - `reads`: answers immediately.
+ * - `changes`: shows the plan and runs it.
+ * - `endangers`: needs a confirmation.
+ * - `destroys`: needs a confirmation and an approval.
  */
 export type Risk = 'reads' | 'changes' | 'endangers' | 'destroys'
 
+/** A command's texts in one language. */
 export interface CommandStrings {
   summary: string
   args: Record<string, string>
-  /** The command's own sentences, with `{places}`. */
+  /** The command's own messages, as templates with `{placeholders}`. */
   strings?: Record<string, string>
-  /** Why it refuses, by code: what, and the next step. */
+  /** The command's own errors by code. Each says what went wrong and what to do next. */
   errors?: Record<string, ErrorText>
 }
 
+/** An example of a command line, with its expected outcome. */
 export interface Example {
   input: string
-  /** The worker that the plan hands the job to. */
+  /** The name of the worker that should get the job. */
   plans?: string
-  /** The code it refuses with. */
+  /** The code of the error that the command should fail with. */
   refuses?: string
-  /** It answers at once. */
+  /** Set if the command should answer immediately. */
   answers?: true
-  /** It opens a form for the arguments that are missing. */
+  /** Set if the command should open a form to ask for the missing arguments. */
   asks?: true
 }
 
 /**
- * How people ask for a command when they do not know its name. `(a|b)` is either word, and `{guest}` is a place for a value of
- * that kind (`EntityKind`). `{colleague}` takes only a name in the team or a mention, and `{person}` any unknown word too.
- * A phrase that ends with `?` is also understood in a question. A pair gives the arguments that the phrase implies.
- * Word order, articles and synonyms are the resolver's job, and each phrase is a test.
+ * A pattern for how users might ask for a command in plain language, without knowing its name.
+ *
+ * - `(a|b)` matches either word.
+ * - `{guest}` matches a value of that kind (see `EntityKind`).
+ * - `{colleague}` matches only a team member's name or a mention, while `{person}` also matches any unknown word.
+ * - A phrase that ends with `?` also matches a question.
+ *
+ * The tuple form adds the arguments that the phrase implies. The resolver takes care of word order, articles and
+ * synonyms, and every phrase also serves as a test case.
  */
 export type Phrase = string | readonly [phrase: string, args: string]
 
+/** Describes how to recognize a command in a free-text sentence. */
 export interface Phrases {
   en: readonly Phrase[]
   es: readonly Phrase[]
-  /** Although its risk is `reads`, the command changes something of the person's own, so it waits for a click. */
+  /** Set if the command changes the user's own data although its risk is `reads`, so that it waits for a click. */
   isChange?: true
-  /** Values for required arguments that people leave out of a sentence. An exact line gets a form instead. */
+  /** Returns values for required arguments that a sentence leaves out. An exact command opens a form instead. */
   defaults?(now: { atMs: number; tz: string }): Record<string, string>
-  /** Words that add nothing to a request for this command, separated by commas: "use" in "create a vm and use debian.iso". */
+  /**
+   * Comma-separated words to ignore in a request for this command, such as "use" in "create a vm and use debian.iso".
+   */
   fillers?: Readonly<Record<Language, string>>
   settle?: Settle
 }
 
 /**
- * Works out the exact arguments from values as people say them, such as `cores:+2` or `guest:web,db`.
- * @returns with `path` if another command does that, and with `next` for what must be done afterwards, one at a time
+ * Converts loosely phrased values, such as `cores:+2` or `guest:web,db`, into a command's exact arguments.
+ *
+ * @returns the arguments as `values`, plus `path` if a different command should handle the request, and `next` with the
+ *   arguments of any further runs, which follow one at a time
  */
 export type Settle = (
   values: Readonly<Record<string, string>>,
-  named: { inventory: Inventory; guests: readonly NamedGuest[] },
+  context: { inventory: Inventory; guests: readonly NamedGuest[] },
 ) => { path?: string; values: Readonly<Record<string, string>>; next?: Record<string, string>[] }
 
-/** What a command answers with instead of a job. Without a state it is grey (`info`), and claims nothing. */
+/** A command's direct reply, when it needs no job. `state` defaults to the neutral `info`, shown in grey. */
 export type Answer = Partial<Message> & {
   title: string
-  /** Set by `answerPrivately`. It is part of the answer, so that code which adds to an answer keeps it private. */
+  /**
+   * Set by `answerPrivately`. The flag is on the answer itself so that it survives when other code extends the answer.
+   */
   isPrivate?: true
 }
 
-/** The same thing by hand: shown by `--explain`, so that students learn and auditors can read. */
+/** How to do the same thing by hand. `--explain` shows this, for the benefit of students and auditors. */
 export interface Explanation {
-  /** As `qm`, `pvesh`, `pvecm`, `ha-manager` would be called. */
+  /** The equivalent shell commands, using `qm`, `pvesh`, `pvecm` or `ha-manager`. */
   shell: string[]
-  /** As clicks in the web interface, one step a line. */
+  /** The equivalent clicks in the Proxmox web interface, one step per entry. */
   clicks: string[]
 }
 
+/** A plan to queue a job, which a worker then runs. */
 export interface RunPlan {
   kind: 'run'
   job: JobRequest
-  /** What will happen, in one line: "Start VM 100 (web1)". */
+  /** A one-line summary of what will happen, such as "Start VM 100 (web1)". */
   title: string
-  /** The title of the card from when the job begins: "Starting VM 100 (web1)". Absent: `title`. */
+  /** The card's title once the job has started, such as "Starting VM 100 (web1)". Defaults to `title`. */
   running?: string
-  /** The plan's values, defaults included. */
+  /** The values that the plan will use, including defaults. */
   fields: Field[]
   warnings: string[]
   explain: Explanation
-  /** The node that will do it: its clock dates the job. */
+  /** The node that will do the work. We use its clock to timestamp the job. */
   node: string
-  /** The value that the plan has chosen for the argument `node` by the load of the moment. An offer keeps it until it is answered. */
+  /**
+   * The `node` argument, if the plan chose it based on the current load. An offer keeps this choice until the user
+   * responds.
+   */
   chosenNode?: string
   placement?: GuestPlacement | undefined
-  /** What the plan was computed from; a confirmation or approval holds only while it stays the same. */
+  /** The facts that the plan is based on. A confirmation or approval is only valid while they stay the same. */
   state: unknown
-  /** Earlier values of `state` that only had more warnings. People who agreed to one of these are not asked again. */
+  /** Earlier values of `state` that differed only in having more warnings. Agreeing to one also covers this plan. */
   riskierStates?: readonly unknown[]
-  /** The payload and `state` without what changes by itself over days. A scheduled job runs if these are the same when it is due. */
+  /**
+   * The payload and `state`, without the parts that change on their own over days. A scheduled job runs if these are
+   * still the same when it is due.
+   */
   essentials?: unknown
-  /** What this plan risks beyond its command's risk. It adds to what is asked of people, and never takes away. */
+  /**
+   * The risk of this particular plan. It can add confirmations and approvals to the command's, but never removes any.
+   */
   risk?: Risk
-  /** A class of approvals that this plan needs although its command does not always. */
+  /** An approval class that this plan needs, even though its command doesn't always need it. */
   approval?: 'access' | undefined
-  /** What this plan asks of its requester beyond its command's role. */
+  /** A role that the requester needs for this plan, beyond the command's usual role. */
   role?: Role
-  /** Why it will most likely fail. Typed exactly it is tried anyway, but it is never offered. */
+  /**
+   * Why the job will probably fail. We still try it for an exact command, but never offer it for a free-text request.
+   */
   obstacle?: UserError | undefined
-  /** Planned again, it would add once more what it has added, such as 10 GiB to a disk. Its job cannot be retried. */
+  /**
+   * Set if planning again would repeat the change, such as adding another 10 GiB to a disk. The job can't be retried.
+   */
   isCumulative?: boolean | undefined
-  /** HA carries it out, so it must not run beside a change of HA. */
+  /** Set if HA carries out the job, which therefore must not run at the same time as a change to HA. */
   usesHa?: boolean | undefined
-  /** For a drill: what other work must leave alone while its job is unfinished. */
+  /** For a drill, the nodes and guests that other jobs must leave alone until it has finished. */
   drilled?: DrillTargets | undefined
 }
 
-/** Something small that is done at once, without a job: a change of Quorum's own data, or a use of a VM's console. */
+/**
+ * A plan for a small action that runs immediately without a job, such as changing Quorum's own data or using a VM's
+ * console.
+ */
 export interface ActPlan {
   kind: 'act'
   title: string
   fields: Field[]
   warnings: string[]
   explain: Explanation
-  /** What this plan risks beyond its command's risk: it then waits for people as a job would, and the last click does it. */
+  /**
+   * The risk of this particular plan. It can make the action wait for confirmation and approval like a job, in which
+   * case the final click runs it.
+   */
   risk?: Risk
-  /** A class of approvals that this plan needs although its command does not always. */
+  /** An approval class that this plan needs, even though its command doesn't always need it. */
   approval?: 'access' | undefined
-  /** What the plan was computed from, if it waits for people. See `RunPlan`. */
+  /** The facts that the plan is based on, if it needs confirmation or approval. See `RunPlan.state`. */
   state?: unknown
-  /** Only the requester sees the result. If people have confirmed it, their card keeps all but the picture and the buttons. */
+  /**
+   * Shows the result only to the requester. If the action had to be confirmed, the public card still shows the result,
+   * but without its image and buttons.
+   */
   isPrivate?: true
   /**
-   * Makes the change and returns the card, which must name its state. If the bot is killed meanwhile, this is called
-   * again with the same `once`.
+   * Makes the change and returns the card to show, which must have an explicit `state`. If the bot is killed in the
+   * meantime, this is called again with the same idempotency key.
    */
-  act(once: string): Promise<Message>
+  act(idempotencyKey: string): Promise<Message>
 }
 
-/** A plan that changes something: by a job, or at once. */
+/** A plan that changes something, either through a job or immediately. */
 export type ChangePlan = ActPlan | RunPlan
 
 export type Plan = { kind: 'answer'; answer: Answer } | ChangePlan
 
 export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: message })
 
-/** An answer that only its asker sees, with its files. Where a chat cannot do that, it is not sent and the asker is told. */
+/**
+ * Builds an answer that only the requester sees, including its files. If the chat can't show it privately, we don't
+ * send it and tell the requester so.
+ */
 export const answerPrivately = (message: Answer): Plan => answer({ ...message, isPrivate: true })
 
+/** Builds a plan that queues `job`. */
 export const planJob = (
   job: JobRequest,
   plan: Omit<RunPlan, 'kind' | 'job' | 'warnings' | 'state'> & { warnings?: string[]; state?: unknown },
 ): Plan => ({ kind: 'run', job, warnings: [], state: null, ...plan })
 
-/** Runs without asking, unless the command or this plan has a higher risk than `changes`. */
+/**
+ * Builds a plan that runs immediately. It needs no confirmation unless its risk, or its command's, is above `changes`.
+ */
 export const planAction = (plan: Omit<ActPlan, 'kind' | 'warnings'> & { warnings?: string[] }): Plan => ({
   kind: 'act',
   warnings: [],
   ...plan,
 })
 
+/** The user who ran the command. */
 export interface Caller {
   identity: Identity
   role: Role | undefined
-  /** Its role is limited to these pools; absent: it is not. */
+  /** The resource pools that the user's role is limited to. Undefined if it isn't limited. */
   pools?: readonly string[] | undefined
   language: Language
-  /** IANA time zone; times are shown in it. */
+  /** The IANA time zone in which to show times. */
   tz: string
 }
 
+/** Everything that a command's `plan` function receives. `A` is its parsed arguments, and `E` its texts. */
 export interface PlanContext<A, E extends CommandStrings> {
   args: A
-  /** Absent for commands with `cluster: false`. */
+  /** The cluster's API client. Despite its type, it is undefined for commands with `cluster: false`. */
   proxmox: ProxmoxPort
   cluster: string
   caller: Caller
   channel: string
-  /** The card in whose thread it was typed. */
+  /** The key of the card in whose thread the command was typed, if any. */
   thread?: string | undefined
-  /** The job will run later, so the cluster need not be ready for it yet. It is planned again then. */
+  /** Set if the job is scheduled for later. The cluster needn't be ready yet, because the job is planned again then. */
   isForLater?: boolean
-  /** The nodes that an earlier plan of this order has left to choose from. */
+  /** The candidate nodes that an earlier plan for the same request picked for the guest. See `GuestPlacement.nodes`. */
   plannedNodes?: readonly string[] | undefined
-  /** The command as it was found: `ct start` runs the file of `vm start`. */
+  /**
+   * The name under which the command was called. For example, this is `ct start` when that runs the `vm start` file.
+   */
   path: string
-  /** The command's own words in the asker's language. */
+  /** Returns one of the command's own texts in the caller's language. */
   translate: Translate<E['strings']>
-  /** Makes one of the command's own errors. */
+  /** Creates one of the command's own errors. */
   userError: UserErrorFactory<E['errors']>
-  /** Jobs, people, and what Quorum keeps about the cluster. */
+  /** Access to jobs, users, and the data that Quorum stores about the cluster. */
   services: Services
   signal: AbortSignal
 }
 
-/** The context of any command, for shared code that uses none of that command's own texts. */
+/** The context of any command, for shared code that doesn't use the command's own texts. */
 export type CommonPlanContext<Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate' | 'userError'>
 
-/** src/app/services.ts and the modules in src/app/features/ list them. */
+/** The services available to commands. Their members are declared in src/app/services.ts and src/app/features/. */
 export type Services = import('./services.ts').Services
 
-/** Returns the card with what its reader must know first. It asks nothing of Proxmox. See orders/lead.ts. */
+/** Returns the card with any urgent notice added on top. It doesn't query Proxmox. See orders/lead.ts. */
 export type Lead = (card: Message, about: { cluster: string; locale: Locale; services: Services }) => Promise<Message>
 
-/** Words that run a command at once, but only in a certain situation. See orders/shortcuts.ts. */
+/**
+ * Lets a few words run a command immediately in a specific situation, such as "stop" during the countdown to a
+ * shutdown. See orders/shortcuts.ts.
+ */
 export interface Shortcut {
   matches(text: string): boolean
-  /** The exact line, if the cluster is in that situation. */
+  /** Returns the command line to run, or `undefined` if the cluster isn't in that situation. */
   findLine(place: {
     cluster: string
     incidentOfThread: string | undefined
@@ -222,61 +278,78 @@ export interface Shortcut {
   }): Promise<string | undefined>
 }
 
+/** A chat command. `S` is the Zod schema of its arguments, and `E` is the type of its English texts. */
 export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandStrings = CommandStrings> {
-  /** Other groups that have this command too: `vm start` is also `ct start`. */
+  /** Other command groups that also get this command. For example, `vm start` is also available as `ct start`. */
   also?: readonly string[]
   aliases?: Aliases
-  /** The role that may request the command and approve it. */
+  /** The role needed to request the command, and to approve it. */
   role: RequiredRole
-  /** Only this higher role may request it; `role` still approves. Its plans name it too, so that their jobs store it. */
+  /**
+   * A higher role needed to request the command, while `role` can still approve it. The command's plans must set this
+   * role too, so that it is stored with their jobs.
+   */
   requesterRole?: Role
   risk: Risk
-  /** What some of its plans ask for beyond `role` and `risk`. It is only shown in the help: the plans enforce it. */
+  /** What some of its plans need beyond `role` and `risk`. This is only for the help text: the plans enforce it. */
   somePlansNeed?: readonly ('approval' | 'admin')[]
   /**
-   * A class of approvals in addition to those of its risk: `drill` breaks something on purpose, `access` changes rights. The
-   * command then always needs a confirmation, and as many approvals as are configured for the class (one by default).
+   * An approval class on top of those implied by `risk`: `drill` for breaking something on purpose, or `access` for
+   * changing permissions. The command then always needs a confirmation, plus as many approvals as are configured for
+   * the class (one by default).
    */
   approval?: 'drill' | 'access'
-  /** A command that asks nothing of a cluster, such as `help`, says `cluster: false`. */
+  /** Set to `false` for a command that doesn't need a cluster, such as `help`. */
   cluster?: false
   /**
-   * It is about the whole installation, such as the on-call rotation. A role that is limited to clusters, channels or pools
-   * does not reach it.
+   * Set if the command concerns the whole installation, as the on-call rotation does. A role that is limited to certain
+   * clusters, channels or pools can't use it.
    */
   everything?: true
   /**
-   * How far a role that is limited to pools reaches with it. The arguments that say where it acts, all of them: the pools of
-   * those guests and the pools that are named must be the role's. `shown`: it shows only what lies in those pools. Absent:
-   * such a role does not reach it.
+   * Whether and how a role that is limited to resource pools can use this command. If omitted, it can't.
+   *
+   * - `shown`: the command only shows what is in the role's pools.
+   * - A list of all the arguments that say what the command acts on: every pool that they specify, and the pool of
+   *   every guest that they specify, must be one of the role's.
    */
   pools?: 'shown' | readonly (keyof z.output<S> & string)[]
-  /** The Proxmox privileges that its plan needs on the read token. Workers declare those of the acting token. */
+  /** The Proxmox privileges that `plan` needs on the read token. Workers declare those needed for making changes. */
   permissions?: readonly Permission[]
-  /** Its plan is made from a file that only the bot's machine may have, so a worker does not make it again. */
+  /** Set if the plan is based on a file that may exist only on the bot's machine, so workers must not plan it again. */
   isPlannedOnce?: true
-  /** It takes no `at:`, because each of its jobs needs a person. Where only some do, their worker says so: `needsPerson`. */
+  /**
+   * Set if all of the command's jobs need a user to be present, so that it can't be scheduled with `at:`. If only some
+   * do, use `Worker.needsPerson` instead.
+   */
   needsPerson?: true
-  /** Typed without arguments in the thread of an incident, it gets that incident as its argument `incident`. */
+  /**
+   * If the command is typed without arguments in an incident's thread, pass that incident as its `incident` argument.
+   */
   takesIncidentOfThread?: true
-  /** The workers that run its jobs. They are needed here only where no example can show them. */
+  /** The workers that run the command's jobs. Only list those that can't be inferred from `examples`. */
   workers?: readonly Pick<Worker, 'permissions'>[]
-  /** What it changes and uses beyond what the kinds of its arguments show, such as `node:{node}`. See work/subjects.ts. */
+  /**
+   * What the command changes and uses, such as `node:{node}`, beyond what can be inferred from the kinds of its
+   * arguments. This decides which other work it waits for. See work/subjects.ts.
+   */
   subjects?: { changes?: readonly string[]; uses?: readonly string[] }
-  /** Without this argument it only shows the present state, and so waits for nothing. */
+  /** An argument without which the command only shows the current state, and so doesn't wait for other work. */
   readsWithout?: keyof z.output<S> & string
-  /** The commands that it overrules or helps along, and so never waits for. */
+  /** The commands that this one doesn't wait for, because it overrides them or helps them finish. */
   overtakes?: readonly string[]
-  /** For a command that is urgent, or changes nothing in the cluster: the only commands that it waits for. */
+  /** The only commands that this one waits for. Meant for commands that are urgent or don't change the cluster. */
   waitsOnlyFor?: readonly string[]
   args: S
-  /** Arguments that may be given without their name, in order; at most three. */
+  /** The arguments that can be given without their name, in order. There can be at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]
-  /** The optional arguments that its form shows before "More". Absent: the positionals, or without any its first arguments. */
+  /**
+   * The optional arguments that the form shows before "More". Defaults to `positionals`, or else the first arguments.
+   */
   mainArguments?: readonly (keyof z.output<S> & string)[]
   /**
-   * Arguments that others make necessary: an NFS storage wants a server. `values` is what was typed. The form asks for them
-   * as for any that is missing, and leaves out those that `values` make meaningless.
+   * Returns which arguments become required or irrelevant given the `values` typed so far. For example, an NFS storage
+   * needs a server. The form asks for the required ones and hides the irrelevant ones.
    */
   dependentArguments?(values: Readonly<Record<string, string>>): DependentArguments<keyof z.output<S> & string>
   text: Bilingual<E>
@@ -285,38 +358,45 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandS
   shortcut?: Shortcut
   lead?: Lead
   /**
-   * Checks the formats that `args` leaves to the plan, without reading the cluster. A pasted block is checked with this
-   * before any of its lines runs.
-   * @throws UserError the same as `plan` would
+   * Validates formats that the `args` schema leaves for `plan` to check, without reading the cluster. When a user
+   * pastes a block of several commands, we check them all with this before running any.
+   *
+   * @throws UserError the same error that `plan` would throw
    */
   checkValues?(context: Pick<PlanContext<z.output<S>, E>, 'args' | 'userError'>): void
   /**
-   * For a command whose plan would make a second thing of the same name. It is called before `plan` for a line of a
-   * pasted block, and returns a description of what exists already as the line asks for it.
-   * @param typed the arguments that the line has, as text
+   * Returns a description of the existing item if what the command would create already exists as requested. Meant for
+   * commands that would otherwise create a duplicate with the same name. It is called before `plan` for each command in
+   * a pasted block.
+   *
+   * @param typed the arguments on the command line, as text
    */
   describeExisting?(context: PlanContext<z.output<S>, E>, typed: Order['values']): Promise<string | undefined>
   /**
-   * For a command that deletes something: the error codes which say that the thing does not exist. In a pasted block,
-   * such a line counts as done. Leave out the codes that suggest a similar name, since those point to a typo.
+   * For a command that deletes something, the error codes which mean that the item doesn't exist. In a pasted block, a
+   * command that fails with one of these counts as done. Leave out codes that suggest a similar name, since those point
+   * to a typo.
    */
   absentErrors?: readonly string[]
-  /** A read-only look at the cluster: answers, throws `UserError`, or returns the job. Chat wants it well within 3 s. */
+  /**
+   * Reads the cluster, without changing it, and returns the plan or throws a `UserError`. The chat needs a response
+   * within 3 seconds, so this should take well under that.
+   */
   plan(context: PlanContext<z.output<S>, E>): Promise<Plan> | Plan
 }
 
 export interface DependentArguments<Name extends string = string> {
   required: readonly Name[]
-  /** They would mean nothing. */
+  /** The arguments that are irrelevant given the other values. */
   hidden: readonly Name[]
 }
 
-/** What the configuration counts approvals for. */
+/** A category of change for which the configuration sets the number of approvals. */
 export type ApprovalClass = 'drill' | 'destroys' | 'endangers' | 'access'
 
 /**
- * The classes that a command belongs to: by its risk, by that of the plan at hand, and the one that it declares. None: it
- * begins at once.
+ * Returns the approval classes that apply, based on the `risk` and `approval` of both the command and its plan. An
+ * empty list means that the command can start immediately.
  */
 export function approvalClasses(
   { risk, approval }: Pick<Command, 'risk' | 'approval'>,
@@ -328,14 +408,14 @@ export function approvalClasses(
 }
 
 /**
- * Other words for a command's or a group's own, by the language they belong to: `estado` for `status`. Accents may be left
- * out. A line that is typed with one of them is answered in its language.
+ * Alternative names for a command or group by language, such as `estado` for `status`. Users may leave out accents. If
+ * a user types an alias, we reply in the alias's language.
  */
 export type Aliases = { readonly [L in Language]?: readonly string[] }
 
 /**
- * Defines one chat command. Its file's path is its name. The Spanish texts must have the keys and placeholders of the English
- * ones, and `text.args` must name each argument: both are compile errors otherwise.
+ * Defines a chat command, whose name is the path of its file. It is a compile error if the Spanish texts don't have the
+ * same keys and placeholders as the English ones, or if `text.args` is missing an argument.
  */
 export function defineCommand<
   S extends z.ZodObject,
@@ -345,7 +425,7 @@ export function defineCommand<
   return command as unknown as Command
 }
 
-/** What a folder of commands is about: `commands/GROUP/group.ts`. */
+/** Describes a folder of commands. Each group is defined in `commands/GROUP/group.ts`. */
 export interface Group {
   aliases?: Aliases
   text: Bilingual<{ summary: string }>

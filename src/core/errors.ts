@@ -1,13 +1,14 @@
 /**
- * The errors that Quorum expects. Failures of Proxmox and Redis are turned into these (app/explain-error.ts). Anything
- * else that is thrown is a bug, which is logged with its stack.
+ * Defines the errors that Quorum expects to happen. app/explain-error.ts converts Proxmox and Redis failures into
+ * these. Any other error is a bug, and is logged with its stack.
  *
- * A `UserError` holds only a code and values. The text is looked up when a card is made, in its reader's language, so the
- * error can be stored with a job. The types tie the two together: a code without a text, or a missing value, does not compile.
+ * A `UserError` holds only a code and values, so it can be stored with a job. Its text is looked up in the reader's
+ * language when the error is shown. The types in this file check the two against each other, so a code without a text,
+ * or a missing value, is a compile error.
  *
  * @example
- * throw new UserError('unknown-guest', { given, cluster }) // a shared code, from src/text/
- * throw userError('is-base', { storage, used }) // a code of this command or worker, through its context
+ *     throw new UserError('unknown-guest', { given, cluster }) // a shared code, from src/text/
+ *     throw userError('is-base', { storage, used }) // a command's or worker's own code, via its context
  */
 import type { Placeholders, Unchecked, Values, ValuesOf } from './placeholders.ts'
 import type { Strings } from './ports.ts'
@@ -16,70 +17,80 @@ import { redact } from './redact.ts'
 export type SharedErrorCode = keyof Strings['errors']
 
 interface UserErrorOptions {
-  /** Proxmox's own message. */
+  /** The original message from Proxmox. */
   raw?: string | undefined
   cause?: unknown
   others?: readonly UserError[]
 }
 
-/** Describes what a command has found in place of the change that it was to make. */
+/** Describes what a command found already in place, which makes the requested change unnecessary. */
 export interface MetGoal {
-  /** The arguments that the found thing does not match. The goal is not met if the line has one of them. */
+  /** The arguments that the existing item doesn't match. The goal isn't met if the user specified any of them. */
   differsIn?: readonly string[]
-  /** Set if the found thing is a copy of a guest's data, such as a snapshot, which is older than the line. */
+  /** Set if the existing item is a copy of a guest's data, such as a snapshot, that predates the command. */
   isOldCopy?: boolean
-  /** When the found thing was made. */
+  /** When the existing item was created. */
   madeAtMs?: number
 }
 
-/** Builds `differsIn` from a table that says for each argument whether the found thing matches it. */
+/** Builds `differsIn` from a table that says, for each argument, whether the existing item matches it. */
 export const listMismatches = (matches: Readonly<Record<string, boolean>>): string[] =>
   Object.keys(matches).filter((name) => !matches[name])
 
-/** Whoever shows an error adds these values, so the code that throws it need not. */
+/** The placeholders that are filled in when an error is shown, so the code that throws it needn't supply them. */
 type AddedWhenShown = 'command' | 'line' | 'job' | 'identity' | 'shellLines'
 
-/** These placeholders may be made from another value: `{free}` is `freeBytes` written as a size. */
-interface MadeFrom {
+/**
+ * Maps placeholders to values that they can be derived from. For example, `{free}` is `freeBytes` formatted as a size.
+ */
+interface DerivedPlaceholders {
   need: 'needBytes'
   free: 'freeBytes'
   memory: 'memoryBytes'
   wants: 'kind'
 }
 
-/** The texts of an error: what happened, the next step, and the label of its button. */
-type PartsOf<Error> = Error extends object ? Extract<Error[keyof Error], string> : never
+/** The union of an error's texts: what happened, the next step, and the label of its button. */
+type TextsOf<Error> = Error extends object ? Extract<Error[keyof Error], string> : never
 
-type RequiredNames<Error> = Exclude<Placeholders<PartsOf<Error>>, AddedWhenShown>
+type RequiredPlaceholders<Error> = Exclude<Placeholders<TextsOf<Error>>, AddedWhenShown>
 
-type OwnOrMade<Names, Name extends keyof MadeFrom> = Name extends Names
-  ? ValuesOf<Name> | ValuesOf<MadeFrom[Name]>
+/** If `Name` is among `Names`, requires either its value or the value that it can be derived from. */
+type DirectOrDerived<Names, Name extends keyof DerivedPlaceholders> = Name extends Names
+  ? ValuesOf<Name> | ValuesOf<DerivedPlaceholders[Name]>
   : unknown
 
-/** The values that the texts of this error show. */
-export type ErrorValues<Error, Names extends string = RequiredNames<Error>> = ValuesOf<Exclude<Names, keyof MadeFrom>> &
-  OwnOrMade<Names, 'need'> &
-  OwnOrMade<Names, 'free'> &
-  OwnOrMade<Names, 'memory'> &
-  OwnOrMade<Names, 'wants'>
+/** The values needed to fill in this error's texts. */
+export type ErrorValues<Error, Names extends string = RequiredPlaceholders<Error>> = ValuesOf<
+  Exclude<Names, keyof DerivedPlaceholders>
+> &
+  DirectOrDerived<Names, 'need'> &
+  DirectOrDerived<Names, 'free'> &
+  DirectOrDerived<Names, 'memory'> &
+  DirectOrDerived<Names, 'wants'>
 
-type ErrorArguments<Error> = [Unchecked<PartsOf<Error>>] extends [never]
-  ? [RequiredNames<Error>] extends [never]
+/**
+ * The arguments that follow an error code. `values` is optional if the error's texts need none. If a text isn't a
+ * literal type, we can't check it, so we require an `error` property whose type explains the problem.
+ */
+type ErrorArguments<Error> = [Unchecked<TextsOf<Error>>] extends [never]
+  ? [RequiredPlaceholders<Error>] extends [never]
     ? [values?: Values, options?: UserErrorOptions]
     : [values: ErrorValues<Error>, options?: UserErrorOptions]
   : [values: { error: 'The text has no literal type: declare its table with defineTexts, or as const' }]
 
 /**
- * An error that the person can do something about: wrong input, a missing right, something on the cluster in the way. It is
- * never retried. The value `arg` names a wrong argument, so that a form can show the text at its field.
+ * An error that the user can do something about, such as invalid input, a missing permission or a conflict on the
+ * cluster. It is never retried. Set `values.arg` to the name of an invalid argument to have a form show the error next
+ * to that field.
  */
 export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends Error {
   override readonly name = 'UserError'
   readonly code: string
   readonly values: Values
-  /** Proxmox's own message, without what looks like a secret. */
+  /** The original message from Proxmox, with anything that looks like a secret removed. */
   readonly raw: string | undefined
-  /** Other faults in the same input, so that people see all of them at once. */
+  /** Other errors in the same input, so that the user sees them all at once. */
   readonly others: readonly UserError[]
   /** Set by `withMetGoal`. */
   metGoal: MetGoal | undefined
@@ -93,48 +104,53 @@ export class UserError<Code extends SharedErrorCode = SharedErrorCode> extends E
     this.others = options.others ?? []
   }
 
-  /** This error's text under another code, which programs already know for its situation. */
+  /** Returns a copy with the same text but a different code, for cases where API clients already rely on that code. */
   withCode(code: string): UserError {
     return UserError.unchecked(code, { textCode: this.code, ...this.values }, { raw: this.raw, cause: this.cause })
   }
 
   /**
-   * Marks a refusal whose only reason is that the cluster is already as the line asks, such as `vm start` for a running
-   * VM. In a pasted block, such a line counts as done (syntax/met-goal.ts).
+   * Marks that the command only failed because the cluster is already in the requested state, as with `vm start` for a
+   * running VM. In a pasted block of commands, that command then counts as done (see syntax/met-goal.ts).
    */
   withMetGoal(goal: MetGoal = {}): this {
     this.metGoal = goal
     return this
   }
 
-  /** For a code that is only known at run time, such as that of a stored error or of another error. */
+  /**
+   * Creates an error without type checks, for a code that is only known at run time, such as that of a stored error.
+   */
   static unchecked(code: string, values?: Values, options?: UserErrorOptions): UserError {
     return new UserError(code as 'internal', values as never, options)
   }
 }
 
-/** Makes an error whose text is in `Table` and not among the shared ones. */
+/** Creates an error whose text is in `Table` instead of among the shared error texts. */
 export type UserErrorFactory<Table> = <Code extends keyof Table & string>(
   code: Code,
   ...rest: ErrorArguments<Table[Code]>
 ) => UserError
 
-/** For code without a context. Each command or worker that calls it must have the table among its `errors`. */
+/**
+ * Creates an error factory for code that has no command or worker context. Every command or worker that calls such code
+ * must include the table in its `errors`.
+ */
 export function createErrorFactory<Table>(_table: Table): UserErrorFactory<Table> {
   return UserError.unchecked as UserErrorFactory<Table>
 }
 
-/** Throws all faults of one input as one refusal; does nothing without any. */
+/** Throws one error that combines all the errors found in an input. Does nothing if the list is empty. */
 export function refuseAll(faults: readonly UserError[]): void {
   const [first, ...others] = faults
   if (first) throw UserError.unchecked(first.code, first.values, { others })
 }
 
-/** A service did not answer, or is too busy. Jobs retry with backoff. */
+/** Thrown when a service doesn't respond or is too busy. Jobs retry this error with backoff. */
 export class Unavailable extends Error {
   override readonly name: string = 'Unavailable'
   readonly code: string
-  /** The service as people know it: `Proxmox main`, `Redis`. */
+  /** The service's name as shown to users, such as `Proxmox main` or `Redis`. */
   readonly service: string
   readonly retryAfterMs: number | undefined
 
@@ -146,19 +162,23 @@ export class Unavailable extends Error {
   }
 }
 
-/** Somebody cancelled the job, and it has stopped. */
+/** Thrown when a job stops because a user cancelled it. */
 export class Cancelled extends Error {
   override readonly name = 'Cancelled'
 }
 
-/** Another process has taken over the job. This one must not write or send anything more for it. */
+/** Thrown when another process has taken over a job. This process must not write or send anything more for it. */
 export class LostJob extends Error {
   override readonly name = 'LostJob'
 }
 
 /**
- * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
- * `button` is the label of a button that runs its first line. A line of the refused command names only its correction,
- * because syntax/repair-hint.ts adds the typed arguments.
+ * The texts of an error.
+ *
+ * - `says` explains what went wrong.
+ * - `hint` is the next step. It is a command to paste, optionally as `COMMAND   # remark`, or a sentence with commands
+ *   in backticks. When it suggests the failed command again, give only the correction, because syntax/repair-hint.ts
+ *   adds the arguments that the user typed.
+ * - `button` is the label of a button that runs the hint's first command.
  */
 export type ErrorText = { says: string; hint: string; button?: string }

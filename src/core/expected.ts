@@ -1,61 +1,79 @@
-/** A job declares the events that it will cause, such as a node going offline during its reboot, so that they alert nobody. */
+/**
+ * Lets a job declare the cluster events that it will cause, such as a node going offline during a reboot, so that those
+ * events don't alert anyone.
+ */
 import type { EventKind } from './cluster-events.ts'
 import type { Language } from './language.ts'
 import type { Target } from './message.ts'
 
-/** An event matches this if its kind is listed, and so are the nodes, guests and storages that it names. */
+/**
+ * A pattern of events. An event matches if its kind is listed, as well as any node, guest or storage that it mentions.
+ */
 export interface ExpectedChange {
-  /** Kinds of event, as `src/core/cluster-events.ts` has them. */
+  /** The event kinds, as defined in `src/core/cluster-events.ts`. */
   kinds: readonly string[]
-  /** Without a list, any node matches. The same holds for guests and storages. */
+  /** If omitted, any node matches. The same goes for `guests` and `storages`. */
   nodes?: readonly string[]
-  /** Guests are named as in `vm:100`. */
+  /** Guest IDs such as `vm:100`. */
   guests?: readonly string[]
   storages?: readonly string[]
-  /** If the job takes `nodes` down or cuts them off: the guests that this stops. Answers name the job for them; events are not matched by it. */
+  /**
+   * The guests that stop because the job takes `nodes` down or cuts them off. This lets replies about those guests
+   * mention the job. It isn't used for matching events.
+   */
   interrupts?: readonly string[]
-  /** The problem is what the job is for, and outlives it: a node that was shut down stays off. */
+  /**
+   * Set if the problem is the job's purpose and lasts after it ends. For example, a node that was shut down stays off.
+   */
   remains?: true
   /**
-   * The job shuts the whole cluster down or starts it, and takes over the problems of the one that did so before. What is
-   * expected with `stays-down` outlasts the job, however it ends, until the cluster is started or has come back by hand.
+   * Set if the job shuts down or starts the whole cluster. Such a job takes over the problems of the previous one. With
+   * `stays-down`, the events remain expected after the job ends, whatever its outcome, until the cluster is started
+   * again by a job or by hand.
    */
   wholeCluster?: 'stays-down' | 'comes-up'
 }
 
+/** How long a job's events are expected. */
 export interface ExpectationLimit {
   forMs: number
-  /** How long they stay expected if the job fails or is cancelled, since its command cannot be taken back. Default: not at all. */
+  /**
+   * How long the events stay expected after the job fails or is cancelled, since a command that it has sent can't be
+   * taken back. By default they don't.
+   */
   afterFailureMs?: number
 }
 
-/** What one running job is about to cause. Times are milliseconds on our own clock. */
+/** The events that one running job is about to cause. All times are in milliseconds on our own clock. */
 export interface Expectation {
   job: string
   cluster: string
   changes: readonly ExpectedChange[]
-  /** Where its events are shown: the thread of the job's card. */
+  /** Where to show the expected events, which is the thread of the job's chat card. */
   shown: { card: string; target: Target; thread: string; language: Language }
-  /** A problem that the watcher saw in this time is expected. */
+  /** A problem is expected if the watcher saw it between `from` and `until`. */
   from: number
   until: number
-  /** An expected problem that is not over by then becomes an incident. */
+  /** The deadline after which an expected problem that still isn't over becomes an incident. */
   overBy: number
-  /** This is copied from its `ExpectationLimit`. */
+  /** Copied from the job's `ExpectationLimit`. */
   afterFailureMs?: number | undefined
-  /** The job ended well, or has sent a command that is carried out without it. */
+  /** Set if the job has succeeded, or has sent a command that will be carried out even without the job. */
   succeeded?: true
-  /** Only for the whole cluster: when its job has ended, or will have at the latest. */
+  /** For a job on the whole cluster, when it ended or the latest that it will end. */
   jobEndsAt?: number
-  /** Only after a start of the whole cluster: the guests that it has left off were reported. */
+  /** For a start of the whole cluster, set once we have reported the guests that it left stopped. */
   areGuestsChecked?: true
 }
 
-/** What a job does with the whole cluster. Other jobs have no such course. */
+/** Returns whether the job shuts down or starts the whole cluster, or `undefined` for any other job. */
 export const findWholeClusterChange = ({ changes }: Pick<Expectation, 'changes'>): ExpectedChange['wholeCluster'] =>
   changes.find(({ wholeCluster }) => wholeCluster)?.wholeCluster
 
-/** The node itself, its LRM and storages, and the votes and copies on Ceph that are lost with it. */
+/**
+ * The events that a node can cause by going down and returning. They cover the node itself, its HA agent (LRM) and
+ * storages, and the quorum votes and Ceph copies that are lost with it.
+ */
 export const nodeKinds: readonly EventKind[] = [
   'node.lost',
   'node.back',
@@ -73,13 +91,18 @@ export const nodeKinds: readonly EventKind[] = [
   'ceph.degraded',
 ]
 
-/** Lost quorum and lost connections. */
+/** The events for losing and regaining quorum, or our connection to the cluster. */
 export const clusterKinds: readonly EventKind[] = ['quorum.lost', 'quorum.back', 'cluster.unseen', 'cluster.seen']
 
-/** A cluster is without quorum for 8 to 14 s when a host joins, as seen on Proxmox 9.2; the host may need longer to begin. */
+/**
+ * How long to expect disruption when the cluster's membership changes. On Proxmox 9.2 we saw quorum drop for 8 to 14
+ * seconds when a host joins, but the host may take longer to get started.
+ */
 export const membershipTimeoutMs = 90_000
 
-/** Corosync and Proxmox's services restart when `host` enters or leaves the cluster. */
+/**
+ * Returns the events to expect when `host` joins or leaves the cluster, which restarts corosync and Proxmox's services.
+ */
 export const membershipChanges = (host: string): ExpectedChange[] => [
   { kinds: [...clusterKinds, 'master.changed'] },
   { kinds: nodeKinds, nodes: [host] },

@@ -1,20 +1,25 @@
-/** `j-4f2a9c`: the first six of an id's 20 to 22 characters. The ending of a retry, such as `-r1`, is kept. */
+/** Shortens job IDs for display, and matches the IDs that users type against full ones. */
+
+/**
+ * Shortens a job ID for display, keeping the first six of its 20 to 22 characters, as in `j-4f2a9c`. A retry suffix
+ * such as `-r1` is kept. In the pattern, `[^\W_]` matches a letter or digit.
+ */
 export const shortJobId = (id: string): string => id.replace(/^(j-[^\W_]{6})[^\W_]{14,16}(?![^\W_])/, '$1')
 
-/** People may leave out the `j-`. */
-export const withJobPrefix = (given: string): string => given.trim().replace(/^(?!j-)/i, 'j-')
+/** Adds the `j-` prefix to a typed job ID if the user left it out. */
+export const withJobPrefix = (typed: string): string => typed.trim().replace(/^(?!j-)/i, 'j-')
 
-/** Whether `given` is this id, in full or as cards show it. */
-export function isJobId(id: string, given: string): boolean {
-  const wanted = withJobPrefix(given).toLowerCase()
+/** Returns whether the typed text refers to this job ID, either in full or in its short form. Ignores case. */
+export function isJobId(id: string, typed: string): boolean {
+  const wanted = withJobPrefix(typed).toLowerCase()
   return wanted === id.toLowerCase() || wanted === shortJobId(id).toLowerCase()
 }
 
-/** The jobs or drills with this id. If there are none, those whose id begins with `given`. */
-export function matchJobId<T extends { id: string }>(candidates: readonly T[], given: string): T[] {
-  const named = candidates.filter(({ id }) => isJobId(id, given))
-  if (named.length > 0) return named
+/** Returns the jobs or drills that have the typed ID or, if there are none, those whose ID starts with it. */
+export function matchJobId<T extends { id: string }>(candidates: readonly T[], typed: string): T[] {
+  const exactMatches = candidates.filter(({ id }) => isJobId(id, typed))
+  if (exactMatches.length > 0) return exactMatches
 
-  const beginning = withJobPrefix(given).toLowerCase()
-  return candidates.filter(({ id }) => id.toLowerCase().startsWith(beginning))
+  const prefix = withJobPrefix(typed).toLowerCase()
+  return candidates.filter(({ id }) => id.toLowerCase().startsWith(prefix))
 }

@@ -1,12 +1,13 @@
 /**
- * The two languages of the chat, and how a text gets its values.
+ * Provides localization for the chat's two languages, English and Spanish: defining texts, filling in their
+ * placeholders, and choosing a language.
  *
- * Texts are tables of templates, English beside Spanish. The types of placeholders.ts make a missing translation, another
- * placeholder in Spanish and a missing value compile errors.
+ * Texts are defined as tables of templates, with both languages side by side. The types in placeholders.ts turn a
+ * missing translation, a mismatched placeholder or a missing value into a compile error.
  *
  * @example
- * const texts = defineTexts({ en: { off: '{node} is off' }, es: { off: '{node} está apagado' } })
- * interpolate(texts[language].off, { node: 'pve1' })
+ *     const texts = defineTexts({ en: { off: '{node} is off' }, es: { off: '{node} está apagado' } })
+ *     interpolate(texts[language].off, { node: 'pve1' })
  */
 import type { Matching, Translation, ValueArguments, Values, ValuesOf } from './placeholders.ts'
 import { agreeWithCounts } from './plural.ts'
@@ -14,37 +15,41 @@ import { agreeWithCounts } from './plural.ts'
 export const languages = ['en', 'es'] as const
 export type Language = (typeof languages)[number]
 
-/** How texts and times are written for somebody. */
+/** The language and time zone in which to show texts and times to a user. */
 export interface Locale {
   language: Language
   /** IANA time zone. */
   tz: string
 }
 
-/** A table of texts in both languages. Make it with `defineTexts`, because an annotation alone does not check the Spanish. */
+/** A table of texts in both languages. Create it with `defineTexts`, as a type annotation doesn't check the Spanish. */
 export type Bilingual<En> = Readonly<Record<Language, Translation<En>>>
 
-/** Both languages as they are written. The Spanish must have the keys and the placeholders of the English. */
+/** The input of `defineTexts`. The Spanish texts must have the same keys and placeholders as the English ones. */
 export interface WrittenTexts<En, Es> {
   en: En
   es: Es & NoInfer<Matching<En, Es>>
 }
 
+/** Defines a table of texts, and checks at compile time that the Spanish matches the English. */
 export function defineTexts<const En, const Es>(texts: WrittenTexts<En, Es>): Bilingual<En> {
   return texts as unknown as Bilingual<En>
 }
 
-/** The same check for a Spanish table that stands apart from the English one. */
+/** Like `defineTexts`, but for a Spanish table that is defined separately from the English one. */
 export function defineTranslation<const En, const Es>(_en: En, es: WrittenTexts<En, Es>['es']): Translation<En> {
   return es as unknown as Translation<En>
 }
 
-/** Puts values in the placeholders of a text. A missing value is a compile error. */
+/** Fills in the placeholders of a text. A missing value is a compile error. */
 export function interpolate<Text extends string>(text: Text, ...[values]: ValueArguments<NoInfer<Text>>): string {
   return interpolateUnchecked(text, values as Values | undefined)
 }
 
-/** For a text that is only known at run time, such as one of a lesson file. A placeholder without a value stays visible. */
+/**
+ * Like `interpolate`, but for a text that is only known at run time, such as one from a lesson file. A placeholder
+ * without a value is left as it is. In both functions, the words after a value of 1 are made singular.
+ */
 export function interpolateUnchecked(text: string, values: Values = {}): string {
   return agreeWithCounts(text, values).replace(/\{(\w+)\}/g, (placeholder, name: string) => {
     const value = values[name]
@@ -52,42 +57,45 @@ export function interpolateUnchecked(text: string, values: Values = {}): string 
   })
 }
 
-/** Gives the text with this key, filled with its values. */
+/** Returns the text with the given key, with its placeholders filled in. */
 export type Translate<Table> = <Key extends keyof Table & string>(
   key: Key,
   ...values: ValueArguments<Table[Key]>
 ) => string
 
 /**
- * For shared code that uses the texts of whoever calls it. A caller's `translate` fits if it has these keys, and their texts
- * need no value but the `Supplied` ones.
+ * A `Translate` function for shared code that uses its caller's texts. The caller's `translate` is assignable to this
+ * type if it has the given keys, and their texts need only the `Supplied` values.
  */
 export type TranslateWith<Key extends string, Supplied extends string = never> = (
   key: Key,
   values: ValuesOf<Supplied>,
 ) => string
 
-/** A key that the table lacks is shown as `{key}`. Only code that handles any command or worker can meet one. */
+/**
+ * Creates a `Translate` function for a table. A missing key is shown as `{key}`, which can only happen in generic code
+ * that handles any command or worker.
+ */
 export function createTranslate<Table extends Readonly<Record<string, string>> | undefined>(
   table: Table,
 ): Translate<Table> {
   return (key, ...[values]) => interpolateUnchecked(table?.[key] ?? `{${key}}`, values as Values | undefined)
 }
 
-/** The language of a table of texts that names it. */
+/** Returns the language that a table of texts declares, falling back to English. */
 export const getLanguage = (table: { language: string }): Language => pickLanguage(table.language) ?? 'en'
 
-/** Finds the first supported language among BCP 47 tags, such as `es-419`, `es_EC` or `en-US`. */
+/** Returns the first supported language among BCP 47 tags such as `es-419`, `es_EC` or `en-US`. */
 export function pickLanguage(...tags: (string | undefined)[]): Language | undefined {
   for (const tag of tags) {
     const primary = tag?.toLowerCase().split(/[-_]/)[0]
-    const known = languages.find((language) => language === primary)
-    if (known) return known
+    const supported = languages.find((language) => language === primary)
+    if (supported) return supported
   }
   return undefined
 }
 
-/** Lists the languages of an `Accept-Language` header, most wanted first. */
+/** Returns the language tags in an `Accept-Language` header, most preferred first. */
 export function acceptLanguage(header: string | undefined): string[] {
   if (!header) return []
 
@@ -99,7 +107,7 @@ export function acceptLanguage(header: string | undefined): string[] {
     .map(({ tag }) => tag)
 }
 
-/** Reads one entry of that header, such as `es;q=0.8`. */
+/** Parses one entry of an `Accept-Language` header, such as `es;q=0.8`. */
 function readWeightedTag(entry: string): { tag: string; weight: number } {
   const [tag = '', ...parameters] = entry.trim().split(';')
   const weight = parameters.map((parameter) => /^\s*q=([\d.]+)/.exec(parameter)?.[1]).find(Boolean)

@@ -1,4 +1,4 @@
-/** The log of a process, in the shape of pino's logger: `log.warn({ node, error }, 'The node was not measured')`. */
+/** A logger with the same call style as pino: `log.warn({ node, error }, 'The node was not measured')`. */
 export interface Log {
   info(fields: object, message: string): void
   warn(fields: object, message: string): void

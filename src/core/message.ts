@@ -1,67 +1,73 @@
 /**
- * The chat-neutral form of everything that Quorum shows. Slack, Discord and the web chat each render it in their own
- * way.
+ * Defines `Message`, the platform-neutral format of everything that Quorum shows. Slack, Discord and the web chat each
+ * render it in their own way. A message that we edit as its state changes is called a card.
  *
- * A message has two kinds of reader. Programs read its JSON through the web chat's API, so keys and values are a
- * contract. People may see less: `abridged` and the marks on fields and cells change what is shown, never the values.
- *
- * A message that is edited as its state changes is called a card.
+ * A message has two audiences, which the names in this file call "programs" and "people". Programs are API clients that
+ * read the message as JSON through the web chat, so its keys and values must stay stable. People read it in a chat and
+ * may see less: `abridged` and each `Mark` change what is displayed, but never the values themselves.
  */
 import type { TimestampStyle } from './time.ts'
 
 /**
- * A time in any text of a message is written by `timestampMarkup` (time.ts), so that each reader sees it in their own
- * zone.
+ * A chat message. Format any time in its texts with `timestampMarkup` (time.ts), so that each reader sees it in their
+ * own time zone.
  */
 export interface Message {
   title: string
   state: State
   text?: string
-  /** The words of a person. They are shown as they are: nothing in them is markup, a mention or a command. */
+  /** Text written by a user. It is shown verbatim, and never interpreted as markup, a mention or a command. */
   quote?: string
   fields?: Field[]
   table?: Table
   progress?: Progress
   /** The last lines of a Proxmox task log, oldest first. */
   log?: string[]
-  /** People do not see `log`, because the card has a button that shows it. */
+  /** Hides `log` in the chat, because the card has a button that shows it. */
   isLogForPrograms?: true
   actions?: Action[]
   form?: Form
   image?: { alt: string; url: string }
-  /** Texts to keep or to paste elsewhere, such as a report; a chat attaches them. */
+  /** Files that the chat attaches, for content to save or paste elsewhere, such as a report. */
   files?: AttachedFile[]
-  /** The id of the card that this line belongs to. */
+  /** The ID of the card in whose thread this message belongs. */
   thread?: string
   job?: string
   incident?: string
-  /** On the card of an incident. `state` says how bad it is, which an acknowledgement does not change. */
+  /** The status of the incident on this card. `state` is its severity, which an acknowledgement doesn't change. */
   incidentState?: 'open' | 'acknowledged' | 'resolved'
-  /** ISO 8601: when the running countdown to a shutdown ends. It is real time also in the lab, whose cards show simulated times. */
+  /**
+   * When the countdown to a shutdown ends (ISO 8601). This is real time even in the lab, where cards show simulated
+   * times.
+   */
   countdownEndsAt?: string
-  /** The number of the lesson whose text this is; 0 for the exam. A page that shows the lesson next to the chat does not repeat it. */
+  /**
+   * The number of the lesson that this text is from, or 0 for the exam. It lets a page that already shows the lesson
+   * next to the chat avoid repeating it.
+   */
   lesson?: number
   event?: { kind: string; cluster: string } & Record<string, unknown>
   error?: MessageError
   /**
-   * The id of the card that replaces this one, as a job's card replaces the offer after a typed "yes". People see only
-   * the new card. This one is kept because programs expect an answer to each line.
+   * The ID of the card that replaces this one. For example, a job's card replaces the offer after a user types "yes".
+   * Users only see the new card, but we keep this one because API clients expect a reply to every message.
    */
   replacedBy?: string
-  /** On the card of a change: who asked for it. */
+  /** On the card of a change, who requested it and with which command. */
   request?: Requested
-  /** On the card of a job: its command in English and without arguments, such as `cluster join`. */
+  /** On a job's card, the command's English name without arguments, such as `cluster join`. */
   command?: string
-  /** The command that the first button runs, if that button is the site's next step. */
+  /** The command that the first button runs, if that button is the suggested next step in setting up the site. */
   nextStep?: string
-  /** What people see in place of these parts, where the whole does not fit a phone. Programs go on reading the whole. */
+  /** Shorter content to show in the chat when the full message doesn't fit on a phone. API clients still get it all. */
   abridged?: Abridged
-  /** Something harmless could not be read, so people see the state `ok` as `info`. */
+  /** Set if something non-critical couldn't be read. The chat then shows an `ok` state as `info`. */
   isPartlyUnknown?: true
 }
 
 export type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
 
+/** Returns the message as the chat shows it, with `abridged` applied and the API-only parts removed. */
 export function forPeople(message: Message): Message {
   const { abridged, text: _text, fields: _fields, table: _table, ...rest } = message
   const shown: Message = abridged ? { ...rest, ...abridged } : { ...message }
@@ -73,19 +79,22 @@ export function forPeople(message: Message): Message {
   return shown
 }
 
-/** For a field or an error that an earlier release answered with, and that people no longer see. */
+/** Hides a field or error in the chat, but keeps it for API clients because an earlier release returned it. */
 export const forPrograms = <Part extends Field | MessageError>(part: Part): Part => ({ ...part, isForPrograms: true })
 
-/** For a card that had a `text` in an earlier release, and whose title now says it all. People do not see it twice. */
+/**
+ * Copies the title to `text` for API clients only, unless the card has a text. Use this for a card that had a `text` in
+ * an earlier release, but whose title now says it all.
+ */
 export function withTextForPrograms(card: Message): Message {
   if (card.text !== undefined) return card
 
-  // The buttons are not copied, so that people also see those that are added later.
+  // Don't copy the buttons to `abridged`, or the chat wouldn't show any that are added to the card later.
   const { actions: _actions, ...parts } = card
   return { ...card, text: card.title, abridged: rewriteParts(parts, (text) => text) }
 }
 
-/** Changes the text, the value of each field and each cell of the table. The buttons stay. */
+/** Applies `rewrite` to the text, each field's value and each table cell. The buttons are left unchanged. */
 export function rewriteParts({ text, fields, table, actions }: Abridged, rewrite: (text: string) => string): Abridged {
   const parts: Abridged = {}
   if (text !== undefined) parts.text = rewrite(text)
@@ -95,42 +104,49 @@ export function rewriteParts({ text, fields, table, actions }: Abridged, rewrite
   return parts
 }
 
-/** Both are plain text, so a name never becomes a mention. */
+/** Who requested a change, and how. Both fields are plain text, so a name never turns into a mention. */
 export interface Requested {
-  /** The person's name. */
+  /** The requester's name. */
   by: string
-  /** The command, without secrets. */
+  /** The command line, with secrets removed. */
   line: string
 }
 
-/** What went wrong and the next step. */
+/** An error as shown on a card: what went wrong (`says`) and what to do next (`hint`). */
 export interface MessageError {
   code: string
   says: string
   hint: string
-  /** The lines in `hint` that can be sent as they are; everything else in it is text. */
+  /** The commands in `hint` that can be sent as they are. The rest of `hint` is plain text. */
   commands?: string[]
-  /** What is wrong with single arguments, by name: a form shows it at the field. */
+  /** Errors for individual arguments, by argument name. A form shows each one next to its field. */
   fields?: Record<string, string>
-  /** Proxmox's own line. */
+  /** The original message from Proxmox. */
   raw?: string
+  /** Hides the error in the chat. API clients still get it. */
   isForPrograms?: true
 }
 
-/** The code of a card that offers the commands which an inexact line may mean. */
+/** The error code of a card that suggests which commands a free-text message may have meant. */
 export const offerCode = 'unknown-command-near'
 
-/** The code of a card that asks what a word of an inexact line means. */
+/** The error code of a card that asks what a word in a free-text message means. */
 export const questionCode = 'unknown-meaning'
 
-/** Such a card is `refused` for programs, since nothing was done. For people it is a question. */
+/**
+ * Returns whether the card asks the user to clarify their message. API clients see such a card as `refused`, since
+ * nothing was done, but the chat shows it as a question.
+ */
 export const asksBack = ({ error }: Pick<Message, 'error'>): boolean =>
   error?.code === offerCode || error?.code === questionCode
 
-/** `waiting`: for a confirmation, an approval or a person. `stale`: what it shows could not be read again. */
+/**
+ * The state of a card. `waiting` means that it is waiting for a confirmation, an approval or some other action by a
+ * user. `stale` means that we couldn't refresh the data that it shows.
+ */
 export type State = 'info' | 'queued' | 'running' | 'waiting' | 'ok' | 'warning' | 'failed' | 'refused' | 'stale'
 
-/** The same in every chat that shows no colours. */
+/** The icon for each state, shared by all chats that can't show colours. */
 export const stateIcons: Record<State, string> = {
   info: 'ℹ️',
   queued: '🕓',
@@ -143,32 +159,38 @@ export const stateIcons: Record<State, string> = {
   stale: '❔',
 }
 
-/** What gives a card its icon and colour. */
+/** Determines a card's icon and colour. */
 export type Appearance = State | 'offer' | 'acknowledged'
 
-type Appearing = Pick<Message, 'state' | 'error' | 'incidentState' | 'countdownEndsAt'>
+type AppearanceFields = Pick<Message, 'state' | 'error' | 'incidentState' | 'countdownEndsAt'>
 
-/** An acknowledgement does not stop the countdown to a shutdown, so that card goes on looking urgent. */
-export function appearanceOf(message: Appearing): Appearance {
+/**
+ * Returns how a card should look. An acknowledged incident still looks urgent during a shutdown countdown, because
+ * acknowledging it doesn't stop the countdown.
+ */
+export function appearanceOf(message: AppearanceFields): Appearance {
   if (asksBack(message)) return 'offer'
   return message.incidentState === 'acknowledged' && !message.countdownEndsAt ? 'acknowledged' : message.state
 }
 
 const icons: Record<Appearance, string> = { ...stateIcons, offer: '💬', acknowledged: '👀' }
 
-export const iconOf = (message: Appearing): string => icons[appearanceOf(message)]
+export const iconOf = (message: AppearanceFields): string => icons[appearanceOf(message)]
 
-/** How a value is shown to people. A program reads the value itself, which a mark never changes. */
+/** Hints for how to display a value in the chat. They never change the value that API clients read. */
 export interface Mark {
-  /** A coloured dot before the value. */
+  /** Shows a coloured dot before the value. */
   tone?: Tone
-  /** A bar before the value: how much of a resource is used, from 0 to 100. */
+  /** Shows a usage bar before the value, filled from 0 to 100. */
   percent?: number
-  /** Shown in place of the value, such as the first characters of an ID. */
+  /** Text to show instead of the value, such as the first characters of an ID. */
   short?: string
 }
 
-/** `good`: running or online. `off`: stopped on purpose. `busy`: on its way to another state. */
+/**
+ * The meaning of a coloured dot. `good` is running or online, `off` is stopped on purpose, and `busy` is changing
+ * state.
+ */
 export type Tone = 'good' | 'warning' | 'bad' | 'off' | 'busy' | 'unknown'
 
 export const toneIcons: Record<Tone, string> = {
@@ -180,54 +202,58 @@ export const toneIcons: Record<Tone, string> = {
   unknown: '❔',
 }
 
-/** Made by `tableOf` and shown through `arrangeTable` (table.ts). */
+/** A table in a message. Build it with `tableOf` and lay it out with `arrangeTable` (both in table.ts). */
 export interface Table {
   columns: string[]
   rows: string[][]
-  /** Indexes of the columns that people see first. The others follow in their own order. */
+  /** The indexes of the columns to show first. The others follow in their original order. */
   leadingColumns?: number[]
-  /** The mark of each cell, in the shape of `rows`. */
+  /** The display hints for each cell, indexed like `rows`. */
   marks?: Mark[][]
 }
 
 export interface Field extends Mark {
-  /** A `detail` is of secondary interest, so it is shown small and after the others. */
+  /** Marks the field as secondary, so that it is shown in small print after the others. */
   weight?: 'detail'
   name: string
   value: string
-  /** Makes `value` the label of a link. Only `https:` is linked. */
+  /** Turns `value` into a link to this URL. Only `https:` URLs are linked. */
   url?: string
-  /** Makes `value` the label of a link to another card, if that is on the same chat platform. */
+  /** Turns `value` into a link to another card, if that card is on the same chat platform. */
   link?: CardLink
+  /** Hides the field in the chat. API clients still get it. */
   isForPrograms?: true
 }
 
-/** Where a card is shown. */
+/** The location of a card, for linking to it. */
 export interface CardLink {
   card: string
   target: Target
-  /** The card in whose thread it is. */
+  /** The key of the parent card, if the card is in a thread. */
   thread?: string | undefined
 }
 
-/** A list with this field, or an empty one if there is no value. */
+/** Returns a list with one field, or an empty list if `value` is falsy, for spreading into `fields`. */
 export const optionalField = (name: string, value: string | 0 | false | undefined): Field[] =>
   value ? [{ name, value }] : []
 
 export interface AttachedFile {
-  /** With its ending: `report.md`. */
+  /** The file name including its extension, such as `report.md`. */
   name: string
   text: string
-  /** The bytes of a file that is no text, such as a workbook. `text` is then only its preview. */
+  /** The contents of a binary file, such as a workbook. If this is set, `text` is only a preview. */
   base64?: string
 }
 
-/** `percent`: 0-100 of the whole job. */
+/** A job's progress. It is at step `step` out of `of`, and `percent` (0-100) refers to the whole job. */
 export interface Progress {
   step: number
   of: number
   percent?: number
-  /** 0-100 of the step, while its Proxmox task reports it. The chats do not draw it, as it restarts with each step. */
+  /**
+   * The current step's progress (0-100), while its Proxmox task reports one. Chats don't draw it, because it restarts
+   * with each step.
+   */
   stepPercent?: number
   label?: string
 }
@@ -245,51 +271,69 @@ export const actionIds = [
   'form.submit',
   'form.cancel',
 ] as const
-/** `run.vm.start.102` runs `vm start 102` as if the person had typed it in the card's thread. */
+/** Identifies a button. `run.vm.start.102` runs `vm start 102` as if the user had typed it in the card's thread. */
 export type ActionId = (typeof actionIds)[number] | `run.${string}`
 
-/** Whether an action id that a platform hands in can be one of ours; whether the card has it is checked at the click. */
+/**
+ * Returns whether an ID from a chat platform has the form of an `ActionId`. Whether the card really has that button is
+ * checked when the click is handled.
+ */
 export const isActionId = (id: string): id is ActionId =>
   (actionIds as readonly string[]).includes(id) || /^run(?:\.[\w-]{1,40}){2,5}$/.test(id)
 
 /**
- * What a chat platform keeps of a button and hands back with a click: `ACTION:CARD`, and the plan that it agrees to. At most
- * 100 characters, which is what Discord takes.
+ * Builds the ID that a chat platform stores with a button and sends back when it is clicked: `ACTION:CARD`, or
+ * `ACTION:CARD|PLAN` if the button agrees to a plan. It must fit in Discord's limit of 100 characters.
  */
 export const buttonId = ({ id, plan }: Pick<Action, 'id' | 'plan'>, card: string): string =>
   `${id}:${card}${plan === undefined ? '' : `|${plan}`}`
 
-/** Reads what `buttonId` has written. Other text gives no result. */
+/**
+ * Parses an ID built by `buttonId`. Returns `undefined` if the text doesn't start with a valid action ID and a colon.
+ */
 export function readButtonId(text: string): { action: ActionId; card: string; plan?: string } | undefined {
   const [, action = '', card = '', plan] = /^([^:]*):([^|]*)(?:\|(.*))?$/s.exec(text) ?? []
   if (!isActionId(action)) return undefined
   return plan === undefined ? { action, card } : { action, card, plan }
 }
 
+/** Builds the action ID for a command line, such as `run.vm.start.102` for `vm start 102`. */
 export const runAction = (line: string): ActionId => `run.${line.replaceAll(' ', '.')}`
 
-/** The command that a `run.` action runs; undefined for all others. */
+/** Returns the command line encoded in a `run.` action ID, or `undefined` for any other action. */
 export const lineOfAction = (action: ActionId): string | undefined =>
   action.startsWith('run.') ? action.slice('run.'.length).replaceAll('.', ' ') : undefined
 
-/** A button that runs a command. It gives no rights: the role of the person who clicks is checked as if they had typed it. */
+/**
+ * Builds a button that runs a command. It grants no permissions: we check the role of whoever clicks it, just as if
+ * they had typed the command.
+ */
 export function commandButton(line: string, label: string): Action {
-  const readable = runAction(line)
-  if (isActionId(readable) && readable.length <= maxActionIdLength) return { id: readable, label, line }
+  const readableId = runAction(line)
+  if (isActionId(readableId) && readableId.length <= maxActionIdLength) return { id: readableId, label, line }
 
-  // The line does not fit into an id, so its first two words and a checksum stand for it.
+  // The command doesn't fit in an action ID, so identify it by its first two words and a checksum.
   const checksum = [...line].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0)
   const words = line.split(' ', 2).map((word) => word.replace(/[^\w-]/g, '_').slice(0, 40))
   return { id: runAction([...words, checksum.toString(36)].join(' ')), label, line }
 }
 
-/** A button that opens the form of a command with the values of `line`, or its confirmation (`needsForm`). It changes nothing by itself. */
+/**
+ * Builds a button that opens a command's form, prefilled from `line`, or goes straight to its confirmation (see
+ * `needsForm`). Clicking it doesn't change anything yet.
+ */
 export const formButton = (line: string, label: string): Action => ({ ...commandButton(`form ${line}`, label), line })
 
-/** The id tells it, because Slack and Discord leave no time to look up the card of every click. */
+/**
+ * Returns whether a button opens a form. We go by the ID, because Slack and Discord don't leave us enough time to look
+ * up the card for every click.
+ */
 export const opensForm = (action: ActionId): boolean => action.startsWith('run.form.')
 
-/** A button for a change that Quorum proposes. It shows the plan and asks, even if the typed command would run at once. */
+/**
+ * Builds a button for a change that Quorum suggests. It shows the plan and asks for confirmation, even if the typed
+ * command would run immediately.
+ */
 export const proposalButton = (line: string, label: string): Action => ({
   ...commandButton(`plan ${line}`, label),
   line,
@@ -297,15 +341,19 @@ export const proposalButton = (line: string, label: string): Action => ({
 
 export const isProposal = (action: ActionId): boolean => action.startsWith('run.plan.')
 
-/** Leaves room for the key of the card in `buttonId`. */
+/** Keeps action IDs short enough to leave room for the card's key in `buttonId`. */
 const maxActionIdLength = 60
 
+/** A button on a card. */
 export interface Action {
   id: ActionId
   label: string
-  /** The command that it runs. */
+  /** The command line that the button runs. */
   line?: string
-  /** Hash of the plan that the button agrees to. A click brings it back: nobody agrees to a plan that they have not seen. */
+  /**
+   * The hash of the plan that the button agrees to. Clicks send it back, so users can't agree to a plan they haven't
+   * seen.
+   */
   plan?: string
   style?: 'primary' | 'danger'
 }
@@ -318,75 +366,79 @@ export interface Form {
 export interface FormField {
   name: string
   label: string
-  /** The rule or the default of the value, as plain text below the label. */
+  /** Plain text shown below the label, which describes the valid values or the default. */
   hint?: string
   type: 'text' | 'secret' | 'number' | 'boolean' | 'select'
   required: boolean
   options?: { value: string; label: string }[]
-  /** Several options can be chosen. The value has commas between them. */
+  /** Set if several options can be selected. `value` is then a comma-separated list. */
   isMultiple?: boolean
-  /** What the field shows before anyone types. */
+  /** The field's initial value. */
   value?: string
-  /** It is not among the few fields that a form begins with. */
+  /** Set if the field isn't one of the few that the form shows first. */
   isAdvanced?: boolean
 }
 
+/** Returns the values of the options that are selected in a field. */
 export const listChosen = ({ value, isMultiple }: FormField): string[] => {
   if (!value) return []
   return isMultiple ? value.split(',') : [value]
 }
 
-/** The value of a field with these options chosen. Of `pve1` and `pve1:2`, which rank one node, the higher counts. */
+/**
+ * Joins the selected options into a field's value. If several have the same name with different priorities, such as
+ * `pve1` and `pve1:2`, only the highest is kept.
+ */
 export function joinChosen(values: readonly string[]): string {
   const ascending = values.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
   return [...new Map(ascending.map((value) => [value.split(':')[0], value])).values()].join(',')
 }
 
-/** Where a message goes: `web:general`, `slack:C0123`, `discord:456`. */
+/** The destination of a message, such as `web:general`, `slack:C0123` or `discord:456`. */
 export type Target = string
 
-/** A time in the text of a listed message. */
+/** A time that appears in the text of a `ListedMessage`. */
 export interface ListedTime {
-  /** As it is in the message, with its zone: `17 Dec, 03:12 GMT-5`. */
+  /** The time as it appears in the message, including its zone, such as `17 Dec, 03:12 GMT-5`. */
   text: string
-  /** ISO 8601. */
+  /** The same time in ISO 8601 format. */
   at: string
   style: TimestampStyle
 }
 
-/** A message of a web channel in its newest state, as the web chat's API lists it. */
+/** The latest version of a message in a web chat channel, as returned by the web chat's API. */
 export interface ListedMessage {
   id: string
-  /** Every new message and every edit takes the channel's next number. */
+  /** The channel's sequence number, which goes up with every new message and every edit. */
   seq: number
   channel: string
   threadId?: string
-  /** The identity of who said it; `quorum` for ours. */
+  /** The author's identity, or `quorum` for our own messages. */
   author: string
   message: Message
-  /** The times that its texts name, the longest text first; absent: none. */
+  /** The times that appear in the message, longest text first. Omitted if there are none. */
   times?: ListedTime[]
-  /** From 1. */
+  /** The version of the message, starting at 1. */
   revision: number
-  /** When it was first posted, ISO 8601. */
+  /** When the message was first posted (ISO 8601). */
   at: string
-  /** Shown to this person only, where the chat knows who is reading. */
+  /** The only user who sees the message, provided that the chat knows who is reading. */
   onlyTo?: string
 }
 
-/** Adds a field for programs and for people, who may see an abridged card. */
+/** Adds a field to a card, and also to its `abridged` form if it has one. */
 export function withField<Card extends Partial<Message>>(card: Card, field: Field): Card {
-  const marked = { ...card, fields: [...(card.fields ?? []), field] }
-  if (card.abridged) marked.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
-  return marked
+  const result = { ...card, fields: [...(card.fields ?? []), field] }
+  if (card.abridged) result.abridged = { ...card.abridged, fields: [...(card.abridged.fields ?? []), field] }
+  return result
 }
 
-/** Lists the ids of the buttons that programs or people see on a card. */
+/** Returns the IDs of all buttons on a card, including those in its `abridged` form. */
 export function listActionIds({ actions = [], abridged }: Message): ActionId[] {
   return [...actions, ...(abridged?.actions ?? [])].map(({ id }) => id)
 }
 
-/** Hides buttons from people. Programs still find them in `actions`, as in earlier releases. */
+/** Hides buttons in the chat. API clients still find them in `actions`, as they did in earlier releases. */
 export function withHiddenActions(message: Message, ids: readonly ActionId[]): Message {
   const { text, fields, table, actions = message.actions ?? [] } = message.abridged ?? message
 
@@ -397,7 +449,7 @@ export function withHiddenActions(message: Message, ids: readonly ActionId[]): M
   return { ...message, abridged }
 }
 
-/** Changes the fields of a card, and those of its abridged form. */
+/** Applies `change` to a card's fields, and also to the fields of its `abridged` form. */
 export function rewriteFields(message: Message, change: (fields: Field[]) => Field[]): Message {
   const { fields = [], abridged } = message
   const changed: Message = { ...message, fields: change(fields) }

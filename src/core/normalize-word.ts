@@ -1,4 +1,4 @@
-/** A word as it is compared: in lower case and without accents. */
+/** Normalizes a word for comparison by lowercasing it and removing accents. */
 export const normalizeWord = (text: string): string =>
   text
     .toLowerCase()

@@ -1,8 +1,9 @@
 /**
- * A reading of the cluster, which is known, or unknown with its reason.
+ * Defines `Observed`, the result of reading something from the cluster. It is either a known value, or unknown with a
+ * reason.
  *
- * A failed read that becomes an empty list looks like "nothing is wrong". So code that goes on after a failed read gets an
- * `Observed`, and cannot reach the value without deciding what to say when there is none:
+ * If a failed request falls back to an empty list, it looks as if nothing is wrong. So code that continues after a
+ * failed request uses an `Observed`, which doesn't give access to the value until the unknown case has been handled:
  *
  *     const tasks = await observe(proxmox.clusterTasks())
  *     if (!tasks.isKnown) return describeReason(tasks.reason, language) // 'the token lacks Sys.Audit (/). …'
@@ -12,11 +13,12 @@ import { defineTexts, interpolate, type Language } from './language.ts'
 import type { Log } from './log.ts'
 import { redact } from './redact.ts'
 
+/** Why a value is unknown. `reasonTexts` has the message for each kind. */
 export interface Reason {
   kind: 'privilege' | 'offline' | 'no-answer' | 'error' | 'unfamiliar'
-  /** The missing privilege, Proxmox's error, or the unfamiliar word. */
+  /** The missing privilege, Proxmox's error message, or the state that we don't recognize, depending on `kind`. */
   detail: string
-  /** With `no-answer`: the time ran out, which does not show that anything is down. */
+  /** Set with `no-answer` if the request timed out, which doesn't prove that anything is down. */
   isTimeout?: true
 }
 
@@ -25,7 +27,7 @@ export interface Unobserved {
   reason: Reason
 }
 
-/** It is plain JSON, so a step of a job can store it. */
+/** A value that may be unknown. This is plain JSON, so a job can store it as the result of a step. */
 export type Observed<T> = { isKnown: true; value: T } | Unobserved
 
 export const known = <T>(value: T): Observed<T> => ({ isKnown: true, value })
@@ -35,36 +37,40 @@ export const unobserved = (kind: Reason['kind'], detail = ''): Unobserved => ({
   reason: { kind, detail: quote(detail) },
 })
 
+/** The result of a request that timed out. */
 export const lateAnswer: Unobserved = { isKnown: false, reason: { kind: 'no-answer', detail: '', isTimeout: true } }
 
 export const isTimeout = (error: unknown): boolean =>
   error instanceof Unavailable ? error.code === 'proxmox-slow' : error instanceof Error && error.name === 'TimeoutError'
 
-/** These end a job or a plan, or are mistakes in the code. They say nothing about the cluster. */
+/** Errors that `observe` rethrows. They end a job or a plan, or indicate a bug, and say nothing about the cluster. */
 const rethrownErrors = [Cancelled, LostJob, UserError, TypeError, ReferenceError, RangeError]
 
-/** Turns a failed read into an unknown reading. */
-export async function observe<T>(reading: Promise<T>): Promise<Observed<T>> {
+/** Awaits a request and wraps its result. A failure becomes an unknown result, unless it is one of `rethrownErrors`. */
+export async function observe<T>(request: Promise<T>): Promise<Observed<T>> {
   try {
-    return known(await reading)
+    return known(await request)
   } catch (error) {
     if (rethrownErrors.some((type) => error instanceof type)) throw error
     return unobservedAfter(error)
   }
 }
 
-/** An error that is an answer of Proxmox explains itself. Any other means that no answer arrived. */
+/**
+ * Converts a request's error into an unknown result. An error response from Proxmox carries its own reason. Any other
+ * error means that we got no response.
+ */
 export function unobservedAfter(error: unknown): Unobserved {
   if (isTimeout(error)) return lateAnswer
 
-  const explainsItself = error instanceof Error && 'reading' in error
-  return explainsItself ? (error.reading as Unobserved) : unobserved('no-answer')
+  const hasOwnReason = error instanceof Error && 'reading' in error
+  return hasOwnReason ? (error.reading as Unobserved) : unobserved('no-answer')
 }
 
 export const mapObserved = <T, U>(observed: Observed<T>, map: (value: T) => U): Observed<U> =>
   observed.isKnown ? known(map(observed.value)) : observed
 
-/** One log for the whole process, since most callers of `bestEffort` are given none. */
+/** The logger for `bestEffort`. It is global to the process, because most callers don't have a logger to pass in. */
 let log: Pick<Log, 'warn'> = { warn: (fields, message) => console.warn(message, fields) }
 
 export function logUnexpectedErrorsTo(processLog: Pick<Log, 'warn'>): void {
@@ -72,8 +78,10 @@ export function logUnexpectedErrorsTo(processLog: Pick<Log, 'warn'>): void {
 }
 
 /**
- * Goes on after the failure of work on which no claim rests, such as a list for completion. An unexpected error is logged.
- * @param why says why nothing false can follow, to the reader of the call and of the log
+ * Awaits optional work, such as loading suggestions for autocompletion, and returns `fallback` if it fails. Unexpected
+ * errors are logged. Only use this if nothing that we tell the user depends on the work having succeeded.
+ *
+ * @param why Explains why ignoring a failure can't lead to a false statement, for readers of the code and of the log.
  */
 export function bestEffort<T>(work: Promise<T>, why: string): Promise<T | undefined>
 export function bestEffort<T>(work: Promise<T>, why: string, fallback: NoInfer<T>): Promise<T>
@@ -81,7 +89,7 @@ export function bestEffort<T>(work: Promise<T>, why: string, fallback?: T): Prom
   return work.catch((error: unknown) => {
     if (isExpected(error)) return fallback
 
-    // Only the stack is logged, because other properties can hold a request with its secrets.
+    // Log only the stack, because the error's other properties can contain a request with its secrets.
     const stack = error instanceof Error ? error.stack : error
     log.warn({ why, error: redact(String(stack)) }, 'an unexpected error was ignored')
     return fallback
@@ -90,15 +98,19 @@ export function bestEffort<T>(work: Promise<T>, why: string, fallback?: T): Prom
 
 const builtInErrors: unknown[] = [Error, TypeError, ReferenceError, RangeError, SyntaxError, URIError]
 
-/** ioredis gives the errors of an outage neither a class nor a code. */
-const redisOutage = /^(?:Connection is closed|Command timed out|Stream isn't writeable)/
+/** Matches ioredis's errors during an outage. We go by the message, because they have no class or code of their own. */
+const redisOutagePattern = /^(?:Connection is closed|Command timed out|Stream isn't writeable)/
 
-/** A failure that somebody has foreseen has a class of its own, such as `Unavailable`, or a code, such as `ENOENT`. */
+/**
+ * Returns whether an error is an anticipated failure rather than a bug. Anticipated failures have their own class, such
+ * as `Unavailable`, or a code, such as `ENOENT`.
+ */
 function isExpected(error: unknown): boolean {
   if (!(error instanceof Error) || error.name === 'ZodError') return false
-  if (!builtInErrors.includes(error.constructor) || redisOutage.test(error.message)) return true
+  if (!builtInErrors.includes(error.constructor) || redisOutagePattern.test(error.message)) return true
 
-  // `fetch` wraps a network's error in a TypeError. Node's own TypeErrors have a code too, but are mistakes.
+  // `fetch` wraps network errors in a `TypeError`, so check the cause. Node's own `TypeError`s have a code too, but
+  // they are bugs.
   if (error instanceof TypeError) return isExpected(error.cause)
   return 'code' in error && !(error instanceof RangeError)
 }
@@ -108,20 +120,23 @@ export type Conclusion<Problem> =
   | { verdict: 'problems'; problems: Problem[] }
   | { verdict: 'unknown'; reason: Reason }
 
-/** Sums up searches for problems. Only `clear` allows "Nothing to do" or "as before", and it needs every search to be known. */
+/**
+ * Combines the results of several searches for problems. The verdict is only `clear` if every search succeeded and
+ * found nothing, and only then may we tell the user "Nothing to do" or "as before".
+ */
 export function conclude<Problem>(
   ...searches: [Observed<readonly Problem[]>, ...Observed<readonly Problem[]>[]]
 ): Conclusion<Problem> {
   const problems = searches.flatMap((search) => (search.isKnown ? search.value : []))
   if (problems.length > 0) return { verdict: 'problems', problems }
 
-  const failed = searches.find((search) => !search.isKnown)
-  return failed ? { verdict: 'unknown', reason: failed.reason } : { verdict: 'clear' }
+  const unknownSearch = searches.find((search) => !search.isKnown)
+  return unknownSearch ? { verdict: 'unknown', reason: unknownSearch.reason } : { verdict: 'clear' }
 }
 
 const maxQuoteLength = 120
 
-/** Makes a text from outside fit into a sentence: one short line, without secrets or code marks. */
+/** Makes external text safe to embed in a sentence, as one short line without secrets or backticks. */
 export const quote = (text: string): string =>
   redact(text)
     .replace(/[\s`]+/g, ' ')
@@ -145,6 +160,6 @@ export const reasonTexts = defineTexts({
   },
 })
 
-/** Gives the end of a sentence, to follow a colon. */
+/** Formats a reason as the end of a sentence, to be placed after a colon. */
 export const describeReason = ({ kind, detail }: Reason, language: Language): string =>
   interpolate(reasonTexts[language][kind], { detail })
