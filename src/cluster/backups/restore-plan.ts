@@ -1,12 +1,12 @@
 /**
- * What `backup restore` and `backup verify` find out before anything is restored: which backup is meant, on which node
- * and storages it goes, and whether an API token can do it. Nothing is changed here.
+ * Plans a restore for `backup restore`, `backup verify` and restore tests: which backup to use, which node and storages
+ * to restore it to, and whether an API token is enough. Nothing here changes the cluster.
  *
- * A backup contains the guest's configuration (`archived`), which is compared with that of the guest that has its VMID
- * now (`current`). VMIDs are reused, so that guest may be another one, and is then not treated as the original.
+ * A backup contains the guest's configuration (`archived`), which we compare with that of the guest that has the VMID
+ * now (`current`). VMIDs get reused, so if that turns out to be a different guest, we don't treat it as the original.
  *
- * Proxmox restores some settings only for root@pam, such as a container's bind mounts or a VM's USB device.
- * `restoreCompletely` then plans a root login; `restoreByToken` leaves them out where it can.
+ * Proxmox only lets root@pam restore some settings, such as a container's bind mounts or a VM's USB devices.
+ * `restoreCompletely` plans a root login for them, while `restoreByToken` leaves them out where possible.
  */
 
 import type { z } from 'zod'
@@ -51,13 +51,14 @@ export const restoreArgs = {
 }
 type Context = CommonPlanContext<z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
 
+/** How many characters of the original's name `nameWith` keeps. */
 const maxBaseNameLength = 50
 
 interface ChosenBackup {
   backup: Backup
-  /** The guest that the backup is of, unless it was deleted. */
+  /** The guest that was backed up, or `undefined` if it has been deleted. */
   original: Guest | undefined
-  /** The configuration in the backup, and that of the original now. Each is empty if it is unknown. */
+  /** The configuration stored in the backup, and the original's current one. Each is empty if it is unknown. */
   archived: GuestConfig
   current: GuestConfig
   warnings: string[]
@@ -68,18 +69,18 @@ export interface RestorePlan extends ChosenBackup {
   node: string
   nodeChoice: Omit<GuestPlacement, 'name'>
   placement: DiskPlacement
-  /** The settings that Proxmox restores only for root@pam. */
+  /** The keys of the settings that only root@pam can restore. */
   rootOnlyKeys: string[]
-  /** What cards call the guest of the backup. */
+  /** How chat messages refer to the guest in the backup. */
   title: string
-  /** Such as `web1-restored`. */
+  /** Returns a name for the restored copy. For example, the suffix `restored` turns `web1` into `web1-restored`. */
   nameWith(suffix: string): string
   fields: Field[]
 }
 
 /**
- * Finds the backup that a person means, and a node and storages for its disks: by default those of the original.
- * @throws UserError `backup-elsewhere`, `only-closed-node`, `not-of-day`, and as find-backup.ts and `placeDisks`
+ * Finds the backup that the user asked for, and chooses a node and storages for it (by default, the original's).
+ * @throws UserError `backup-elsewhere`, `only-closed-node`, `not-of-day`, and those of find-backup.ts and `placeDisks`
  */
 export async function planRestore(context: Context, day: ChosenDay | undefined): Promise<RestorePlan> {
   const { args, proxmox, services, caller, signal } = context
@@ -116,34 +117,39 @@ export async function planRestore(context: Context, day: ChosenDay | undefined):
   }
 }
 
+/** Selects the named backup, or else the newest (on `day`, if given), and checks which guest it belongs to. */
 async function chooseBackup(context: Context, resources: Resources, day: ChosenDay | undefined): Promise<ChosenBackup> {
   const { args, proxmox, cluster, services, caller, signal } = context
   const { backups: texts } = services.strings[caller.language]
   const vmid = vmidOf(resources, args.guest, cluster)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
 
-  const all = await readGuestBackups(context, resources, vmid)
-  const list = day && args.backup === undefined ? limitToDay(all, vmid, day) : all
+  const allBackups = await readGuestBackups(context, resources, vmid)
+  const candidates = day && args.backup === undefined ? limitToDay(allBackups, vmid, day) : allBackups
   const backup =
-    args.backup === undefined ? findNewestBackup(list, vmid, guest?.kind) : findNamedBackup(list, vmid, args.backup)
+    args.backup === undefined
+      ? findNewestBackup(candidates, vmid, guest?.kind)
+      : findNamedBackup(candidates, vmid, args.backup)
   day?.requireIncludes(toDated(backup), vmid)
 
   const archived = (await readBackupConfig(context, backup)) ?? {}
   const current = guest && isOnOnlineNode(resources, guest) ? await proxmox.guestConfig(guest, { signal }) : {}
-  const warnings = warnOfDoubtfulBackup(context, list, { backup, archived })
+  const warnings = warnOfDoubtfulBackup(context, candidates, { backup, archived })
 
-  // Without the history of the VMID, only the configurations can tell whose backup it is.
+  // If the task history doesn't show when the guest got its VMID, compare the configurations to detect an older guest.
   const isOfEarlierGuest =
-    list.ofEarlierGuests.includes(backup) || (!list.hasHistory && looksLikeOtherGuest(archived, current))
+    candidates.ofEarlierGuests.includes(backup) || (!candidates.hasHistory && looksLikeOtherGuest(archived, current))
   if (guest && isOfEarlierGuest) {
     warnings.push(interpolate(texts.ofEarlierGuest, { vmid, guest: guestTitle(guest) }))
     return { backup, original: undefined, archived, current: {}, warnings }
   }
 
-  if (!list.hasHistory && hasOtherHardware(archived, current)) warnings.push(interpolate(texts.otherHardware, { vmid }))
+  if (!candidates.hasHistory && hasOtherHardware(archived, current))
+    warnings.push(interpolate(texts.otherHardware, { vmid }))
   return { backup, original: guest, archived, current, warnings }
 }
 
+/** Returns warnings about unreadable storages, an unreadable configuration and failed verifications. */
 function warnOfDoubtfulBackup(
   { args, services, caller }: Context,
   { backups, unread }: GuestBackups,
@@ -161,7 +167,11 @@ function warnOfDoubtfulBackup(
   return warnings
 }
 
-/** A node that can read the backup: the named one, else that of the original unless it is closed or other jobs need it. */
+/**
+ * Chooses the node to restore to, which must be able to read the backup. Uses the node that the user specified.
+ * Otherwise prefers the original's node, unless it is closed to new guests (in maintenance, say) or needed by other
+ * jobs.
+ */
 function chooseRestoreNode(
   { args, cluster }: Context,
   { backup, original, archived }: ChosenBackup,
@@ -186,7 +196,7 @@ function chooseRestoreNode(
   throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid: backup.vmid })
 }
 
-/** A restore before its guest has a name, with what people should know about the way it is done. */
+/** The job payload for a restore, still without the guest's name, and any warnings about how it will be done. */
 export interface RestoreMethod {
   order: Omit<RestorePayload, 'name'>
   warnings: string[]
@@ -197,7 +207,7 @@ function createBaseOrder({ backup: { volid, kind }, node, placement }: RestorePl
   return kind === 'qemu' || isOnOneStorage(placement) ? order : { ...order, mounts: mountParams(placement) }
 }
 
-/** Restores everything in the backup, as root@pam where that is needed. */
+/** Plans to restore everything in the backup, as root@pam if any setting requires that. */
 export function restoreCompletely(plan: RestorePlan, strings: Strings): RestoreMethod {
   const { rootOnlyKeys, archived } = plan
   const order = createBaseOrder(plan)
@@ -215,8 +225,8 @@ export function restoreCompletely(plan: RestorePlan, strings: Strings): RestoreM
 }
 
 /**
- * Restores what a token can. A mapped device works if the token has `Mapping.Use`.
- * @throws UserError `restore-needs-root` for a VM with a device of its node, which cannot be left out
+ * Plans to restore as much as an API token can. Mapped devices work if the token has `Mapping.Use`.
+ * @throws UserError `restore-needs-root` for a VM with a directly passed-through device, which can't be left out
  */
 export function restoreByToken(plan: RestorePlan, strings: Strings): RestoreMethod {
   const { rootOnlyKeys, archived, placement, backup } = plan
@@ -228,12 +238,12 @@ export function restoreByToken(plan: RestorePlan, strings: Strings): RestoreMeth
   if (hasNodeDevice) throw new UserError('restore-needs-root', { keys, vmid: backup.vmid, id: backupId(backup) })
   if (rootOnlyKeys.length === 0 || order.kind === 'qemu') return { order, warnings: [] }
 
-  // Given its volumes one by one, Proxmox ignores the mount points in the backup.
+  // Specify the volumes one by one. Proxmox then ignores the backup's mount points, which drops the bind mounts.
   if (hostPaths.length > 0) order.mounts = mountParams(placement)
   return { order, warnings: [interpolate(strings.backups.leftOut, { keys })] }
 }
 
-/** Where the disks will be. */
+/** Returns the card field that shows which storages the disks will be restored to. */
 export function storageField(
   order: RestoreMethod['order'],
   { placement, archived }: RestorePlan,

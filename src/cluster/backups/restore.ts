@@ -1,13 +1,12 @@
 /**
- * What the workers that restore a backup share: the payload, the parameters of the call, and the rights with which it
- * is sent.
+ * Shared code for the workers that restore a backup: the job payload, the API parameters and the root login.
  *
- * For Proxmox a restore is the creation of a guest from an archive. With an API token it fails on, or drops, settings
- * that reach into the node, such as bind mounts, `lxc.*` lines and USB devices. An order that names them in
- * `rootOnlyKeys` is restored as root@pam.
+ * Proxmox treats a restore as creating a guest from an archive. With an API token, it rejects or drops settings that
+ * give access to the node, such as bind mounts, `lxc.*` lines and USB devices. If the payload lists any in
+ * `rootOnlyKeys`, we restore as root@pam instead.
  *
- * After a crash the job logs in again, since no session is stored, and finds its restore task among those of that login
- * instead of starting a second one. Bind mounts are added afterwards, unless the configuration has them already.
+ * Sessions aren't stored, so after a crash the job logs in again and looks for its restore among that login's tasks
+ * instead of starting a second one. Bind mounts are added after the restore, unless they are already configured.
  */
 import { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
@@ -23,7 +22,7 @@ import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
 import { backupId, backupPermissions } from './backups.ts'
 
-/** The restore itself uses the iterations from 1, so this change is stored before them. */
+/** The step iteration under which adding the bind mounts is stored. The restore itself uses 1 and up. */
 const configIteration = 0
 
 /** What to restore, and where. */
@@ -32,13 +31,13 @@ export const RestorePayload = z.object({
   kind: z.enum(['qemu', 'lxc']),
   name: z.string(),
   node: z.string(),
-  /** Without a storage, each disk goes to the storage that it was on. */
+  /** The storage for all disks. If omitted, each disk goes back to the storage that it was on. */
   storage: z.string().optional(),
-  /** The volumes of a container, where `storage` alone would put them all on one storage. */
+  /** A container's volumes by configuration key. Needed when `storage` alone would put them all on one storage. */
   mounts: z.record(z.string(), z.string()).optional(),
-  /** The bind mounts to add to `mounts` afterwards. As parameters of the restore, they would be written to. */
+  /** Bind mounts to add after a restore with `mounts`. If they were passed to the restore, it would write to them. */
   hostMounts: z.record(z.string(), z.string()).optional(),
-  /** The settings for which root@pam makes the restore. */
+  /** The settings that only root@pam can restore. If there are any, the job logs in as root. */
   rootOnlyKeys: z.array(z.string()).optional(),
 })
 export type RestorePayload = z.output<typeof RestorePayload>
@@ -50,10 +49,13 @@ type Context<Step extends string, Payload = RestorePayload> = Omit<
 
 export const restorePermissions = [...backupPermissions, ...createPermissions]
 
-/** Stands for all raw LXC lines of a container. */
+/** A pseudo-key that represents all of a container's raw `lxc.*` lines. */
 export const lxcLinesKey = 'lxc.*'
 
-/** The settings that make a restore by token fail, or that it drops. Quorum's role lacks `Mapping.Use` for mapped devices. */
+/**
+ * Returns the keys of the settings that Proxmox would reject or drop in a restore with an API token. This includes
+ * mapped devices, because Quorum's role doesn't have `Mapping.Use`.
+ */
 export function findRootOnlyKeys(kind: GuestRef['kind'], config: GuestConfig): string[] {
   const { devices, hostPaths, lxcLines } = parseConfig(config)
   if (kind === 'qemu') {
@@ -71,7 +73,7 @@ export const needsRoot = ({ rootOnlyKeys = [] }: RestorePayload): boolean => roo
 export const restoreParams = ({ kind, volid, storage, mounts }: RestorePayload): Params =>
   kind === 'qemu' ? { archive: volid, storage } : { ostemplate: volid, restore: true, storage, ...mounts }
 
-/** The shell command that makes the same restore. */
+/** Builds the equivalent shell command for the restore. If `vmid` is undefined, the command uses the next free ID. */
 export function restoreLine(order: RestorePayload, vmid: number | undefined, options: Params): string {
   const { kind, volid, storage, mounts, hostMounts = {} } = order
   const allOptions = shellOptions({ storage, ...mounts, ...options })
@@ -83,8 +85,9 @@ export function restoreLine(order: RestorePayload, vmid: number | undefined, opt
 }
 
 /**
- * Calls `restore` with the rights that the backup needs: those of the token, or those of root@pam.
- * @throws UserError as `logInAsRoot`
+ * Calls `restore` with the API token, or logged in as root@pam if the backup needs that. In the latter case, it also
+ * adds the bind mounts afterwards.
+ * @throws UserError the same errors as `logInAsRoot`
  */
 export async function withRestoreRights<Step extends string, Payload extends RestorePayload>(
   context: Context<Step, Payload>,
@@ -97,9 +100,9 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   const loginTarget = { host: payload.node, cluster: job.cluster }
   const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget)).catch(
     (error) => {
-      // Programs know this cause in a restore by a code and values of its own.
+      // Scripts that parse the output expect a restore-specific code and values for the two-factor error.
       const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
-      // A renamed archive may not have its VMID in the usual place.
+      // Get the VMID from `vzdump-qemu-100-…` or `…/vm/100/…`. A renamed archive may match neither.
       const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1] ?? 'VMID'
       const values = { place: payload.node, vmid, id: backupId(payload) }
       throw hasSecondFactor ? new UserError('second-factor-in-job', values).withCode('restore-second-factor') : error
@@ -131,26 +134,26 @@ export async function withRestoreRights<Step extends string, Payload extends Res
 }
 
 /**
- * Restores a backup as a new guest. It may have the IP address of the original, so nothing must start it by accident: it gets
- * neither the original's tags nor its start at boot.
+ * Restores a backup as a new guest. The copy may have the original's IP address and must not be started by accident, so
+ * we replace its tags and turn off starting at boot.
  */
 export function restoreCopy(
   context: Context<
     'choose' | 'create',
     RestorePayload & { vmid?: number | undefined; keepsMacs?: boolean | undefined }
   >,
-  moreTags: readonly string[] = [],
+  extraTags: readonly string[] = [],
 ): Promise<GuestRef> {
   const { kind, name, keepsMacs } = context.payload
-  const tags = ['restored', ...moreTags].join(';')
-  const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags }
-  const params = { ...restoreParams(context.payload), ...copy }
+  const tags = ['restored', ...extraTags].join(';')
+  const copyParams = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags }
+  const params = { ...restoreParams(context.payload), ...copyParams }
   return withRestoreRights<'choose' | 'create', typeof context.payload>(context, 'create', (authorizedContext) =>
     createGuest(authorizedContext, { kind, action: 'restore', params }),
   )
 }
 
-/** Reads the restored guest back, and warns of the settings for root that it lacks. */
+/** Reads the restored guest's configuration, and returns a warning if any of the root-only settings are missing. */
 export async function warnOfMissingSettings(
   { payload, proxmox, strings }: Pick<Context<never>, 'payload' | 'proxmox' | 'strings'>,
   guest: GuestRef,

@@ -1,14 +1,13 @@
 /**
- * Computes the longest pause between the runs of backup schedules, which tells how old a guest's newest backup may
- * normally be.
+ * Computes the longest gap between the runs of a set of backup schedules. The health check uses it to decide how old a
+ * guest's newest backup may be.
  *
  * Proxmox's schedules are calendar events: `[WEEKDAYS] [[YEARS-]MONTHS-DAYS] [TIME] [UTC]`, or a keyword such as
- * `weekly`. For example, `mon..fri 02:30` pauses for 3 days over the weekend. The time is ignored, because every time
- * occurs on each of these days. Several schedules can interleave, so the result comes from walking through the calendar
- * day by day.
+ * `weekly`. For example, `mon..fri 02:30` has a gap of 3 days over the weekend. We ignore the time, since it doesn't
+ * affect which days have a run. Schedules can interleave, so we find the gap by walking the calendar day by day.
  */
 
-/** An empty list means every value. */
+/** The days on which a schedule runs. An empty list matches every value. */
 interface RunDays {
   /** 0 is Sunday. */
   weekdays: number[]
@@ -37,16 +36,16 @@ const eventByKeyword = new Map([
 ])
 const weekdayNames = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat']
 const dayMs = 86_400_000
-/** Weekdays and leap years repeat after 28 years. One more shows the pause across the end of that cycle. */
+/** Weekdays and leap years repeat every 28 years. The extra year covers a gap that spans the end of the cycle. */
 const examinedYearCount = 29
 
-/** Thousands of guests share a few schedules, and each result takes a pass over 10,000 days. */
+/** Caches results, because thousands of guests share a few schedules and each result means checking 10,000 days. */
 const pauseCache = new Map<string, number | undefined>()
 const maxCachedPauses = 1000
 
 /**
- * The most days from one run to the next, if all of these schedules run, from `firstYear` on: 1 for `02:30`, 3 for
- * `mon..fri`. Undefined if they run on fewer than two days. A text that is no calendar event never runs.
+ * Returns the largest number of days between consecutive runs of the combined schedules, starting in `firstYear`: 1 for
+ * `02:30`, 3 for `mon..fri`. Returns `undefined` if they run on fewer than two days. Ignores invalid schedules.
  */
 export function maxPauseDays(schedules: readonly string[], firstYear: number): number | undefined {
   const key = JSON.stringify([schedules, firstYear])
@@ -72,7 +71,7 @@ function measureLongestPause(schedules: readonly RunDays[], firstYear: number): 
   return longestDays
 }
 
-/** Unlike in cron, both the weekday and the date must match. */
+/** Returns whether the schedule runs on `date`. Unlike in cron, both the weekday and the date must match. */
 function runsOn({ weekdays, years, months, days }: RunDays, date: Date): boolean {
   return (
     (weekdays.length === 0 || weekdays.includes(date.getUTCDay())) &&
@@ -87,6 +86,7 @@ function isInRanges(ranges: readonly Range[], value: number): boolean {
   return ranges.some(({ first, last, step }) => first <= value && value <= last && (value - first) % step === 0)
 }
 
+/** Parses a schedule such as `sat *-1..7 02:30`. Returns `undefined` if it isn't a calendar event. */
 function parseRunDays(schedule: string): RunDays | undefined {
   const text = schedule
     .toLowerCase()
@@ -105,7 +105,7 @@ function parseRunDays(schedule: string): RunDays | undefined {
   return { weekdays, years: parseRanges(years, 0), months: parseRanges(months, 1), days: parseRanges(days, 1) }
 }
 
-/** `mon`, `monday`, or a range, which may pass the end of the week: `fri..mon`. */
+/** Parses `mon`, `monday` or a range, which may wrap around (`fri..mon`). Returns an empty list if it is invalid. */
 function parseWeekdayRange(text: string): number[] {
   const [first = -1, last = first] = text.split('..').map((name) => weekdayNames.indexOf(name.slice(0, 3)))
   if (first < 0 || last < 0) return []
@@ -114,7 +114,9 @@ function parseWeekdayRange(text: string): number[] {
   return Array.from({ length: count }, (_, offset) => (first + offset) % 7)
 }
 
-/** A list of `5`, `1..7`, `1/10` and `1..15/2`. A star with a repetition starts at `lowest`. */
+/**
+ * Parses a comma-separated list of items like `5`, `1..7`, `1/10` and `1..15/2`. A `*` with a step starts at `lowest`.
+ */
 function parseRanges(list: string, lowest: number): Range[] {
   if (list === '*') return []
   return list.split(',').map((item) => {

@@ -1,6 +1,9 @@
-/** A restore test runs a temporary copy of a guest for some minutes. It is nobody's workload, so checks and alerts leave it out. */
+/**
+ * Identifies the temporary copies of guests that restore tests run for a few minutes. They aren't real workloads, so
+ * health checks and alerts ignore them.
+ */
 
-/** Proxmox sets the tag when the restore ends. Until then the copy has the lock `create`. */
+/** The tag of a test copy. Proxmox only sets it when the restore finishes. Until then the copy has a `create` lock. */
 export const testCopyTag = 'quorum-restore-test'
 
 export const isTestCopy = ({ tags }: { tags: readonly string[] }): boolean => tags.includes(testCopyTag)

@@ -1,3 +1,4 @@
+/** Messages and errors about backups, restores and snapshots, in English and Spanish. */
 import { defineTranslation } from '../../core/language.ts'
 
 export const backupsEn = {

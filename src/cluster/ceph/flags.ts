@@ -1,8 +1,9 @@
+/** Sets and clears Ceph's cluster-wide flags, such as `noout`, from within a job. */
 import type { ChangeEffect } from '../../core/worker.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { ProxmoxWriter } from '../../proxmox/port.ts'
 
-/** The change that sets or clears one flag of Ceph, for `applyOnce` of a worker. */
+/** Builds the change that sets or clears a Ceph flag, for a worker to pass to `applyOnce`. */
 export function buildFlagChange(
   proxmox: ProxmoxWriter,
   flag: string,

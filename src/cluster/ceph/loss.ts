@@ -1,14 +1,13 @@
 /**
- * Predicts what happens to the data in Ceph, the storage that spans the nodes, if a node or one OSD (a disk's daemon)
- * stops.
+ * Predicts what happens to the data in Ceph if a node or a single OSD stops. We call such a stop a loss.
  *
- * A pool keeps `size` copies of its data, or chunks of it if it is erasure-coded, and blocks I/O when fewer than
- * `minSize` are left. Ceph also stops without a majority of its monitors. For example, with three nodes, size 3 and
- * minSize 2, stopping one node leaves two copies and nowhere to rebuild the third: `stays-degraded`. With a fourth node
- * it `recovers`.
+ * A pool keeps `size` copies of its data (or chunks, if it is erasure-coded), and blocks I/O when fewer than `minSize`
+ * are left. Ceph also stops without a majority of its monitors. For example, with three nodes, `size` 3 and `minSize`
+ * 2, stopping a node leaves two copies and nowhere to rebuild the third, so the verdict is `stays-degraded`. With a
+ * fourth node it is `recovers`.
  *
- * A loss counts as safe only if the data stays available and would survive one more failed disk. Whatever cannot be
- * read or understood is not safe.
+ * A loss is only considered safe if the data stays available and would survive one more disk failure. If we can't read
+ * or understand the cluster's state, the loss is not safe.
  */
 import { createErrorFactory } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
@@ -34,43 +33,43 @@ import { erasureTexts, type LossFinding, lossErrors, lossTexts } from './texts.t
 
 type LossTarget = { node: string } | { osdId: number }
 
-/** What it means for Ceph if a node or an OSD stops. `lossTexts` explains each verdict. */
+/** The predicted effect on Ceph of stopping a node or an OSD. See `lossTexts` for what each verdict means. */
 export interface CephLoss {
   verdict: 'no-ceph' | keyof typeof lossTexts.en
-  /** Copies are missing already. */
+  /** Whether some copies are already missing. */
   isDegraded: boolean
-  /** The verdict is about a pool that has chunks in place of copies. */
+  /** Whether the verdict concerns an erasure-coded pool, which stores chunks instead of copies. */
   isErasureCoded?: boolean
-  /** These fill the placeholders in the text of the verdict. */
+  /** The values for the placeholders in the verdict's message. */
   values: Record<string, string | number>
 }
 
 interface LossFacts extends CephLayout {
   status: CephStatus
   monitors: readonly CephMonitor[]
-  /** These come from corosync, because Ceph needs up to half a minute to notice. */
+  /** The offline nodes according to corosync. Ceph itself takes up to half a minute to notice a failed node. */
   offlineNodes: readonly string[]
 }
 
-/** Whether OSDs stop, and all data stays available and would survive one more failed disk. */
+/** Returns whether the loss removes copies, but all data stays available and would survive another disk failure. */
 export const reducesCopies = ({ verdict }: CephLoss): boolean => verdict === 'recovers' || verdict === 'stays-degraded'
 
 export const isSafeLoss = (loss: CephLoss): boolean =>
   loss.verdict === 'no-ceph' || loss.verdict === 'no-data' || reducesCopies(loss)
 
-/** Whether Ceph answers, but how it spreads its data is not understood. */
+/** Returns whether Ceph responded, but we couldn't work out how it distributes its data. */
 export const isLayoutUnknown = ({ verdict }: CephLoss): boolean =>
   ['unknown-rule', 'unknown-machine', 'shared-machine', 'unknown-coding'].includes(verdict)
 
 const describeTarget = (target: LossTarget): string => ('node' in target ? target.node : `osd.${target.osdId}`)
 
-/** Predicts the loss with a fixed number of requests. It never throws: what cannot be read gives `unknown`. */
+/** Predicts a single loss, using a fixed number of requests. Never throws: if one fails, the verdict is `unknown`. */
 export async function readCephLoss(proxmox: Proxmox, target: LossTarget, options: CallOptions = {}): Promise<CephLoss> {
   const [loss] = await readCephLosses(proxmox, [target], options)
   return loss!
 }
 
-/** Predicts the loss of each target alone, from one reading. */
+/** Reads Ceph's state once, and predicts for each target what would happen if only that target stopped. */
 export async function readCephLosses(
   proxmox: Proxmox,
   targets: readonly LossTarget[],
@@ -81,7 +80,7 @@ export async function readCephLosses(
   )
 
   let reading = await readCeph(proxmox, options)
-  // An election of the monitors is usually over after the 5 s that this answer has taken.
+  // Retry once. The monitors may be holding an election, which is usually over after the 5 s that the first try took.
   if (reading.state === 'silent') reading = await readCeph(proxmox, options)
   if (reading.state === 'absent') return targets.map(() => ({ verdict: 'no-ceph', isDegraded: false, values: {} }))
   if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknownLosses
@@ -102,12 +101,12 @@ export async function readCephLosses(
   }
 }
 
-/** The verdict is that of the pool which fares worst. */
+/** Predicts a loss from facts that were already read. If several pools are affected, the worst outcome is returned. */
 export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   const { status, osds, pools, monitors, offlineNodes } = facts
   const redundancy = judgeRedundancy(status)
   const isDegraded = redundancy === 'degraded' || redundancy === 'unavailable'
-  const conclude = ({ reason, values }: LossFinding): CephLoss => ({
+  const toLoss = ({ reason, values }: LossFinding): CephLoss => ({
     verdict: reason,
     isDegraded,
     values: { target: describeTarget(target), ...values },
@@ -117,55 +116,58 @@ export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   const isRunning = ({ isUp, node }: CephOsd): boolean => isUp && !offlineNodes.some((name) => name === node)
   const holdsData = (osd: CephOsd): boolean => isRunning(osd) && (osd.isIn || osd.pgCount > 0)
 
-  if (pools.length === 0) return conclude({ reason: 'no-data' })
+  if (pools.length === 0) return toLoss({ reason: 'no-data' })
 
+  // Check that a majority of the monitors would remain.
   const stoppedNodes = 'node' in target ? [...offlineNodes, target.node] : offlineNodes
   const monitorsLeft = monitors.filter(({ node, isInQuorum }) => isInQuorum && !stoppedNodes.includes(node))
   const keepsMonitorQuorum = monitorsLeft.length * 2 > status.monitors.length
   if (!keepsMonitorQuorum)
-    return conclude({ reason: 'no-quorum', values: { left: monitorsLeft.length, count: status.monitors.length } })
+    return toLoss({ reason: 'no-quorum', values: { left: monitorsLeft.length, count: status.monitors.length } })
 
-  const unlocated = findUnlocatedOsd(facts)
-  if (unlocated) return conclude(unlocated)
+  const unlocatedFinding = findUnlocatedOsd(facts)
+  if (unlocatedFinding) return toLoss(unlocatedFinding)
 
   const stoppingOsds = osds.filter((osd) => isTarget(osd) && holdsData(osd))
-  if (stoppingOsds.length === 0) return conclude({ reason: 'no-data' })
+  if (stoppingOsds.length === 0) return toLoss({ reason: 'no-data' })
 
-  if (redundancy === 'unknown') return conclude({ reason: 'unknown' })
+  if (redundancy === 'unknown') return toLoss({ reason: 'unknown' })
 
+  // Check whether Ceph is already missing copies, in which case stopping more OSDs is unsafe.
   const stoppedOsds = osds.filter((osd) => !isRunning(osd))
   const stoppedElsewhere = stoppedOsds.filter(({ node }) => node !== stoppingOsds[0]!.node)
-  if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return conclude({ reason: 'degraded' })
+  if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return toLoss({ reason: 'degraded' })
 
-  // A node may be shut down to swap its own failed disk: the copies that are missing are its own.
+  // Allow it if only the target's own node is missing copies, so that it can be shut down to swap its failed disk.
   const lacksOwnCopiesOnly =
     stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledPgStates)
-  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return conclude({ reason: 'degraded' })
+  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return toLoss({ reason: 'degraded' })
 
+  // Predict the outcome for each affected pool, and report the worst.
   const affected = findAffectedPools(facts, status, stoppingOsds)
-  if ('reason' in affected) return conclude(affected)
+  if ('reason' in affected) return toLoss(affected)
 
   const outcomes = affected.map((placement) => {
-    const holders = placement.osds.filter(holdsData)
-    return predictPoolLoss({ ...placement, osds: holders }, isTarget)
+    const osdsWithData = placement.osds.filter(holdsData)
+    return predictPoolLoss({ ...placement, osds: osdsWithData }, isTarget)
   })
 
   const [worst] = outcomes.sort(compareOutcomes)
-  if (!worst) return conclude({ reason: 'no-data' })
-  return { ...conclude({ reason: worst.verdict, values: worst.values }), isErasureCoded: worst.isErasureCoded }
+  if (!worst) return toLoss({ reason: 'no-data' })
+  return { ...toLoss({ reason: worst.verdict, values: worst.values }), isErasureCoded: worst.isErasureCoded }
 }
 
-/** The verdicts on one pool, from worst to best. */
+/** The possible verdicts for a single pool, from worst to best. */
 const poolVerdicts = ['below-min-size', 'last-copy', 'unknown-coding', 'stays-degraded', 'recovers'] as const
 
 interface PoolOutcome {
   verdict: (typeof poolVerdicts)[number]
   isErasureCoded: boolean
-  /** `spare` is the number of further losses that the data survives. */
+  /** `left` is the number of remaining copies or chunks. `spare` is how many more can be lost without losing data. */
   values: { pool: string; size: number; minSize: number; left: number; spare: number }
 }
 
-/** @param placement with only those OSDs that hold data now */
+/** Predicts the outcome for a pool that loses one copy or chunk. `osds` must only contain OSDs that hold data now. */
 function predictPoolLoss({ pool, osds }: PoolPlacement, isTarget: (osd: CephOsd) => boolean): PoolOutcome {
   const { name, size, minSize } = pool
   const isErasureCoded = pool.type === 'erasure'
@@ -179,11 +181,14 @@ function predictPoolLoss({ pool, osds }: PoolPlacement, isTarget: (osd: CephOsd)
     return { ...outcome, verdict: isGuess ? 'unknown-coding' : 'last-copy' }
   }
 
-  const receivers = osds.filter((osd) => acceptsData(osd) && !isTarget(osd))
-  return { ...outcome, verdict: countFailureDomains(receivers) >= size ? 'recovers' : 'stays-degraded' }
+  const rebuildTargets = osds.filter((osd) => acceptsData(osd) && !isTarget(osd))
+  return { ...outcome, verdict: countFailureDomains(rebuildTargets) >= size ? 'recovers' : 'stays-degraded' }
 }
 
-/** Ceph's own pools begin with a dot. They come last, because people know their own pools by name. */
+/**
+ * Sorts the worst outcome first. On a tie, Ceph's internal pools (whose names start with a dot) come last, because
+ * users recognize their own pools more easily.
+ */
 function compareOutcomes(a: PoolOutcome, b: PoolOutcome): number {
   return (
     poolVerdicts.indexOf(a.verdict) - poolVerdicts.indexOf(b.verdict) ||
@@ -194,7 +199,7 @@ function compareOutcomes(a: PoolOutcome, b: PoolOutcome): number {
   )
 }
 
-/** With placement groups in these states, a running OSD lacks copies too, and the status does not say which one. */
+/** Placement group states in which a running OSD is also missing copies. The status doesn't say which OSD. */
 const unsettledPgStates = [
   'recovering',
   'recovery_wait',
@@ -205,17 +210,17 @@ const unsettledPgStates = [
   'inconsistent',
 ]
 
-/** The verdict as a field of a card; none for a cluster without Ceph. */
+/** Formats the verdict as a card field. Returns an empty list for a cluster without Ceph. */
 export function lossFields({ verdict, isErasureCoded, values }: CephLoss, language: Language): Field[] {
   if (verdict === 'no-ceph') return []
   const texts = isErasureCoded ? { ...lossTexts[language], ...erasureTexts[language] } : lossTexts[language]
-  // The type `LossFinding` has checked the values against the text.
+  // The values were already checked against the message's placeholders by the `LossFinding` type.
   return [{ name: 'Ceph', value: interpolateUnchecked(texts[verdict], values) }]
 }
 
 const lossError = createErrorFactory(lossErrors.en)
 
-/** @throws UserError `ceph-unsafe` unless all data stays available and would survive one more failed disk */
+/** Throws the user error `ceph-unsafe` unless all data stays available and would survive one more disk failure. */
 export function requireSafeLoss(loss: CephLoss, language: Language): void {
   const [field] = lossFields(loss, language)
   if (field && !isSafeLoss(loss)) throw lossError('ceph-unsafe', { reason: field.value })

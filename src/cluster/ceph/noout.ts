@@ -1,12 +1,13 @@
 /**
- * Sets Ceph's flag `noout` while a job takes a node down, and clears it afterwards.
+ * Sets Ceph's `noout` flag while a job takes a node down, and clears it afterwards.
  *
- * Ceph normally rebuilds the data of a stopped OSD (a disk's daemon) on other disks. `noout` makes it wait instead. The
- * flag is global and has no owner, so the job stores who set it. For example, `node reboot pve2` leaves the flag alone
- * if an admin had set it before. The jobs that call `setNoout` hold the lock `ha`, so they do not overlap.
- * `cluster shutdown` sets the flag by itself.
+ * Ceph normally rebuilds a stopped OSD's data on other disks, and `noout` makes it wait instead. The flag is global and
+ * Ceph doesn't record who set it, so the job stores that itself. For example, `node reboot pve2` leaves the flag alone
+ * if an admin had already set it. Jobs that call `setNoout` hold the `ha` lock, so they never overlap.
+ * `cluster shutdown` has its own code for setting the flag.
  *
- * After a crash the job reads the stored owner, not the flag, so it never mistakes its own flag for the admin's.
+ * After a crash, the job uses the stored owner instead of checking the flag again, so it can't mistake its own flag for
+ * the admin's.
  */
 
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -24,7 +25,7 @@ import { cephStatusTexts } from './status/texts.ts'
 
 export const nooutPermission: Permission = { path: '/', privileges: ['Sys.Modify'] }
 
-/** `noout` and `redundancy` are the labels of the two steps that a worker lists. */
+/** Messages about the flag. `noout` and `redundancy` are the labels of the two steps in the worker's step list. */
 export const nooutTexts = defineTexts({
   en: {
     noout: 'Set the Ceph flag noout',
@@ -49,27 +50,38 @@ type Context = Pick<
   'payload' | 'proxmox' | 'job' | 'runStep' | 'applyOnce' | 'pollUntil' | 'readStopRequest'
 >
 
-/** Who has set the flag. `nobody`: the job stops no OSD. */
+/** Who set the flag: this job, or an admin beforehand (`person`). It is `nobody` if the job doesn't stop any OSD. */
 export type NooutOwner = 'job' | 'person' | 'nobody'
 
-/** OSDs start within minutes after their node, and then fetch only what was written meanwhile. */
+/**
+ * How long to wait for Ceph to recover. OSDs start within minutes of their node and only fetch the writes they missed.
+ */
 const recoveryPolling = { intervalMs: 2000, timeoutMs: 10 * 60_000 }
-/** The monitors hold an election when a node leaves or returns, and answer nothing meanwhile. */
+/**
+ * How long to wait for the monitors. They hold an election when a node leaves or returns, and don't respond during it.
+ */
 const electionPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 
-/** Each step name covers several stored results. Running jobs have stored these numbers, so they must not change. */
+/**
+ * Iteration numbers, which distinguish the results stored under one step name. Don't change them, because running jobs
+ * have already stored results under these numbers.
+ */
 const iterations = { setFlag: 2, clearFlag: 2, recheckFlag: 0, clearFlagAfterFailure: 3 }
 const findOwner = defineStep('noout').returning<NooutOwner>()
 const rememberNode = defineStep('noout', 3).returning<string>()
 
 const isFlagSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
+/** Returns true if the flag is set or can't be read. */
 async function mayFlagBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
   const flag = await observe(isFlagSet(proxmox))
   return !flag.isKnown || flag.value
 }
 
-/** Call this before the node goes down. The worker must also use `cleanUpNoout` and `listNooutLeftovers`. */
+/**
+ * Sets the flag unless it is already set, and returns its owner. Call this before the node goes down. The worker must
+ * also use `cleanUpNoout` and `listNooutLeftovers`.
+ */
 export async function setNoout({ payload, proxmox, runStep, applyOnce }: Context): Promise<NooutOwner> {
   const owner = await runStep(findOwner, async () => ((await isFlagSet(proxmox)) ? 'person' : 'job'))
   if (owner === 'person') return owner
@@ -79,7 +91,10 @@ export async function setNoout({ payload, proxmox, runStep, applyOnce }: Context
   return owner
 }
 
-/** Call this when the node is back. It waits for Ceph to recover, clears the job's own flag, and reports Ceph's state. */
+/**
+ * Waits for Ceph to recover, clears the flag if this job set it, and returns Ceph's state for the job's card. Call this
+ * once the node is back.
+ */
 export async function releaseNoout(
   context: Context,
   owner: NooutOwner,
@@ -100,6 +115,7 @@ export async function releaseNoout(
   return { fields: [], warnings: [`Ceph: ${summary} \`ceph status\``] }
 }
 
+/** Polls until all data has all its copies, the job is asked to stop, or time runs out. Returns the last state seen. */
 async function waitForRedundancy({
   proxmox,
   job,
@@ -119,28 +135,33 @@ async function waitForRedundancy({
   return latest
 }
 
-/** Finds the job or child job that may have set the flag and has not cleared it. `node update` has a child for each reboot. */
+/**
+ * Finds the job or child job that may have set the flag and hasn't cleared it. `node update` has a child per reboot.
+ */
 function findFlagHolder(results: StoredSteps): StoredSteps | undefined {
   return results.listJobs().find((job) => job.get(findOwner) === 'job' && !job.has('redundancy', iterations.clearFlag))
 }
 
-/** Returns whether the job with these steps has set the flag itself and has yet to clear it. */
+/** Returns whether the job with these steps has set the flag and not yet cleared it. */
 export const holdsNoout = (results: StoredSteps): boolean => findFlagHolder(results) !== undefined
 
-/** The node for which the flag was set, unless the cluster shows that it is there. */
+/** Returns the node that the flag was set for, or `undefined` if the cluster shows that it is up. */
 async function findAbsentNode(
   proxmox: ProxmoxWriterPort,
   results: StoredSteps,
   holder: StoredSteps,
 ): Promise<string | undefined> {
   const node = holder.get(rememberNode)
-  // A job of an earlier release has not stored its node.
+  // Jobs started by an earlier release didn't store their node, so use any node that isn't up.
   if (node === undefined) return (await proxmox.clusterStatus()).members.find((member) => !isUp(member))?.name
 
   return (await readPresence(proxmox, node, results)) === 'present' ? undefined : node
 }
 
-/** The `cleanUp` of a worker that sets the flag, itself or in its parts. The flag stays while its node is away. */
+/**
+ * Clears the flag after a failure, unless the node is still down. Use it as the `cleanUp` of any worker that sets the
+ * flag, directly or in a child job.
+ */
 export async function cleanUpNoout(
   { proxmox, applyOnce, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'applyOnce' | 'pollUntil'>,
   _upids: readonly string[],
@@ -149,12 +170,15 @@ export async function cleanUpNoout(
   const holder = findFlagHolder(results)
   if (!holder || (await findAbsentNode(proxmox, results, holder)) !== undefined) return
 
-  // Any answer, true or false, shows that the election is over.
+  // Wait for the monitors' election to finish. Any response, true or false, shows that it has.
   await pollUntil(() => isFlagSet(proxmox), electionPolling)
   await applyOnce('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), iterations.clearFlagAfterFailure)
 }
 
-/** A line for the card if the job has left its flag, on purpose or not. */
+/**
+ * Returns a note for a failed job's card if the job left the flag set, deliberately or not. If the flag turns out to be
+ * cleared, marks the job's flag changes as undone instead.
+ */
 export async function listNooutLeftovers(
   proxmox: ProxmoxWriterPort,
   results: StoredSteps,

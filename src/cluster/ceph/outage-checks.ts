@@ -1,11 +1,11 @@
 /**
- * Lists the health checks of Ceph that follow from a node or daemon that is away, and that end by themselves once it is
- * back. Incidents, the health report and `ceph status` use the list to tell the consequences of an outage from faults
- * of their own, such as a full disk or damaged data.
+ * Lists the Ceph health checks that a down node or daemon can trigger, and that clear automatically once it is back.
+ * Incidents, the health report and `ceph status` use the list to distinguish the side effects of an outage from
+ * independent faults, such as a full disk or damaged data.
  */
 
 const outageCodes: readonly string[] = [
-  // `listProblems` uses these two when Ceph does not answer, or has no current figures.
+  // These two are our own codes. `listProblems` uses them when Ceph doesn't respond or has no current figures.
   'NO_QUORUM',
   'UNKNOWN',
   'MON_DOWN',
@@ -28,5 +28,5 @@ const outageCodes: readonly string[] = [
   'MDS_SLOW_REQUEST',
 ]
 
-/** Returns whether a node or daemon that is away can raise the health check with this code. */
+/** Returns whether a node or daemon being down can trigger the health check with this code. */
 export const followsFromOutage = (code: string): boolean => outageCodes.includes(code)

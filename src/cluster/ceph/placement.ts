@@ -1,12 +1,12 @@
 /**
- * Works out on which OSDs (the daemons of single disks) each Ceph pool keeps its data.
+ * Works out which OSDs each Ceph pool stores its data on.
  *
- * Ceph places data by its CRUSH map: a tree of buckets, such as root, rack and host, with the OSDs as leaves. Each pool
- * has a rule that names a subtree and a "failure domain", the type of bucket that gets at most one copy. For example,
- * `take default; chooseleaf firstn 0 type host; emit` puts each copy on a different host. An erasure-coded pool stores
- * chunks in place of copies, of which k are needed to read the data.
+ * Ceph places data according to its CRUSH map: a tree of buckets, such as root, rack and host, with the OSDs as leaves.
+ * Each pool has a rule that specifies a subtree and a "failure domain", the type of bucket that gets at most one copy.
+ * For example, `take default; chooseleaf firstn 0 type host; emit` puts each copy on a different host. An erasure-coded
+ * pool stores chunks instead of copies, and needs k of them to read the data.
  *
- * Only rules of that simple form are understood. For any other the result is an uncertainty, never a guess.
+ * We only parse rules of this simple form. For any other rule we report a `LayoutUncertainty` instead of guessing.
  */
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -22,7 +22,7 @@ export interface CephLayout {
   crush: CrushMap
 }
 
-/** An OSD that a pool's rule can choose. A failure domain gets at most one copy or chunk of any data. */
+/** An OSD that a pool's rule can choose. OSDs in the same `failureDomain` never share copies or chunks of an object. */
 export interface PlacedOsd extends CephOsd {
   failureDomain: string
 }
@@ -30,14 +30,14 @@ export interface PlacedOsd extends CephOsd {
 export interface PoolPlacement {
   pool: CephPool
   osds: PlacedOsd[]
-  /** Whether the rule keeps the pool to one device class. */
+  /** Whether the rule restricts the pool to one device class, such as `ssd`. */
   isBoundToClass: boolean
 }
 
-/** Why nothing can be promised about a layout. `lossTexts` explains each reason. */
+/** The reason why we can't make predictions about a layout. See `lossTexts` for what each reason means. */
 export type LayoutUncertainty = LossFinding<'unknown-rule' | 'unknown-machine' | 'shared-machine'>
 
-/** An OSD whose `hostname` is none of `nodeNames` counts as one on an unknown machine. */
+/** Reads the OSDs, pools and CRUSH map through `node`. An OSD on a host outside `nodeNames` gets `node: undefined`. */
 export async function readLayout(
   proxmox: Proxmox,
   node: string,
@@ -53,7 +53,10 @@ export async function readLayout(
   return { osds, pools, crush }
 }
 
-/** How many copies or chunks hold all of the data. Ceph never accepts a `min_size` below k, so that stands in for an unknown k. */
+/**
+ * Returns how many copies or chunks are needed to read all of a pool's data. If an erasure-coded pool's k is unknown,
+ * `minSize` is a safe substitute, because Ceph never accepts a `min_size` below k.
+ */
 export function countNeededPieces({ type, dataChunkCount, minSize }: CephPool): number {
   return type === 'replicated' ? 1 : (dataChunkCount ?? minSize)
 }
@@ -61,12 +64,12 @@ export function countNeededPieces({ type, dataChunkCount, minSize }: CephPool): 
 export const countFailureDomains = (osds: readonly PlacedOsd[]): number =>
   new Set(osds.map(({ failureDomain }) => failureDomain)).size
 
-/** Whether Ceph moves data to this OSD. */
+/** Returns whether Ceph can move data to this OSD. */
 export const acceptsData = ({ isUp, isIn, crushWeight }: CephOsd): boolean => isUp && isIn && crushWeight > 0
 
 /**
- * The pools that lose a copy or chunk when these OSDs stop. The result is a `LayoutUncertainty` if a pool's rule is not understood, or
- * if one node can hold several of its copies.
+ * Returns the pools that lose a copy or chunk when these OSDs stop. Returns a `LayoutUncertainty` instead if we can't
+ * parse some pool's rule, or if one node could hold several copies of an affected pool's data.
  */
 export function findAffectedPools(
   layout: CephLayout,
@@ -80,7 +83,8 @@ export function findAffectedPools(
     placements.push(placement)
   }
 
-  // After a rule has changed, data stays on OSDs outside of it until it has been moved. An OSD that is out causes such states itself.
+  // After a rule change, data stays on OSDs outside the rule until it has been moved, so any pool may be affected.
+  // Ignore OSDs that are out, because being out is itself a cause of `remapped`.
   const isMoving = hasPgState(status, 'remapped') && stoppingOsds.some(({ isIn, pgCount }) => isIn && pgCount > 0)
   const isStopping = ({ id }: CephOsd): boolean => stoppingOsds.some((osd) => osd.id === id)
   const affected = isMoving ? placements : placements.filter(({ osds }) => osds.some(isStopping))
@@ -92,13 +96,16 @@ export function findAffectedPools(
   return affected
 }
 
-/** An OSD that runs on an unknown machine may stop with any node. */
+/** Returns an uncertainty if a running OSD is on an unknown machine, since stopping any node might stop that OSD. */
 export function findUnlocatedOsd({ osds }: CephLayout): LayoutUncertainty | undefined {
   const osd = osds.find(({ node, isUp }) => isUp && node === undefined)
   return osd && { reason: 'unknown-machine', values: { osd: `osd.${osd.id}` } }
 }
 
-/** Whether the layout is as Proxmox creates it: every pool is replicated, can use every OSD, and has one failure domain for each node. */
+/**
+ * Returns whether the layout is Proxmox's default: every pool is replicated, can use every OSD, and has one failure
+ * domain per node.
+ */
 export function isPlainLayout(layout: CephLayout): boolean {
   return layout.pools.every((pool) => {
     const osds = placePool(layout, pool)?.osds ?? []
@@ -107,12 +114,13 @@ export function isPlainLayout(layout: CephLayout): boolean {
   })
 }
 
+/** Finds a node whose OSDs span several failure domains, so that it could hold more than one copy of the same data. */
 function findNodeInSeveralDomains(osds: readonly PlacedOsd[]): string | undefined {
   const usedOsds = osds.filter(({ node, isIn, pgCount }) => node !== undefined && (isIn || pgCount > 0))
   return usedOsds.find(({ node }) => countFailureDomains(usedOsds.filter((osd) => osd.node === node)) > 1)?.node
 }
 
-/** Finds the OSDs that the pool's rule can choose. It finds no placement for a type or a rule that it does not understand. */
+/** Finds the OSDs that the pool's rule can choose. Returns `undefined` for an unsupported pool type or rule. */
 export function placePool({ osds, crush }: CephLayout, pool: CephPool): PoolPlacement | undefined {
   const rule = crush.rules.find(({ name }) => name === pool.crushRule)
   const choice = rule && parseSimpleRule(rule, pool.size)
@@ -121,6 +129,7 @@ export function placePool({ osds, crush }: CephLayout, pool: CephPool): PoolPlac
 
   const osdsByName = new Map(osds.map((osd) => [`osd.${osd.id}`, osd]))
   const bucketsByName = new Map(crush.buckets.map((bucket) => [bucket.name, bucket]))
+  /** Walks the CRUSH tree from `name`. `outerDomain` is the enclosing failure domain, once we are inside one. */
   function listOsdsBelow(name: string, outerDomain: string | undefined): PlacedOsd[] {
     const bucket = bucketsByName.get(name)
     const failureDomain = (bucket?.type ?? 'osd') === domainType ? name : outerDomain
@@ -141,17 +150,21 @@ interface SimpleRule {
   domainType: string
 }
 
-/** The form that Proxmox and `ceph osd crush rule create-*` write: one root, and one choice for all copies. */
+/**
+ * Matches the rules that Proxmox and `ceph osd crush rule create-*` write, with one root and one choice for all copies.
+ * Example: `take default class ssd;chooseleaf firstn 0 type host;emit`.
+ */
 const simpleRulePattern =
   /^take (?<root>\S+)(?: class (?<deviceClass>\S+))?;(?<choose>choose|chooseleaf) (?:firstn|indep) (?<count>\d+) type (?<domainType>\S+);emit$/
 
 function parseSimpleRule({ steps }: CrushRule, poolSize: number): SimpleRule | undefined {
-  // Steps such as `set_choose_tries` only tune how often CRUSH tries.
+  // Skip steps such as `set_choose_tries`, which only tune how often CRUSH retries.
   const placingSteps = steps.filter((step) => !step.startsWith('set_'))
   const { root, deviceClass, choose, count, domainType } = simpleRulePattern.exec(placingSteps.join(';'))?.groups ?? {}
   if (root === undefined || domainType === undefined) return undefined
 
   const endsAtOsds = choose === 'chooseleaf' || domainType === 'osd'
+  // A count of 0 means as many as the pool's size.
   const placesAllCopies = count === '0' || Number(count) >= poolSize
   return endsAtOsds && placesAllCopies ? { root, deviceClass, domainType } : undefined
 }

@@ -1,10 +1,10 @@
 /**
- * Turns Ceph's status into a list of problems, each with a cause and a next step that a person can act on.
+ * Turns Ceph's status into a list of problems, each with a cause and a next step for the user.
  *
- * Ceph reports health checks with codes such as `OSD_DOWN`, but its own rating cannot be shown as it is. It only warns
- * when guests already hang, an admin can mute a check, and it can say HEALTH_OK while an OSD (a disk's daemon) is down.
- * So some checks are raised to critical, some mutes are ignored, and some problems are inferred from the counts of
- * daemons and the states of the placement groups (PGs), the units in which Ceph replicates data.
+ * Ceph reports health checks with codes such as `OSD_DOWN`, but we can't show its severity unchanged. It only gives a
+ * warning when guests are already hanging, admins can mute checks, and it can report HEALTH_OK while an OSD is down. So
+ * we raise some checks to critical, ignore some mutes, and infer some problems from the daemon counts and the states of
+ * the placement groups (PGs).
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -17,24 +17,25 @@ import { findUnfamiliarPgState, judgeRedundancy } from './redundancy.ts'
 import { cephStatusTexts, checkTexts } from './status/texts.ts'
 
 export interface CephProblem {
-  /** The name of Ceph's health check, `NO_QUORUM` or `UNKNOWN`. */
+  /** The code of a Ceph health check, or one of our own codes `NO_QUORUM` and `UNKNOWN`. */
   code: string
   severity: 'warning' | 'critical'
   cause: string
   next: string
 }
 
-/** Ceph only warns of these, although guests hang. */
+/** Checks that we treat as critical because guests hang, although Ceph only rates them as warnings. */
 const criticalCodes = ['PG_AVAILABILITY', 'POOL_FULL']
-/** These decide whether a node or an OSD may stop, so a mute hides them neither from cards nor from incidents. */
+/** Checks that cards and incidents show even if muted, because they decide whether a node or OSD may be stopped. */
 const unmutableCodes = ['MON_DOWN', 'MGR_DOWN', 'OSD_DOWN', 'OSD_FULL', 'PG_AVAILABILITY', 'PG_DEGRADED']
+/** The maximum number of names (of OSDs, hosts or pools, for example) to list in one message. */
 export const maxCephNames = 8
 
-/** The health checks that count for cards and incidents: those that nobody has muted, and those too serious for a mute. */
+/** Returns the health checks that cards and incidents use: the unmuted ones, and those too serious to mute. */
 export const listCountedChecks = ({ checks }: CephStatus): CephCheck[] =>
   checks.filter(({ code, isMuted }) => !isMuted || unmutableCodes.includes(code))
 
-/** Puts what is wrong with Ceph into words, the critical problems first. */
+/** Describes what is wrong with Ceph, with critical problems first. */
 export function listProblems(reading: CephReading, language: Language): CephProblem[] {
   const texts = cephStatusTexts[language]
   if (reading.state === 'silent') return [{ code: 'NO_QUORUM', severity: 'critical', ...texts.silent }]
@@ -53,8 +54,8 @@ export function listProblems(reading: CephReading, language: Language): CephProb
 }
 
 /**
- * Finds problems from the state of the daemons and the data. Ceph's own checks say HEALTH_OK for an OSD that is down and out,
- * and during the first minute of missing copies.
+ * Infers problems from the state of the daemons and the data. This is needed because Ceph reports HEALTH_OK for an OSD
+ * that is both down and out, and for the first minute after copies go missing.
  */
 function inferProblems(status: CephStatus, language: Language): CephProblem[] {
   const texts = checkTexts[language]
@@ -101,10 +102,13 @@ function describeCheck(check: CephCheck, language: Language): CephProblem {
   return { code, severity: isCritical ? 'critical' : 'warning', cause, next: text.next }
 }
 
-/** The flag `pause` stops all reads and writes. */
+/** Returns whether this check reports Ceph's `pause` flag, which stops all reads and writes. */
 export const isPaused = ({ code, message }: CephCheck): boolean => code === 'OSDMAP_FLAGS' && message.includes('pause')
 
-/** Ceph names daemons, hosts, pools and flags only in its texts. */
+/**
+ * Patterns for the names of daemons, hosts, pools and flags, which Ceph only provides inside its messages. They match
+ * text such as `osd.3`, `host pve2`, `pool 'data'` and `noout flag(s) set`.
+ */
 const namePatterns = [/\b((?:osd|mon)\.[\w-]+)/g, /^(?:host|Pool) (\S+)/g, /pool '([^']+)'/g, /^(\S+) flag\(s\) set/g]
 
 function extractNames({ message, details }: CephCheck): string[] {
@@ -117,13 +121,13 @@ function extractNames({ message, details }: CephCheck): string[] {
   return [...names]
 }
 
-/** The state of a card that shows these problems. */
+/** Returns the overall state for a card that shows these problems. */
 export function stateOfProblems(problems: readonly CephProblem[]): 'ok' | 'warning' | 'failed' {
   if (problems.length === 0) return 'ok'
   return problems.some(({ severity }) => severity === 'critical') ? 'failed' : 'warning'
 }
 
-/** Describes Ceph in one line for the command `status`. A cluster without Ceph gets no line. */
+/** Returns a one-line summary of Ceph for the `status` command, or an empty list for a cluster without Ceph. */
 export function summarizeCeph(reading: CephReading, language: Language): (Field & { state: State })[] {
   if (reading.state === 'absent') return []
 

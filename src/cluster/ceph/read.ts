@@ -1,10 +1,10 @@
 /**
- * Finds out whether the cluster has its own Ceph, and which node can answer questions about it.
+ * Finds out whether the cluster has its own Ceph, and which node to query about it.
  *
- * Proxmox answers a request for Ceph's status with an error if Ceph is not installed on the node that was asked, is not
- * set up, or has lost the majority of its monitors. Callers must tell these apart: a cluster without Ceph may stop a
- * node, while one whose Ceph cannot be read may not. Not every node need have Ceph, so "not installed" is checked on
- * another.
+ * A request for Ceph's status fails if Ceph isn't installed on the responding node, isn't set up, or has lost the
+ * majority of its monitors. Callers need to distinguish these cases: it is safe to stop a node in a cluster without
+ * Ceph, but not in one whose Ceph can't be read. Ceph may be installed on only some nodes, so after "not installed" we
+ * try another node.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
@@ -13,7 +13,10 @@ import type { Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import type { CephState, CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import { isCephType } from '../storage/storage-types.ts'
 
-/** `silent`: its monitors do not answer. `unreadable`: the request failed for another reason. */
+/**
+ * The result of reading Ceph's status. `absent` means that the cluster has no Ceph of its own, `silent` that the
+ * monitors don't respond, and `unreadable` that the request failed for another reason.
+ */
 export type CephReading = { state: 'absent' | 'silent' | 'unreadable' } | { state: 'running'; status: CephStatus }
 
 export type CephReader = Pick<
@@ -21,20 +24,20 @@ export type CephReader = Pick<
   'clusterCephState' | 'cephState' | 'cephVersions' | 'clusterStatus' | 'storageConfig'
 >
 
-/** A storage that names monitors is on a Ceph outside of the cluster. */
+/** Returns whether the storage is on the cluster's own Ceph. One that lists monitors is on an external Ceph. */
 export const isOnOwnCeph = (storage: StorageConfig): boolean =>
   isCephType(storage) && storage.options.monhost === undefined
 
-/** Reads the status of the cluster's own Ceph, usually with one request. It never throws. */
+/** Reads the status of the cluster's own Ceph, usually with one request. Never throws. */
 export async function readCeph(proxmox: CephReader, options: CallOptions = {}): Promise<CephReading> {
   try {
-    const answer = await askInstalledNode(proxmox, options)
-    if (answer.state === 'running') return answer
-    return { state: answer.state === 'no-quorum' ? 'silent' : 'absent' }
+    const response = await readStateFromCephNode(proxmox, options)
+    if (response.state === 'running') return response
+    return { state: response.state === 'no-quorum' ? 'silent' : 'absent' }
   } catch (error) {
     if (error instanceof PveError && error.status === 501) return { state: 'absent' }
 
-    // A failed request must not stand in the way of a cluster that does not use Ceph.
+    // Report `absent` if no storage uses the cluster's Ceph, so that a failed request doesn't block such a cluster.
     const mayUseCeph = await proxmox.storageConfig(options).then(
       (storages) => storages.some(isOnOwnCeph),
       () => true,
@@ -43,20 +46,24 @@ export async function readCeph(proxmox: CephReader, options: CallOptions = {}): 
   }
 }
 
-/** The node that answers may be one that only runs guests, and has no Ceph. */
-async function askInstalledNode(proxmox: CephReader, options: CallOptions): Promise<CephState> {
-  const answer = await proxmox.clusterCephState(options)
-  if (answer.state !== 'not-installed') return answer
+/**
+ * Reads Ceph's state. If the responding node has no Ceph installed (it may only run guests), retries on one that has.
+ */
+async function readStateFromCephNode(proxmox: CephReader, options: CallOptions): Promise<CephState> {
+  const response = await proxmox.clusterCephState(options)
+  if (response.state !== 'not-installed') return response
 
   const cephNodes = Object.keys(await proxmox.cephVersions(options))
-  if (cephNodes.length === 0) return answer
+  if (cephNodes.length === 0) return response
 
   const { members } = await proxmox.clusterStatus(options)
   const onlineCephNode = members.find(({ name, online }) => online && cephNodes.includes(name))
   return proxmox.cephState(onlineCephNode?.name ?? cephNodes[0]!, options)
 }
 
-/** The online node to ask for OSDs and pools. One with a monitor certainly has Ceph installed. */
+/**
+ * Chooses an online node to query for OSDs and pools. Prefers one with a monitor, which certainly has Ceph installed.
+ */
 export function chooseCephNode(
   { monitors }: CephStatus,
   members: readonly { name: string; online: boolean }[],

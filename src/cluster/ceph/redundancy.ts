@@ -1,11 +1,12 @@
 /**
- * Judges whether all data in Ceph has all of its copies, and words the progress of a recovery.
+ * Evaluates whether all data in Ceph has all of its copies, and formats the progress of a recovery.
  *
- * Ceph divides each pool into placement groups (PGs), and reports a set of states for each. `active+clean` is healthy.
- * `active+undersized+degraded` lacks a copy and still works. `undersized+peered` has too few copies to serve I/O.
+ * Ceph divides each pool into placement groups (PGs) and reports a set of states for each. `active+clean` is healthy,
+ * `active+undersized+degraded` is missing a copy but still works, and `undersized+peered` has too few copies to serve
+ * I/O.
  *
- * These figures come from Ceph's manager. Without one the answer is `unknown`, and a state that this file does not know
- * never counts as `whole`.
+ * These figures come from Ceph's manager daemon, so without an active manager the result is `unknown`. If a PG is in a
+ * state that we don't recognize, the result is never `whole`.
  */
 import { interpolate, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
@@ -13,17 +14,21 @@ import { formatSize } from '../../core/values/args.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import { cephStatusTexts } from './status/texts.ts'
 
-/** Ceph's data is `whole` if all of it has all of its copies, and `unavailable` if some has too few to be read or written. */
+/**
+ * How complete Ceph's data is. It is `whole` if no copies are missing, `degraded` if some are, and `unavailable` if
+ * some data has too few copies to be read or written.
+ */
 export type Redundancy = 'whole' | 'degraded' | 'unavailable' | 'unknown'
 
-/** Whether any placement group (PG), the unit in which Ceph replicates data, is in one of these states. */
+/** Returns whether any placement group is in one of these states. */
 export function hasPgState({ pgStates }: CephStatus, ...wantedStates: string[]): boolean {
   return pgStates.some(({ states }) => states.some((state) => wantedStates.includes(state)))
 }
 
+/** States in which we can't tell yet whether a placement group has all its copies. */
 const unsettledPgStates = ['unknown', 'stale', 'peering', 'activating']
 
-/** The other words of Ceph's `pg_state_string`. */
+/** Matches all the other states that Ceph's `pg_state_string` can produce. */
 const familiarPgState =
   /^(?:active|clean|creating|scrubbing|deep|remapped|premerge|peered|laggy|wait|down|incomplete|degraded|undersized|inconsistent|(?:failed_)?repair|snaptrim(?:_wait|_error)?|recovering|backfilling|(?:recovery|backfill)_(?:wait|toofull|unfound)|forced_(?:recovery|backfill))$/
 
@@ -32,7 +37,7 @@ export const findUnfamiliarPgState = ({ pgStates }: CephStatus): string | undefi
     .flatMap(({ states }) => states)
     .find((state) => !familiarPgState.test(state) && !unsettledPgStates.includes(state))
 
-/** Judges by the placement groups, because health checks come late and can be muted. */
+/** Evaluates redundancy mainly from the placement groups, because health checks lag behind and can be muted. */
 export function judgeRedundancy(status: CephStatus): Redundancy {
   if (!status.hasActiveManager) return 'unknown'
 
@@ -43,14 +48,14 @@ export function judgeRedundancy(status: CephStatus): Redundancy {
   if (isBelowMinSize || hasCheck('PG_AVAILABILITY') || hasPgState(status, 'down', 'incomplete')) return 'unavailable'
 
   if (status.degradedCopyCount > 0 || hasPgState(status, 'degraded', 'undersized', 'inconsistent')) return 'degraded'
-  // For some seconds after an OSD has stopped, its placement groups are still listed as clean.
+  // Also check `OSD_DOWN`, because a stopped OSD's placement groups are still listed as clean for a few seconds.
   if (status.pgCount > 0 && hasCheck('OSD_DOWN')) return 'degraded'
 
   const isInDoubt = hasPgState(status, ...unsettledPgStates) || findUnfamiliarPgState(status) !== undefined
   return isInDoubt ? 'unknown' : 'whole'
 }
 
-/** Says whether all copies exist, and how far the recovery is if one runs. */
+/** Describes whether all copies exist and, if any are waiting to be rebuilt or moved, how far along that is. */
 export function describeRedundancy(status: CephStatus, language: Language): string {
   const redundancy = judgeRedundancy(status)
   const sentence = cephStatusTexts[language].redundancy[redundancy]
@@ -66,7 +71,7 @@ function describeRecovery(status: CephStatus, pendingCopyCount: number, language
   const percent = Math.max(0, Math.min(99, Math.floor(100 * placedRatio)))
 
   if (status.recoveryObjectsPerSecond === 0) {
-    // Ceph rounds a slow recovery down to no objects a second.
+    // Ceph rounds a slow recovery down to 0 objects per second, so look for other signs of progress.
     const isCopying = status.recoveryBytesPerSecond > 0 || hasPgState(status, 'recovering', 'backfilling')
     return interpolate(isCopying ? texts.recoveringSlowly : texts.notRecovering, { percent })
   }

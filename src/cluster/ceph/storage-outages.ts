@@ -1,10 +1,10 @@
 /**
- * Finds storages that serve no data, for the cards that sum up a cluster.
+ * Finds storages that aren't serving data, for cluster overviews such as `status` and `down`.
  *
- * Guests with disks on such a storage hang, while Proxmox and its high availability go on calling them running. The
- * cluster's list does not say which guests those are, so the card names the storage.
+ * Guests with disks on such a storage hang, while Proxmox and HA still report them as running. The cluster's resource
+ * list doesn't show which guests use a storage, so we report the storage itself.
  *
- * Ceph is asked directly, because its storage can still be listed as active when too few copies are left to serve I/O.
+ * We query Ceph directly, because its storage can still be listed as active when too few copies are left to serve I/O.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
@@ -18,10 +18,10 @@ import { judgeRedundancy } from './redundancy.ts'
 
 export interface StorageOutage {
   state: 'failed' | 'warning'
-  /** A part of a title. */
+  /** A short phrase for the card's title, such as "Ceph is unavailable". */
   summary: string
   cause: string
-  /** What to do, with its command. */
+  /** What the user should do next, including a command to run. */
   action: string
 }
 
@@ -45,6 +45,7 @@ const texts = defineTexts({
   },
 })
 
+/** Returns an outage if Ceph can't serve data or its state is unknown. Being degraded isn't an outage. */
 export function findCephOutage(reading: CephReading, language: Language): StorageOutage | undefined {
   const servesData = reading.state === 'running' && judgeRedundancy(reading.status) !== 'unavailable'
   const problems = listProblems(reading, language)
@@ -57,7 +58,7 @@ export function findCephOutage(reading: CephReading, language: Language): Storag
   return { state: 'failed', summary: texts[language].ceph, cause, action }
 }
 
-/** The storages for guests' disks on the nodes where one of these guests has a process. */
+/** Returns the storages for guest disks on the online nodes that have at least one guest that isn't stopped. */
 function listDiskStorages({ nodes, guests, storages }: Resources): Resources['storages'] {
   const busyNodes = new Set(guests.filter(({ status }) => status !== 'stopped').map(({ node }) => node))
   const nodeNames = listUpNodes(nodes).filter((name) => busyNodes.has(name))
@@ -66,7 +67,7 @@ function listDiskStorages({ nodes, guests, storages }: Resources): Resources['st
   )
 }
 
-/** It takes one request if the guests may use Ceph, and otherwise none. */
+/** Like `findStorageOutage`, but reads Ceph's status first if the guests may use Ceph. Otherwise makes no request. */
 export async function readStorageOutage(
   proxmox: CephReader,
   resources: Resources,
@@ -77,6 +78,7 @@ export async function readStorageOutage(
   return findStorageOutage(resources, ceph, language)
 }
 
+/** Returns a Ceph outage if there is one, or else an outage for any unusable storages that guests may depend on. */
 export function findStorageOutage(
   resources: Resources,
   ceph: CephReading | undefined,
@@ -89,7 +91,10 @@ export function findStorageOutage(
   return describeLostStorages(lostStorages, 'cause', language)
 }
 
-/** A shared storage that a node without guests has lost stops nothing now, but HA may choose that node. */
+/**
+ * Returns an outage if any node has lost a shared storage for guest disks. On a node without guests this does no harm
+ * yet, but HA may choose that node for a failover.
+ */
 export function findFailoverOutage(resources: Resources, language: Language): StorageOutage | undefined {
   const faults = findStorageFaults(resources)
   const sharedNames = new Set(
