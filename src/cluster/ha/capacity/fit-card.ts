@@ -1,11 +1,11 @@
 /**
- * Builds the card with which `capacity` answers whether new VMs of a given size fit, and where.
+ * Builds the card that the `capacity` command shows when a user asks whether new VMs of a given size fit, and where.
  *
- * There are two questions: whether the VMs fit today (new-guests.ts), and whether the cluster could then still lose its
- * largest node (node-loss.ts). The card is green only if neither gives a warning.
+ * The card answers two questions: whether the VMs fit today (`new-guests.ts`), and whether the cluster could then still
+ * survive the loss of its largest node (`node-loss.ts`). A problem with either one makes the card a warning.
  *
- * Proxmox counts the cache of ZFS as used memory, although ZFS can give it back. VMs that fit only into that cache get
- * the verdict `needs-cache`, which is a warning and not a refusal.
+ * Proxmox counts the ZFS cache as used memory, although ZFS can release it. VMs that only fit if the cache is released
+ * get the verdict `needs-cache`, which we show as "maybe" instead of "no".
  */
 import { cellToField, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer, Caller } from '../../../core/command.ts'
@@ -28,6 +28,7 @@ import {
 import { type CapacityTexts, capacityTexts } from './texts.ts'
 import { type NodeLoad, sumNodeUsages } from './usage.ts'
 
+/** Builds a card that says whether and where the `wanted` VMs fit, or which resource runs out if they don't. */
 export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Caller): Answer {
   const texts = capacityTexts[caller.language]
   const fit = placeNewGuests(facts, wanted)
@@ -35,7 +36,7 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
   const fields = listPlaceFields(fit, wanted, texts)
   const actions = offerCreation(fit, wanted, caller, texts)
 
-  // A role that is limited to pools learns what `vm create` would tell it, and nothing about other guests.
+  // Users who are limited to certain pools only see what `vm create` would show them, and nothing about other guests.
   if (caller.pools) return { title, state: fit.verdict === 'fits' ? 'ok' : 'warning', fields, actions }
 
   const excludedNodeLines = describeLeftOutNodes(facts, texts)
@@ -49,8 +50,8 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
   const warnings = listPlacementWarnings(fit.places, loss, facts, texts)
   const lossSentences = [describeLoss(loss, texts)]
   if (loss.isShortToday) lossSentences.push(texts.fit.alreadyShort)
-  const room = fit.verdict === 'fits' ? describeSpares(fit, texts) : texts.fit.cacheRisk
-  const lines = [room, lossSentences.join(' '), ...warnings, ...excludedNodeLines]
+  const roomSentence = fit.verdict === 'fits' ? describeRemainingRoom(fit, texts) : texts.fit.cacheRisk
+  const lines = [roomSentence, lossSentences.join(' '), ...warnings, ...excludedNodeLines]
 
   const usages = listUsagesAfterwards(facts, fit, wanted)
   if (usages.length === 1 && fit.verdict === 'fits') {
@@ -73,7 +74,7 @@ const hasPlaces = ({ verdict }: Fit): boolean => verdict === 'fits' || verdict =
 
 const allSizes = ['memory', 'cores', 'disk'] as const
 
-function describeSize(wanted: WantedGuests, sizes: WantedGuests['given'], texts: CapacityTexts): string {
+function formatVmSize(wanted: WantedGuests, sizes: WantedGuests['given'], texts: CapacityTexts): string {
   const values = { memory: formatSize(wanted.memoryBytes), cores: wanted.cores, disk: formatSize(wanted.diskBytes) }
   const parts = sizes.map((size) => interpolate(texts.fit.sizes[size], values))
 
@@ -81,11 +82,14 @@ function describeSize(wanted: WantedGuests, sizes: WantedGuests['given'], texts:
   return parts.length === 0 ? last : interpolate(texts.fit.and, { first: parts.join(', '), last })
 }
 
-/** The title repeats the sizes that were asked about. If no VM fits it names all sizes, because a default may be the reason. */
+/**
+ * Returns a title with the verdict and the sizes that the user asked about. If no VM fits, the title lists all three
+ * sizes, because a default value may be the reason.
+ */
 function chooseTitle({ verdict, places }: Fit, wanted: WantedGuests, texts: CapacityTexts): string {
   const { titles } = texts.fit
   const { count, given } = wanted
-  const size = describeSize(wanted, given.length > 0 ? given : ['memory'], texts)
+  const size = formatVmSize(wanted, given.length > 0 ? given : ['memory'], texts)
   const values = { count, size, fitting: places.length }
   const [place] = places
 
@@ -94,9 +98,10 @@ function chooseTitle({ verdict, places }: Fit, wanted: WantedGuests, texts: Capa
   if (verdict === 'fits' && count === 1 && place) return interpolate(titles.fits, { size, node: place.node })
   if (verdict === 'fits') return interpolate(titles.fitsMany, values)
   if (places.length > 0) return interpolate(titles.fitsSome, values)
-  return interpolate(titles.fitsNot, { size: describeSize(wanted, allSizes, texts) })
+  return interpolate(titles.fitsNot, { size: formatVmSize(wanted, allSizes, texts) })
 }
 
+/** Appends a caveat such as "but not if pve1 fails" to the title if losing the largest node would be a problem. */
 function addLossVerdict(title: string, loss: NodeLoss, { fit }: CapacityTexts): string {
   if (!('node' in loss) || loss.verdict === 'fits' || loss.verdict === 'only-node' || isLossUnknown(loss)) return title
   return interpolate(loss.verdict === 'needs-cache' ? fit.butUnsureReserve : fit.butNoReserve, {
@@ -105,7 +110,7 @@ function addLossVerdict(title: string, loss: NodeLoss, { fit }: CapacityTexts): 
   })
 }
 
-function describeSpares({ spareCount, mayFitMore }: Fit, { fit }: CapacityTexts): string {
+function describeRemainingRoom({ spareCount, mayFitMore }: Fit, { fit }: CapacityTexts): string {
   if (spareCount === 0) return mayFitMore ? fit.spareUnknown : fit.spareNone
   return interpolate(mayFitMore ? fit.spareMany : fit.spare, { count: spareCount })
 }
@@ -113,12 +118,12 @@ function describeSpares({ spareCount, mayFitMore }: Fit, { fit }: CapacityTexts)
 function describeShortage({ shortage, unmeasured }: Fit, texts: CapacityTexts): string[] {
   if (!shortage) return []
 
-  const sentences = [nameShortage(shortage, texts)]
+  const sentences = [formatShortage(shortage, texts)]
   if (unmeasured.length > 0) sentences.push(interpolate(texts.fit.unmeasured, { names: nameFew(unmeasured, texts) }))
   return sentences
 }
 
-function nameShortage(shortage: Shortage, { fit: { shortages } }: CapacityTexts): string {
+function formatShortage(shortage: Shortage, { fit: { shortages } }: CapacityTexts): string {
   switch (shortage.of) {
     case 'cores':
       return interpolate(shortages.cores, { cores: shortage.mostCores })
@@ -131,9 +136,10 @@ function nameShortage(shortage: Shortage, { fit: { shortages } }: CapacityTexts)
   }
 }
 
+/** Builds the "Size" field (unless the title has all sizes) and the "Where" field (if any VM fits). */
 function listPlaceFields({ places, verdict }: Fit, wanted: WantedGuests, texts: CapacityTexts): Field[] {
   const isSizeInTitle = wanted.given.length === allSizes.length || (verdict === 'does-not-fit' && places.length === 0)
-  const fields: Field[] = isSizeInTitle ? [] : [{ name: texts.fit.size, value: describeSize(wanted, allSizes, texts) }]
+  const fields: Field[] = isSizeInTitle ? [] : [{ name: texts.fit.size, value: formatVmSize(wanted, allSizes, texts) }]
   if (places.length === 0) return fields
 
   const groups = new Map<string, { node: string; storage: string; count: number }>()
@@ -147,6 +153,7 @@ function listPlaceFields({ places, verdict }: Fit, wanted: WantedGuests, texts: 
   return [...fields, { name: texts.fit.place, value: nameFew(lines, texts) }]
 }
 
+/** Returns warnings about new VMs that would have their disk on local storage or run on a drained node. */
 function listPlacementWarnings(
   places: readonly NewPlace[],
   loss: NodeLoss,
@@ -165,7 +172,7 @@ function listPlacementWarnings(
   return warnings
 }
 
-/** The nodes that get a new VM, with its memory counted as used. */
+/** Returns the usage of each node that would get new VMs, with their memory added to the node's used memory. */
 function listUsagesAfterwards(facts: CapacityFacts, { places }: Fit, { memoryBytes }: WantedGuests): NodeLoad[] {
   return sumNodeUsages(facts).flatMap((usage) => {
     const count = places.filter(({ node }) => node === usage.node.name).length
@@ -174,7 +181,10 @@ function listUsagesAfterwards(facts: CapacityFacts, { places }: Fit, { memoryByt
   })
 }
 
-/** The command gives the VM no name, so the button opens the form of `vm create`. */
+/**
+ * Returns a "Create VM" button if the VMs may fit and the user is at least an operator. The button's command has no VM
+ * name, so clicking it opens the `vm create` form.
+ */
 function offerCreation(fit: Fit, wanted: WantedGuests, { role, pools }: Caller, texts: CapacityTexts): Action[] {
   const [place] = fit.places
   if (!place || !hasPlaces(fit) || !isRoleAtLeast(role, 'operator')) return []

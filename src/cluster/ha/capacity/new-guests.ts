@@ -1,12 +1,12 @@
 /**
- * Finds nodes and storages for VMs that do not exist yet, in the order in which `vm create` would choose them.
+ * Simulates the creation of new VMs to find out whether they fit, and on which nodes and storages.
  *
- * It simulates their creation on copies of the cluster's figures: each VM goes to the node with the most free memory
- * that also has the cores and the disk space. It goes on past the wanted number, to tell how many more would fit and
- * what runs out first.
+ * The simulation chooses in the same order as `vm create`: each VM goes to the node with the most free memory that also
+ * has enough cores and disk space. It continues past the requested number, to find out how many more VMs would fit and
+ * which resource runs out first.
  *
- * Proxmox counts the cache of ZFS as used memory, although ZFS can give it back. So the simulation runs a second time
- * with that memory free. If a node or storage reports no figures, a "does not fit" becomes "unknown".
+ * Proxmox counts the ZFS cache as used memory, although ZFS can release it, so we run the simulation a second time with
+ * that memory free. If a node or storage that might have room reports no statistics, "does not fit" becomes "unknown".
  */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { groupBy } from '../../../core/values/group-by.ts'
@@ -20,23 +20,27 @@ import { storageLabel } from '../../storage/volumes.ts'
 import { type CapacityFacts, hasKnownSize, listUnmeasuredNodes } from './facts.ts'
 import { releaseZfsCaches } from './usage.ts'
 
+/** The number of VMs that the user asks about, and the size of each. */
 export interface WantedGuests {
   count: number
   cores: number
   memoryBytes: number
   diskBytes: number
-  /** By default any storage for disk images will do. */
+  /** The storage for the disks. If omitted, any storage that holds disk images may be used. */
   storage?: string | undefined
-  /** The sizes that the person gave. The others are defaults. */
+  /** The sizes that the user specified. The other sizes are defaults. */
   given: readonly ('memory' | 'cores' | 'disk')[]
 }
 
+/** The node and storage chosen for one new VM. */
 export interface NewPlace {
   node: string
   storage: StorageOnNode
 }
 
-/** Why one more VM does not fit, with the node or storage that comes closest. */
+/**
+ * The resource that prevents one more VM from fitting, with the node or storage that comes closest to having enough.
+ */
 export type Shortage =
   | { of: 'nodes' }
   | { of: 'cores'; mostCores: number }
@@ -45,28 +49,31 @@ export type Shortage =
   | { of: 'space'; storage: string; freeBytes: number }
 
 export interface Fit {
-  /** `needs-cache`: they fit only into memory that ZFS has, or may have, as its cache. */
+  /** `needs-cache` means that the VMs only fit into memory that ZFS is, or may be, using as its cache. */
   verdict: 'fits' | 'needs-cache' | 'does-not-fit' | 'unknown'
-  /** One for each wanted VM that fits. */
+  /** One entry for each requested VM that fits. */
   places: NewPlace[]
-  /** How many more would fit after the wanted ones. */
+  /** How many more VMs of this size would fit in addition to the requested ones. */
   spareCount: number
   /** Whether `spareCount` is only a lower bound. */
   mayFitMore: boolean
-  /** What runs out first. Absent if the counting stopped before. */
+  /** The resource that runs out first. Undefined if we reached `maxCountedSpares` before anything ran out. */
   shortage?: Shortage
-  /** The nodes and storages that may have room, but report no figures. */
+  /** The nodes and storages that may have room but report no statistics. */
   unmeasured: string[]
 }
 
+/** How many VMs beyond the requested number we simulate before we stop counting. */
 const maxCountedSpares = 100
 
-/** A node that may get VMs. Its figures are copies, which grow with each VM that is placed. */
+/** A copy of a node that may receive VMs. The simulation increases its used memory and disk space as it places VMs. */
 interface Host extends Node {
   storages: StorageOnNode[]
 }
 
-/** Each VM counts with all of its memory and disk, and must fit on one node and one storage. */
+/**
+ * Returns whether and where the VMs fit. Each VM needs its full memory on one node and its full disk on one storage.
+ */
 export function placeNewGuests(facts: CapacityFacts, wanted: WantedGuests): Fit {
   const { count } = wanted
   const { places, shortage } = fillNodes(facts, wanted)
@@ -88,7 +95,7 @@ export function placeNewGuests(facts: CapacityFacts, wanted: WantedGuests): Fit 
   return { ...fit, verdict: unmeasured.length > 0 ? 'unknown' : 'does-not-fit' }
 }
 
-/** Places one VM after the other, until something runs out or enough spare ones are counted. */
+/** Places VMs one at a time until a resource runs out or `maxCountedSpares` extra VMs have been placed. */
 function fillNodes(facts: CapacityFacts, wanted: WantedGuests): Pick<Fit, 'places' | 'shortage'> {
   const hosts = listHosts(facts, wanted)
   const storagesBySpace = groupBySpace(hosts, facts)
@@ -105,21 +112,28 @@ function fillNodes(facts: CapacityFacts, wanted: WantedGuests): Pick<Fit, 'place
   return { places }
 }
 
-/** As in `vm create`, a drained node is the last choice, and any other closed node gets no guests. */
-const mayGetGuests = ({ closed }: CapacityFacts, node: string): boolean => (closed.get(node) ?? 'drained') === 'drained'
+/**
+ * Returns whether the node is open or merely drained. As in `vm create`, a drained node is the last choice, while a
+ * node that is closed for any other reason gets no guests.
+ */
+const canReceiveGuests = ({ closed }: CapacityFacts, node: string): boolean =>
+  (closed.get(node) ?? 'drained') === 'drained'
 
-const isWanted = ({ storage }: StorageOnNode, wanted: WantedGuests): boolean =>
+const matchesRequestedStorage = ({ storage }: StorageOnNode, wanted: WantedGuests): boolean =>
   wanted.storage === undefined || storage === wanted.storage
 
 function listHosts(facts: CapacityFacts, wanted: WantedGuests): Host[] {
-  const usable = facts.storages.filter((entry) => hasKnownSize(entry) && isWanted(entry, wanted))
+  const usable = facts.storages.filter((entry) => hasKnownSize(entry) && matchesRequestedStorage(entry, wanted))
 
   return facts.nodes
-    .filter((node) => hasStatistics(node) && mayGetGuests(facts, node.name))
+    .filter((node) => hasStatistics(node) && canReceiveGuests(facts, node.name))
     .map((node) => ({ ...node, storages: storagesFor(usable, node.name, 'images').map((entry) => ({ ...entry })) }))
 }
 
-/** Entries with the same key use up the same free space: a shared storage on all nodes, and all pools of one Ceph. */
+/**
+ * Returns a key that is equal for storage entries that draw on the same free space: the per-node entries of a shared
+ * storage, and all pools of one Ceph cluster.
+ */
 function getSpaceKey(entry: StorageOnNode, { storageConfigs }: CapacityFacts): string {
   if (!isCephType(entry)) return storageLabel(entry)
 
@@ -132,11 +146,14 @@ function groupBySpace(hosts: readonly Host[], facts: CapacityFacts): Map<string,
   return groupBy(entries, (entry) => getSpaceKey(entry, facts))
 }
 
-/** @param hosts the preferred one first */
+/**
+ * Chooses the host and storage for one VM, or returns the shortage that prevents it from fitting.
+ * @param hosts the candidates, in order of preference
+ */
 function findPlace(hosts: readonly Host[], wanted: WantedGuests): { host: Host; storage: StorageOnNode } | Shortage {
   if (hosts.length === 0) return { of: 'nodes' }
 
-  // Cores can be assigned many times over, but Proxmox starts no VM that has more of them than its node.
+  // Cores can be overcommitted, but Proxmox won't start a VM that has more cores than its node.
   const withCores = hosts.filter(({ cpus }) => cpus >= wanted.cores)
   if (withCores.length === 0) return { of: 'cores', mostCores: Math.max(...hosts.map(({ cpus }) => cpus)) }
 
@@ -157,14 +174,18 @@ function findPlace(hosts: readonly Host[], wanted: WantedGuests): { host: Host; 
   return { of: 'space', storage: storageLabel(closest), freeBytes: Math.max(0, freeBytesOn(closest)) }
 }
 
+/** Lists the candidate nodes without statistics and, if storage is what runs out, the storages of unknown size. */
 function listUnmeasured(facts: CapacityFacts, wanted: WantedGuests, shortage: Shortage | undefined): string[] {
-  const nodeNames = listUnmeasuredNodes(facts.nodes).filter((name) => mayGetGuests(facts, name))
+  const nodeNames = listUnmeasuredNodes(facts.nodes).filter((name) => canReceiveGuests(facts, name))
   if (shortage?.of !== 'space' && shortage?.of !== 'storages') return nodeNames
 
   const measuredNodes = new Set(facts.nodes.filter(hasStatistics).map(({ name }) => name))
   const knownLabels = new Set(facts.storages.filter(hasKnownSize).map(storageLabel))
   const labels = facts.storages
-    .filter((entry) => measuredNodes.has(entry.node) && entry.content.includes('images') && isWanted(entry, wanted))
+    .filter(
+      (entry) =>
+        measuredNodes.has(entry.node) && entry.content.includes('images') && matchesRequestedStorage(entry, wanted),
+    )
     .map(storageLabel)
   return [...nodeNames, ...new Set(labels.filter((label) => !knownLabels.has(label)))]
 }

@@ -1,10 +1,10 @@
 /**
- * Decides whether the running guests would fit on the other nodes if the largest one failed (the "N+1" check).
+ * Works out whether the running guests would fit on the other nodes if the largest node failed (the "N+1" check).
  *
- * The remaining nodes first need quorum, a majority of the cluster's votes, or nothing starts on them at all. Then the
- * lost node's guests are distributed. Those under high availability (HA) go where its manager would put them, and its
- * default scheduler counts guests, not memory. So HA can overfill pve2 although pve3 has room: that is the verdict
- * `overfills`. The other guests go wherever they fit, as a person would place them.
+ * First, the remaining nodes need quorum, or no guest can start on them at all. Then we distribute the failed node's
+ * guests. Guests under high availability (HA) go where the HA manager would put them. Its default scheduler counts
+ * guests and ignores memory, so HA can overfill pve2 although pve3 has room (the verdict `overfills`). The other guests
+ * go wherever they fit, as if an admin placed them by hand.
  */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { GiB } from '../../../core/values/args.ts'
@@ -19,43 +19,47 @@ import { type CapacityFacts, holdsMemory, listUnmeasuredNodes } from './facts.ts
 import type { NewPlace, WantedGuests } from './new-guests.ts'
 import { releaseZfsCaches, sumNodeUsages } from './usage.ts'
 
+/** What would happen if `node` failed. The verdict is `unknown` if we're missing node statistics. */
 export type NodeLoss =
   | { verdict: 'unknown'; unmeasured: string[] }
   | { verdict: 'only-node' | 'quorum-lost' | 'quorum-unknown'; node: string }
-  /** The memory is enough, but a new VM has its disk on the lost node. */
+  /** There is enough memory, but a new VM would have its disk on the failed node's local storage. */
   | { verdict: 'local-disk'; node: string }
-  /** The guests fit only into memory that ZFS has, or may have, as its cache. */
+  /** The guests only fit into memory that ZFS is, or may be, using as its cache. */
   | { verdict: 'needs-cache'; node: string }
-  /** HA would put more on `target` than it has. */
+  /** HA would move guests to `target` that need `missingBytes` more memory than it has free. */
   | { verdict: 'overfills'; node: string; target: string; missingBytes: number }
-  /** `no-room`: these guests fit on no single node. `forbidden`: HA may use none for them. */
+  /** `no-room`: the guests in `names` fit on no remaining node. `forbidden`: HA may not use any node for them. */
   | { verdict: 'no-room' | 'forbidden'; node: string; names: string[] }
-  /** `manualCount` of the guests are not restarted by HA. */
+  /** All guests fit. `manualCount` is how many of them HA wouldn't restart. */
   | { verdict: 'fits'; node: string; guestCount: number; manualCount: number | 'unknown' }
 
-/** VMs that are counted as if they ran already. */
-interface Additions {
+/** Planned VMs that the check treats as if they were already running. */
+interface PlannedVms {
   wanted: WantedGuests
   places: readonly NewPlace[]
-  /** What the verdict calls each of them. */
+  /** The placeholder name used for each of these VMs in the result, such as "a new VM". */
   name: string
 }
 
-/** A guest of the lost node. */
+/** A guest of the failed node, which needs a place on another node. */
 interface DisplacedGuest {
   name: string
   memoryBytes: number
-  /** The cores that its node must have. A container starts on any node. */
+  /** How many cores the target node must have. This is 0 for a container, which starts on any node. */
   leastCores: number
   prediction?: Prediction | undefined
 }
 
 /**
- * Guests under HA go where `impact` predicts them, and the others wherever there is room. Each counts with all of its memory.
- * Their configurations are not read, so their local disks and devices are left to `impact`.
- * `isShortToday` means that the present guests do not fit even without the additions, and the verdict is about them alone.
+ * Returns what would happen if the largest node failed, optionally with some planned VMs (`additions`) added first.
+ *
+ * HA guests go where the `impact` command predicts, and other guests go wherever there is room. Each guest needs its
+ * full configured memory. We don't read guest configurations, so local disks and devices are left to `impact`.
+ *
+ * `isShortToday` is set if the existing guests don't fit even without `additions`, which the verdict then ignores.
  */
-export function judgeNodeLoss(facts: CapacityFacts, additions?: Additions): NodeLoss & { isShortToday?: true } {
+export function judgeNodeLoss(facts: CapacityFacts, additions?: PlannedVms): NodeLoss & { isShortToday?: true } {
   const nodes = facts.nodes.filter(hasStatistics)
   const unmeasured = listUnmeasuredNodes(facts.nodes)
   if (unmeasured.length > 0 || nodes.length === 0) return { verdict: 'unknown', unmeasured }
@@ -64,26 +68,27 @@ export function judgeNodeLoss(facts: CapacityFacts, additions?: Additions): Node
   if (nodes.length === 1) return { verdict: 'only-node', node }
 
   const quorum = predictQuorum(node, votersOf(facts.model))
-  // A vote of the QDevice that cannot be read must not hide a lack of memory.
+  // Continue if quorum depends on a QDevice vote that we can't read (`assumed`), so that we still find memory
+  // shortages.
   if (quorum !== 'kept' && quorum !== 'assumed') return { verdict: `quorum-${quorum}`, node }
 
   const displaced = listDisplaced(facts, node)
-  const today = judgeRoom(facts, node, displaced)
-  if (!additions) return today
-  if (!hasRoom(today)) return { ...today, isShortToday: true }
+  const lossWithoutAdditions = evaluateCapacity(facts, node, displaced)
+  if (!additions) return lossWithoutAdditions
+  if (!hasRoom(lossWithoutAdditions)) return { ...lossWithoutAdditions, isShortToday: true }
 
   const { name, wanted } = additions
   const lostPlaces = additions.places.filter((place) => place.node === node)
   const newGuests = lostPlaces.map(() => ({ name, memoryBytes: wanted.memoryBytes, leastCores: wanted.cores }))
-  const loss = judgeRoom(facts, node, [...displaced, ...newGuests], additions)
+  const loss = evaluateCapacity(facts, node, [...displaced, ...newGuests], additions)
 
   const hasLocalDisk = lostPlaces.some(({ storage }) => !storage.shared)
   return hasLocalDisk && hasRoom(loss) ? { verdict: 'local-disk', node } : loss
 }
 
 /**
- * The loss of a node after which HA overfills another the most, even with the cache of ZFS released. Every node is
- * tried, because the largest may have no guest under HA.
+ * Returns the node failure after which HA would overfill another node the most, even with the ZFS caches released, or
+ * `undefined` if there is none. Tries every node whose failure keeps quorum, because the largest may have no HA guests.
  */
 export function findWorstOverfill(facts: CapacityFacts): Extract<NodeLoss, { verdict: 'overfills' }> | undefined {
   const nodes = releaseZfsCaches(facts).filter(hasStatistics)
@@ -93,12 +98,15 @@ export function findWorstOverfill(facts: CapacityFacts): Extract<NodeLoss, { ver
     .filter(({ name }) => predictQuorum(name, votersOf(facts.model)) === 'kept')
     .map(({ name }) => {
       const recovered = listDisplaced(facts, name).filter(({ prediction }) => prediction?.outcome === 'moves')
-      return judgeRoom(withoutCaches, name, recovered)
+      return evaluateCapacity(withoutCaches, name, recovered)
     })
   return losses.filter((loss) => loss.verdict === 'overfills').sort((a, b) => b.missingBytes - a.missingBytes)[0]
 }
 
-/** False if the guests under HA of each node fit on every other one, so that nothing more has to be read. */
+/**
+ * Does a cheap check before `findWorstOverfill`. Returns `false` if each node's HA guests would all fit on every other
+ * node, in which case the caller doesn't need to fetch more data.
+ */
 export function mayOverfill({ nodes, guests }: Resources): boolean {
   const managed = guests.filter(({ haState }) => haState !== undefined)
   const measured = nodes.filter(hasStatistics)
@@ -113,11 +121,14 @@ export function mayOverfill({ nodes, guests }: Resources): boolean {
 
 const hasRoom = ({ verdict }: NodeLoss): boolean => verdict === 'fits' || verdict === 'needs-cache'
 
-function judgeRoom(
+/**
+ * Checks whether the displaced guests fit on the other open nodes. If not, tries again with the ZFS caches released.
+ */
+function evaluateCapacity(
   facts: CapacityFacts,
   node: string,
   displaced: readonly DisplacedGuest[],
-  additions?: Additions,
+  additions?: PlannedVms,
 ): NodeLoss {
   const openNames = openNodesOf(facts.model).map(({ name }) => name)
   const distributeOver = (nodes: readonly Node[]): NodeLoss => {
@@ -130,20 +141,21 @@ function judgeRoom(
   return distributeOver(releaseZfsCaches(facts)).verdict === 'fits' ? { verdict: 'needs-cache', node } : loss
 }
 
-const sumNewBytes = (node: string, additions: Additions | undefined): number =>
+const sumNewBytes = (node: string, additions: PlannedVms | undefined): number =>
   additions ? additions.places.filter((place) => place.node === node).length * additions.wanted.memoryBytes : 0
 
-/** Returns copies, which the placing of guests may change. */
-const addNewGuests = (nodes: readonly Node[], additions: Additions | undefined): Node[] =>
+/** Returns copies of the nodes with the planned VMs' memory added. `distribute` may modify these copies. */
+const addNewGuests = (nodes: readonly Node[], additions: PlannedVms | undefined): Node[] =>
   nodes.map((node) => ({ ...node, memory: node.memory + sumNewBytes(node.name, additions) }))
 
-/** Of nodes with the same memory, the one whose guests need the most. */
-function findLargestNode(facts: CapacityFacts, additions: Additions | undefined): string {
+/** Returns the name of the node with the most memory. In a tie, picks the node whose guests need the most memory. */
+function findLargestNode(facts: CapacityFacts, additions: PlannedVms | undefined): string {
   const sizes = sumNodeUsages(facts)
     .filter(({ node }) => hasStatistics(node))
     .map(({ node, assignedBytes }) => ({
       name: node.name,
-      // Equal machines report sizes that differ by what their kernels reserve.
+      // Round to whole GiB, because identical machines report slightly different sizes depending on what their kernels
+      // reserve.
       memoryGiB: Math.round(node.maxMemory / GiB),
       guestBytes: assignedBytes + sumNewBytes(node.name, additions),
     }))
@@ -166,12 +178,15 @@ function listDisplaced(facts: CapacityFacts, node: string): DisplacedGuest[] {
   return displaced
 }
 
-/** Adds the guests to the memory of the survivors, the largest guest first. */
+/**
+ * Places the guests on the surviving nodes, largest first, and returns the verdict. Mutates each survivor's `memory`.
+ */
 function distribute(displaced: readonly DisplacedGuest[], survivors: readonly Node[], node: string): NodeLoss {
   const forbidden = displaced.filter(({ prediction }) => prediction && hasNoTarget(prediction))
   if (forbidden.length > 0) return { verdict: 'forbidden', node, names: forbidden.map(({ name }) => name) }
 
-  // HA acts before any person does, and its `basic` scheduler does not look at memory.
+  // Place guests with a predicted HA target first: HA acts before any admin does, and its `basic` scheduler ignores
+  // memory.
   const hasTarget = ({ prediction }: DisplacedGuest): boolean => prediction?.to !== undefined
   const ordered = displaced.toSorted(
     (a, b) => Number(hasTarget(b)) - Number(hasTarget(a)) || b.memoryBytes - a.memoryBytes,
@@ -199,7 +214,10 @@ function distribute(displaced: readonly DisplacedGuest[], survivors: readonly No
   return { verdict: 'fits', node, guestCount: displaced.length, manualCount: isHaUnknown ? 'unknown' : manualCount }
 }
 
-/** Without a certain target, the node that the guest fills best: that keeps large gaps for other guests. */
+/**
+ * Returns the node that HA is predicted to choose, even if it's too full. Without a usable prediction, returns the node
+ * with the least free memory that still fits the guest, which keeps the large gaps for other guests.
+ */
 function chooseSurvivor(
   { memoryBytes, leastCores, prediction }: DisplacedGuest,
   survivors: readonly Node[],

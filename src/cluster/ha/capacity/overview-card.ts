@@ -1,10 +1,10 @@
 /**
- * Builds the card of `capacity` without arguments: how full the cluster's memory, CPUs and storages are, and whether it
- * could lose its largest node.
+ * Builds the card that the `capacity` command shows when it has no arguments: how full the cluster's memory, CPUs and
+ * storages are, and whether the cluster could survive the loss of its largest node.
  *
- * Totals include only the nodes that report figures. The others are named, and make the card a warning, so that a
- * partial sum is not taken for the whole. For a large cluster there is also an abridged form with only the fullest
- * nodes.
+ * The totals only include nodes that report statistics. If a node is unexpectedly missing from them, the card lists it
+ * and becomes a warning, so that nobody mistakes a partial sum for the total. For a large cluster, the card also has an
+ * abridged version that shows only the fullest nodes.
  */
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
@@ -50,7 +50,7 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
   const storages = listStorageUsages(facts.storages)
   const memory = sumMemory(measured)
   const storageVerdicts = storages.flatMap((usage) => describeFullStorage(usage, texts)).slice(0, 1)
-  const verdicts = [...summarizeLoss(loss, texts), ...storageVerdicts]
+  const titleSuffixes = [...summarizeLoss(loss, texts), ...storageVerdicts]
 
   const excludedNodeLines = describeLeftOutNodes(facts, texts)
   const lines = [describeLoss(loss, texts), ...describeMostFree(facts, texts), ...excludedNodeLines]
@@ -63,7 +63,7 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
 
   const isNearlyFull = storageVerdicts.length > 0 || measured.some((node) => isShortOfMemory(node, facts))
   const card: Answer = {
-    title: [interpolate(texts.title, { cluster, percent: memory.percent }), ...verdicts].join('; '),
+    title: [interpolate(texts.title, { cluster, percent: memory.percent }), ...titleSuffixes].join('; '),
     state: isLossAWarning(loss, facts) || isNearlyFull || excludedNodeLines.length > 0 ? 'warning' : 'ok',
     text: lines.join('\n'),
     fields,
@@ -76,22 +76,24 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
     .filter(({ node }) => hasStatistics(node))
     .sort((a, b) => getMemoryPercent(b.node) - getMemoryPercent(a.node))
     .slice(0, maxShownNodes)
-  const remark = interpolate(texts.fullestNodes, { shown: fullest.length, count: usages.length })
-  card.abridged = { text: [...lines, remark].join('\n'), fields, table: tabulateNodes(fullest, facts, context) }
+  const truncationNote = interpolate(texts.fullestNodes, { shown: fullest.length, count: usages.length })
+  card.abridged = { text: [...lines, truncationNote].join('\n'), fields, table: tabulateNodes(fullest, facts, context) }
   return card
 }
 
 const getMemoryPercent = ({ memory, maxMemory }: Node): number => percentOf(memory, maxMemory)
 
-/** As in `top`, a cache of ZFS whose size is known does not make a node full. */
+/**
+ * Returns whether the node's memory is nearly full. As in the `top` command, a ZFS cache of known size counts as free.
+ */
 function isShortOfMemory({ name, memory, maxMemory }: Node, { zfsCaches }: CapacityFacts): boolean {
   const cache = zfsCaches.get(name)
   const cacheBytes = typeof cache === 'number' ? cache : 0
   return percentOf(memory - cacheBytes, maxMemory) >= nearlyFullPercent
 }
 
-const sumBy = (nodes: readonly Node[], figure: (node: Node) => number): number =>
-  nodes.reduce((sum, node) => sum + figure(node), 0)
+const sumBy = (nodes: readonly Node[], getValue: (node: Node) => number): number =>
+  nodes.reduce((sum, node) => sum + getValue(node), 0)
 
 function sumMemory(nodes: readonly Node[]): Cell & { percent: number } {
   const usedBytes = sumBy(nodes, ({ memory }) => memory)
@@ -106,6 +108,7 @@ function sumCpu(nodes: readonly Node[], texts: CapacityTexts): Cell {
   return { text: interpolate(texts.cpuIs, { percent, cores }), percent }
 }
 
+/** Returns the part of the title about losing the largest node. Empty if that is unknown or there is only one node. */
 function summarizeLoss(loss: NodeLoss, { titleLoss }: CapacityTexts): string[] {
   if (!('node' in loss) || isLossUnknown(loss) || loss.verdict === 'only-node') return []
 
@@ -146,6 +149,7 @@ function listStorageFields(storages: readonly StorageUsage[], { strings, texts }
   return fields
 }
 
+/** Builds the table with one row per node. A node that is offline or has no statistics only shows its state. */
 function tabulateNodes(
   usages: readonly NodeLoad[],
   { closed, spares = [] }: CapacityFacts,

@@ -1,9 +1,9 @@
 /**
- * The sentences and notes that both cards of the command `capacity` show: the overview, and the answer to whether new
- * VMs fit.
+ * Builds the sentences and notes that appear on both cards of the `capacity` command: the overview, and the answer to
+ * whether new VMs fit.
  *
- * They word what would happen if the largest node failed, and why "free memory" can mislead: running guests may grow to
- * their configured size, stopped guests may be started, and Proxmox counts the cache of ZFS as used.
+ * They describe what would happen if the largest node failed, and why "free memory" can be misleading: running guests
+ * may grow to their configured size, stopped guests may be started, and Proxmox counts the ZFS cache as used.
  */
 
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
@@ -20,6 +20,7 @@ import type { NodeLoad } from './usage.ts'
 
 const maxNames = 4
 
+/** Joins the names for display, and shortens the list if it is long. */
 export const nameFew = (names: readonly string[], texts: CapacityTexts): string =>
   joinFirstNames(names, getLanguage(texts), maxNames)
 
@@ -27,7 +28,10 @@ export const toNote = (name: string, value: string): Field => ({ name, value, we
 
 export const isLossUnknown = ({ verdict }: NodeLoss): boolean => verdict === 'unknown' || verdict === 'quorum-unknown'
 
-/** A person with a single host knows that nothing replaces it. */
+/**
+ * Returns whether the verdict deserves a warning. It never does for a single host, whose owner knows it has no
+ * fallback.
+ */
 export const isLossAWarning = ({ verdict }: NodeLoss, { nodes }: CapacityFacts): boolean =>
   verdict !== 'fits' && nodes.length > 1
 
@@ -49,12 +53,13 @@ export function describeLoss(loss: NodeLoss, texts: CapacityTexts): string {
   return `${fits} ${interpolate(texts.loss.manual, { count: loss.manualCount })}`
 }
 
+/** Returns a button that runs the `impact` command for the node, or no button if the verdict is `unknown`. */
 export function suggestImpact(loss: NodeLoss, texts: CapacityTexts): Action[] {
   if (loss.verdict === 'unknown') return []
   return [commandButton(`impact ${loss.node}`, interpolate(texts.showImpact, { node: loss.node }))]
 }
 
-/** A sentence for each reason for which nodes do not count. */
+/** Describes the nodes that the calculation excludes, in one sentence per reason: offline, no statistics, or closed. */
 export function describeLeftOutNodes({ nodes, closed, spares = [] }: CapacityFacts, texts: CapacityTexts): string[] {
   const namesByReason = {
     offline: listAbsentNodes(withoutSpares(nodes, spares)),
@@ -67,7 +72,7 @@ export function describeLeftOutNodes({ nodes, closed, spares = [] }: CapacityFac
     .map((reason) => interpolate(texts.leftOut[reason], { nodes: nameFew(namesByReason[reason], texts) }))
 }
 
-/** What may take the free memory of these nodes later, or give some back. */
+/** Builds notes on what could change these nodes' free memory: guests that grow, stopped guests and the ZFS cache. */
 export function listMemoryNotes(allUsages: readonly NodeLoad[], facts: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
   const usages = allUsages.filter(({ node }) => hasStatistics(node))
@@ -89,13 +94,13 @@ export function listMemoryNotes(allUsages: readonly NodeLoad[], facts: CapacityF
     fields.push(toNote(notes.stopped, sentences.join(' ')))
   }
 
-  return [...fields, ...noteZfsCaches(usages, facts, texts)]
+  return [...fields, ...describeZfsCaches(usages, facts, texts)]
 }
 
-/** Caches below this size change no decision. */
+/** The smallest ZFS cache that we mention. A smaller one wouldn't affect any decision. */
 const minNotedCacheBytes = GiB
 
-function noteZfsCaches(usages: readonly NodeLoad[], { zfsCaches }: CapacityFacts, texts: CapacityTexts): Field[] {
+function describeZfsCaches(usages: readonly NodeLoad[], { zfsCaches }: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
   const sizes: string[] = []
   const unknownNodes: string[] = []

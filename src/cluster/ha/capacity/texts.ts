@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts of the `capacity` command. `loss` has the sentences about losing the largest node, and
+ * `fit` has the texts of the card that says whether new VMs fit.
+ */
 import { type Bilingual, defineTexts } from '../../../core/language.ts'
 
 const en = {

@@ -1,27 +1,29 @@
 /**
- * Sums up what the guests of each node use and may use, and how full the storages are.
+ * Calculates memory and core usage per node, and how full each storage is, for the `capacity` command.
  *
- * Proxmox lists a storage once for each node. The rows of a shared storage describe the same space, while those of a
- * local one, such as `local-lvm`, are separate disks with one name. So rows are never added up: a storage is as full as
- * it is on its fullest node.
+ * Proxmox lists a storage once per node. For a shared storage, these entries all describe the same space. For a local
+ * storage such as `local-lvm`, they are separate disks with the same name. So we never add entries up, and instead
+ * report each storage's usage on the node where it is fullest.
  */
 import type { Guest, Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { type CapacityFacts, hasKnownSize, holdsMemory } from './facts.ts'
 
+/** A node with the totals of its guests. Paused guests count as running, because they keep their memory. */
 export interface NodeLoad {
   node: Node
-  /** The configured memory and cores of its running guests. */
+  /** The total configured memory of the running guests. `assignedCores` is the same for their cores. */
   assignedBytes: number
   assignedCores: number
-  /** What its running guests use now. */
+  /** The memory that the running guests currently use. */
   guestBytes: number
-  /** What its running guests are allowed to use beyond what they use now. */
+  /** How much more memory the running guests may use before they reach their configured size. */
   growthBytes: number
   stoppedCount: number
+  /** The total configured memory of the stopped guests. */
   stoppedBytes: number
 }
 
-/** The usage of each node, in the order of the nodes. */
+/** Returns the guest totals for each node, in the same order as `nodes`. */
 export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | 'guests'>): NodeLoad[] {
   const empty = {
     assignedBytes: 0,
@@ -50,12 +52,15 @@ export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | '
   return [...usages.values()]
 }
 
-/** `memory` is the guest's own view if it has a balloon driver. Both figures can exceed `maxMemory`, by QEMU's own needs. */
+/**
+ * Returns the memory that a guest uses. Prefers `hostMemory`, because `memory` is the guest's own view if it has a
+ * balloon driver. Both values can exceed `maxMemory` because of QEMU's overhead.
+ */
 const getUsedBytes = ({ hostMemory, memory }: Guest): number => hostMemory ?? memory ?? 0
 
 /**
- * The nodes as they would be if ZFS gave back its whole cache, which Proxmox counts as used. A cache of unknown size may be all
- * that the node's guests do not use.
+ * Returns copies of the nodes with the ZFS cache subtracted from their used memory. If the size of a node's cache is
+ * unknown, we assume that all used memory that doesn't belong to its guests is cache.
  */
 export function releaseZfsCaches(facts: CapacityFacts): Node[] {
   return sumNodeUsages(facts).map(({ node, guestBytes }) => {
@@ -65,13 +70,16 @@ export function releaseZfsCaches(facts: CapacityFacts): Node[] {
   })
 }
 
-/** A storage that holds disks of guests. */
+/** The usage of a storage that holds guest disks. */
 export interface StorageUsage {
   storage: string
   shared: boolean
-  /** On how many nodes its size is known. */
+  /** The number of nodes on which the storage's size is known. */
   nodeCount: number
-  /** A local storage is one on each node, and free space on one node is of no use to another. Absent if no node can read it. */
+  /**
+   * The usage in bytes on the node where the storage is fullest, or undefined if no node reports its size. We don't
+   * show a total, because free space on one node's local storage is of no use to another node.
+   */
   fullest?: { node: string; used: number; total: number }
 }
 
@@ -80,13 +88,13 @@ const holdsDisks = ({ content }: StorageOnNode): boolean => content.includes('im
 const getUsedFraction = ({ fullest }: Pick<StorageUsage, 'fullest'>): number =>
   fullest ? fullest.used / fullest.total : 0
 
-/** Each storage once, the fullest first. */
+/** Returns one entry per storage that holds guest disks, sorted with the fullest first. */
 export function listStorageUsages(storages: readonly StorageOnNode[]): StorageUsage[] {
   const usages = new Map<string, StorageUsage>()
 
   for (const entry of storages.filter(holdsDisks)) {
     const { storage, shared, node, used = 0, total = 0 } = entry
-    // An iSCSI target is available and has no size.
+    // Skip storages that are available but have no size, such as iSCSI targets.
     if (hasKnownSize(entry) && total === 0) continue
 
     const usage = usages.get(storage) ?? { storage, shared, nodeCount: 0 }

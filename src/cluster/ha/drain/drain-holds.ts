@@ -1,10 +1,12 @@
 /**
- * Keeps the failback that a drain has disabled apart from the owner's own setting, for the commands that show or change
- * the HA configuration.
+ * Distinguishes failback that a node drain has temporarily disabled from failback that the owner has turned off. Used
+ * by the commands that show or change the HA configuration.
  *
- * Proxmox has only one failback setting for a guest (before version 9, for a group). A drain disables it and adds a
- * mark to the HA comment, which means "the owner wants failback, and it is off only until this node is undrained". We
- * call that a hold. So a failback setting that the owner chooses must remove the mark, and every other edit must keep
+ * Proxmox has only one failback setting per guest (per group before version 9). A drain disables it and adds a mark to
+ * the HA comment, such as `[quorum: failback off while pve1 is drained]`. The mark means that the owner wants failback
+ * back once the node is undrained. We call this state a hold.
+ *
+ * When the owner explicitly chooses a failback setting, we must therefore remove the mark. Every other edit must keep
  * it.
  */
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
@@ -17,13 +19,15 @@ import { type HaChange, type ResourceChange, type RuleChange, ruleSettings, toRe
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from '../due-moves.ts'
 import { addDrainMark, removeDrainMark } from './drain.ts'
 
-/** Returns the nodes whose drains have marked this comment. */
+/** Returns the names of the nodes whose drain marks appear in an HA comment. */
 export function listDrainMarks(comment = ''): string[] {
   const marks = comment.matchAll(/\[quorum: failback off while (\S+) is drained\]/g)
   return [...new Set([...marks].map(([, node]) => node!))]
 }
 
-/** Returns the comment with the marks of exactly these nodes, or an empty text if nothing is left of it. */
+/**
+ * Returns the comment with drain marks for exactly these nodes, adding and removing as needed. The result may be empty.
+ */
 export function setDrainMarks(comment: string | undefined, nodes: readonly string[]): string {
   let marked = comment ?? ''
   const presentNodes = listDrainMarks(marked)
@@ -37,14 +41,14 @@ export function setDrainMarks(comment: string | undefined, nodes: readonly strin
   return marked
 }
 
-/** A guest or a group whose failback is off because this node is drained. */
+/** A guest or group whose failback is disabled because `node` is drained. */
 export interface DrainHold {
   node: string
-  /** The HA id of a guest, or the name of a group before Proxmox VE 9. */
+  /** The guest's HA ID or, before Proxmox VE 9, the name of a group. */
   id: string
 }
 
-/** Lists the holds that are in effect. A mark does not count if somebody has enabled failback again in Proxmox. */
+/** Lists the holds that are in effect. Ignores a mark if someone has since re-enabled failback directly in Proxmox. */
 export function listDrainHolds({ managed, groups = [], rules = [] }: HaSnapshot): DrainHold[] {
   const markedRules = rules.filter(({ comment }) => listDrainMarks(comment).length > 0)
   const holds: DrainHold[] = []
@@ -55,7 +59,8 @@ export function listDrainHolds({ managed, groups = [], rules = [] }: HaSnapshot)
   for (const { sid, failback, comment } of managed) {
     if (failback) continue
 
-    // When Proxmox turns a marked group into a rule, the mark stays on the rule and the setting moves to its guests.
+    // Check the guest's rule too. When Proxmox converts a marked group into a rule, the mark stays on the rule, while
+    // the failback setting moves to the guests.
     const ruleComment = markedRules.find(({ resources }) => resources.includes(sid))?.comment
     const nodes = new Set([...listDrainMarks(comment), ...listDrainMarks(ruleComment)])
     holds.push(...[...nodes].map((node) => ({ node, id: sid })))
@@ -63,10 +68,13 @@ export function listDrainHolds({ managed, groups = [], rules = [] }: HaSnapshot)
   return holds
 }
 
-/** A node that is removed from the cluster outside Quorum leaves its marks behind. Cards no longer name such a node. */
-const isMember = ({ nodes }: HaSnapshot, node: string): boolean => nodes.some(({ name }) => name === node)
+/**
+ * Returns whether the node is still in the cluster. A node that was removed without Quorum leaves its marks behind, and
+ * cards shouldn't mention it any more.
+ */
+const isClusterMember = ({ nodes }: HaSnapshot, node: string): boolean => nodes.some(({ name }) => name === node)
 
-/** Builds one field for each drained node, which names the guests or groups whose failback it has disabled. */
+/** Builds one card field per drained node, listing the guests or groups whose failback the drain has disabled. */
 export function describeDrainHolds(snapshot: HaSnapshot, strings: Strings): Field[] {
   const holds = listDrainHolds(snapshot)
   if (holds.length === 0) return []
@@ -80,11 +88,12 @@ export function describeDrainHolds(snapshot: HaSnapshot, strings: Strings): Fiel
       getLanguage(strings),
     )
 
-    if (!isMember(snapshot, node)) {
-      const first = ids[0]!
+    // A removed node isn't shown as drained. Suggest a command that re-enables failback instead.
+    if (!isClusterMember(snapshot, node)) {
+      const firstId = ids[0]!
       const next = snapshot.groups
-        ? `ha group set ${first} nofailback:false`
-        : `ha set ${vmidOfSid(first)} failback:true`
+        ? `ha group set ${firstId} nofailback:false`
+        : `ha set ${vmidOfSid(firstId)} failback:true`
       return { name: texts.removedLabel, value: interpolate(texts.leftOff, { names, next }) }
     }
 
@@ -95,13 +104,16 @@ export function describeDrainHolds(snapshot: HaSnapshot, strings: Strings): Fiel
 
 interface HoldFacts {
   snapshot: HaSnapshot
-  /** A guest that joins a group with `nofailback` takes that as its own setting. */
+  /** The HA groups. A guest that joins a group with `nofailback` adopts that as its own setting. */
   groups: readonly { name: string; nofailback: boolean }[]
 }
 
 /**
- * Adjusts planned changes so that the marks of drains stay true. Call it before `withoutUnchanged`: choosing the
- * setting that a drain has made changes nothing but the mark.
+ * Returns the planned changes, adjusted so that drain marks are removed where the user chose a failback setting and
+ * kept everywhere else.
+ *
+ * Call this before `withoutUnchanged`. If the user turns failback off while a drain has already disabled it, removing
+ * the mark is the only change, and it would otherwise be lost.
  * @param chosenIds the guests and groups whose failback the user has set in this command
  */
 export function reconcileDrainHolds(
@@ -125,6 +137,7 @@ export function reconcileDrainHolds(
   return reconciled
 }
 
+/** Returns the HA IDs of the guests that the changes add to a group with `nofailback`. */
 function listNofailbackJoiners(groups: HoldFacts['groups'], changes: readonly HaChange[]): string[] {
   return changes.flatMap(({ what, id, was, to }) => {
     if (what !== 'rule' || !to || !groups.some(({ name, nofailback }) => name === id && nofailback)) return []
@@ -134,6 +147,7 @@ function listNofailbackJoiners(groups: HoldFacts['groups'], changes: readonly Ha
   })
 }
 
+/** Removes the guest's drain marks if the user chose its failback. Otherwise carries them over to the new comment. */
 function reconcileResource(change: ResourceChange, chosen: ReadonlySet<string>): ResourceChange {
   const markedNodes = listDrainMarks(change.was?.comment)
   if (!change.to || markedNodes.length === 0) return change
@@ -147,7 +161,10 @@ function endHolds(comment: string | undefined, { failback }: { failback: boolean
   return nodes.length === 0 ? {} : { endsHolds: { nodes, failback, comment: setDrainMarks(comment, []) } }
 }
 
-/** A rule's mark covers all its guests. If the user has chosen for some of them, the others get marks of their own. */
+/**
+ * Moves a rule's drain marks, which cover all its guests, to the individual guests. This is needed when the user has
+ * chosen a failback setting for some of them: the rule loses its marks, and the other guests on hold get their own.
+ */
 function moveMarksToGuests(
   { managed }: HaSnapshot,
   rule: HaRule,
@@ -176,7 +193,7 @@ function moveMarksToGuests(
     markChanges.push({ what: 'resource', id: sid, was, to: { ...to, comment } })
   }
 
-  // The guests get their marks before the rule loses its own, so that a job that fails halfway loses no hold.
+  // Mark the guests before unmarking the rule, so that no hold is lost if the job fails halfway.
   const markedSids = new Set(markChanges.map(({ id }) => id))
   const otherChanges = changes.filter((change) => change !== plannedChange && !markedSids.has(change.id))
   const failback = guestChanges.get(chosenSid)?.to?.failback ?? false
@@ -184,9 +201,10 @@ function moveMarksToGuests(
 }
 
 /**
- * Builds the fields of a plan that say how its changes affect drained nodes. They are fields and not warnings, so that
- * the finished card keeps them.
- * @param drains the drained nodes, which HA itself does not know
+ * Builds the plan's fields that explain how its changes affect drained nodes: either guests may move back to the node
+ * (`refills`), or failback is now off by the owner's choice (`takenOver`). We use fields instead of warnings because
+ * the card still shows them after the job has finished.
+ * @param drains the drained nodes (HA itself doesn't know about drains)
  * @param reachedNodes the nodes to which HA has already migrated guests because of the changes
  */
 export function describeDrainEffects(
@@ -208,14 +226,16 @@ export function describeDrainEffects(
   }
 
   return [...effects]
-    .filter(([node]) => isMember(snapshot, node))
+    .filter(([node]) => isClusterMember(snapshot, node))
     .map(([node, effect]) => ({
       name: interpolate(ha.drains.label, { node }),
       value: interpolate(ha.drains[effect], { node }),
     }))
 }
 
-/** Returns the drained nodes whose marks a change removes, with the failback that the owner has chosen instead. */
+/**
+ * Returns the nodes whose drain marks a change removes and the owner's new failback setting, or `undefined` if none.
+ */
 export function findEndedHolds(change: HaChange): { nodes: string[]; failback: boolean } | undefined {
   if (change.what !== 'resource') return change.endsHolds
   if (!change.to) return undefined

@@ -1,11 +1,12 @@
 /**
- * Plans how guests return to a node after it was drained, that is, emptied for maintenance.
+ * Plans how guests return to a node after it was drained (emptied for maintenance).
  *
- * Each guest that the drain moved is migrated back, stays with a reason, or is left to high availability (HA). The last
- * case is failback: HA itself moves a guest to the node that its rule prefers, so a migration of ours would be a second
- * one. Such a guest is not listed, but its memory counts against the node.
+ * Each guest that the drain moved is either migrated back, stays where it is with a reason, or is left to HA failback.
+ * In the last case, HA itself moves the guest to the node that its rule prefers, so we must not migrate it as well. The
+ * plan omits such a guest but reserves memory for it on the node.
  *
- * A drain can last for days and Proxmox reuses VMIDs, so callers first drop the guests that were replaced meanwhile.
+ * A drain can last for days and Proxmox reuses VMIDs, so callers should first use `findUnreplacedGuests` to drop the
+ * guests that have been replaced in the meantime.
  */
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
@@ -19,7 +20,7 @@ import { predictMoves } from '../prediction/settle.ts'
 import type { StayingGuest } from './drain.ts'
 import type { MoveFromNode } from './planned-move.ts'
 
-/** The HA ids of guests that were moved off a node, without those whose VMID is another guest by now. */
+/** Returns the guests' HA IDs, except for those whose VMID has been reused by another guest since `seenAtSeconds`. */
 export async function findUnreplacedGuests(
   proxmox: Proxmox,
   guests: readonly { sid: string; seenAtSeconds: number }[],
@@ -33,25 +34,27 @@ export async function findUnreplacedGuests(
   return sids
 }
 
-interface ReturnOrder {
+interface ReturnRequest {
   node: string
-  /** The guests that the drain has moved. */
+  /** The HA IDs of the guests that the drain moved away. */
   sids: readonly string[]
-  /** The guests whose failback is enabled again. */
+  /** The HA IDs of the guests whose failback is being re-enabled. */
   failbackSids: readonly string[]
 }
 
-/** Plans the way back to a drained node. Guests that HA fails back by itself are in neither list. */
+/**
+ * Decides which guests to migrate back to `node` and which must stay. Guests that HA fails back are in neither list.
+ */
 export function planReturn(
   facts: MigrationFacts,
-  { node, sids, failbackSids }: ReturnOrder,
+  { node, sids, failbackSids }: ReturnRequest,
 ): { moves: MoveFromNode[]; stays: StayingGuest[] } {
   const { model } = facts
   const openNodes = openNodesOf(model).map(({ name }) => name)
   const drainedNode = model.nodes.find(({ name }) => name === node)
   const closedReason =
     drainedNode?.intake === 'maintenance' || drainedNode?.intake === 'not-ready' ? drainedNode.intake : undefined
-  // A node that has just booted has not reported its memory yet.
+  // A node that has just booted hasn't reported its memory yet, so assume that it has enough.
   let freeBytes = drainedNode?.maxMemory ? freeMemoryOf(drainedNode) : Number.POSITIVE_INFINITY
 
   const isOnNode = (sid: string): boolean => model.managed.some((other) => other.sid === sid && other.node === node)
@@ -67,6 +70,7 @@ export function planReturn(
 
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
     const why = closedReason ?? findReasonToStay(model, guest) ?? obstacle?.why
+    // The guest has failback enabled, but isn't on one of its preferred nodes.
     const isMisplaced = hasFailback && !acceptableNodes.includes(guest.node)
 
     if (why) {
@@ -88,7 +92,7 @@ export function planReturn(
   return { moves, stays }
 }
 
-/** Lists those of the guests that HA moves by itself once the failback of `failbackSids` is enabled again. */
+/** Returns the HA IDs of the guests that HA will move automatically once failback is re-enabled for `failbackSids`. */
 function listFailingBack(model: ClusterModel, sids: readonly string[], failbackSids: readonly string[]): string[] {
   const managed = model.managed.map((guest) =>
     failbackSids.includes(guest.sid) ? { ...guest, failback: true } : guest,

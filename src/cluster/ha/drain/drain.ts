@@ -1,13 +1,12 @@
 /**
- * Plans a drain: the migration of all guests off a node, so that the node can be maintained. Nothing here changes the
- * cluster.
+ * Plans a drain: migrating all guests off a node so that it can be maintained. Nothing here changes the cluster.
  *
- * A guest under high availability (HA) goes where HA's rules would put it. Any other guest goes to the node with the
- * most free memory. A guest that cannot move, for example because of a passed-through device, stays with its reason.
+ * A guest under high availability (HA) goes where the HA rules would put it. Any other guest goes to the node with the
+ * most free memory. A guest that can't move, for example because of a passed-through device, is listed with the reason.
  *
- * If a rule prefers the drained node, HA would move the guest straight back ("failback"). The plan flags such a move as
- * `bounces`. The job then disables failback and notes that in the guest's HA comment, with the helpers at the end of
- * this file, so that the cluster itself records what must be enabled again.
+ * If a rule prefers the drained node, HA would move the guest straight back ("failback"). The plan sets `bounces` on
+ * such a move. The drain job then disables failback and adds a mark to the guest's HA comment (see the helpers at the
+ * end of this file), so that the cluster itself records what must be re-enabled later.
  */
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -28,15 +27,16 @@ import { predictMoves } from '../prediction/settle.ts'
 import { NodeSelector } from '../selection.ts'
 
 export interface Move {
+  /** The guest's HA ID, such as `vm:100`. */
   sid: string
   name: string
   target: string
-  /** The HA manager moves it, and not a migration task. */
+  /** Whether the guest is moved through the HA manager instead of by a plain migration task. */
   ha: boolean
   running: boolean
-  /** Disks on local storages are copied. */
+  /** Whether the guest has disks on local storage, which have to be copied. */
   localDisks: boolean
-  /** HA would move it back at once, so its failback must be switched off first. */
+  /** Whether HA would move the guest straight back, so that its failback must be disabled first. */
   bounces: boolean
 }
 
@@ -44,7 +44,9 @@ export interface StayingGuest {
   sid: string
   name: string
   why: keyof Strings['hosts']['stays']
-  /** The drive or device that keeps it there. */
+  /**
+   * The configuration key of the drive or device that prevents the move, such as `hostpci0`. Empty if there is none.
+   */
   key: string
 }
 
@@ -53,7 +55,9 @@ export interface Drain {
   stays: StayingGuest[]
 }
 
-/** The node that a guest moves to, or else the reason why it stays, if that is known. */
+/**
+ * Either the node that a guest moves to, or the reason why it stays. If neither is set, `explainStay` finds the reason.
+ */
 interface TargetChoice {
   target?: string | undefined
   why?: StayingGuest['why']
@@ -63,15 +67,15 @@ interface DrainContext {
   facts: MigrationFacts
   node: string
   mayCopyDisks: boolean
-  /** The free bytes of each node that may receive guests, less those of the moves that are planned so far. */
+  /** The free memory in bytes of each node that may receive guests, minus the memory of the moves planned so far. */
   freeMemory: Map<string, number>
 }
 
 /**
- * Plans to which nodes the guests of a node are moved when it is drained, and which of them must stay.
- * @param copies whether disks on local storages may be copied to the storage of the same name on the target node
- * @param only the HA id of a guest, to find a node for that one alone
- * @param avoid nodes that take no guests, because they are drained themselves
+ * Chooses a target node for each guest on `node`, and lists the guests that must stay.
+ * @param copies whether disks on local storage may be copied to the storage of the same name on the target node
+ * @param only a guest's HA ID, to plan the move of that guest alone
+ * @param avoid nodes that must not receive guests, for example because they are drained too
  */
 export function planDrain(
   facts: MigrationFacts,
@@ -79,7 +83,8 @@ export function planDrain(
   { copies, only, avoid = [] }: { copies: boolean; only?: string; avoid?: readonly string[] },
 ): Drain {
   const { model } = facts
-  // Each migration names its target, so the scheduler of the cluster has no say. `basic` spreads the guests evenly.
+  // We specify the target of each migration, so the cluster's configured scheduler doesn't apply. Predict with `basic`,
+  // which spreads the guests evenly.
   const otherGuestLoad = model.otherGuestLoad === 'counted' ? 'counted' : 'ignored'
   const { predictions } = predictNodeLoss({ ...model, scheduler: 'basic', otherGuestLoad }, { node, kind: 'migrate' })
 
@@ -111,11 +116,12 @@ function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Pred
   if (managed) return chooseByHa(facts.model, managed, candidates, prediction)
 
   const target = findNodeWithMostFreeMemory(guest, candidates, freeMemory)
+  // A ZFS cache of unknown size counts as used memory, so a node may have more room than it seems.
   const mayCacheHideRoom = candidates.some((candidate) => facts.snapshot.zfsCaches.get(candidate) === 'unknown')
   return target === undefined && mayCacheHideRoom ? { why: 'zfs-cache' } : { target }
 }
 
-/** Finds the node to which HA moves the guest, among those where it can start. */
+/** Chooses the target of an HA guest from `candidates`. Prefers the node that HA is predicted to pick. */
 function chooseByHa(
   model: ClusterModel,
   { sid, state, node, protection }: ManagedGuest,
@@ -136,12 +142,13 @@ function chooseByHa(
     return otherNode === undefined ? [] : [otherNode]
   }
 
-  // HA drops a requested migration to the node of a guest that must be apart, even if that guest is stopped.
+  // HA ignores a request to migrate a guest to the node of a guest that it must be kept apart from, even a stopped one.
   const separatedNodes = listSeparatedSids(affinities, sid).flatMap(listNodeOf)
   const usableNodes = candidates.filter((candidate) => !separatedNodes.includes(candidate))
   if (prediction?.to !== undefined && usableNodes.includes(prediction.to)) return { target: prediction.to }
 
-  // Unlike HA's own choice, a requested migration may go to a node with a lower priority.
+  // Otherwise pick the least loaded of the best usable nodes. Unlike HA's own choice, a requested migration may go to a
+  // node with a lower priority.
   const bestNodes = new NodeSelector(affinities, usableNodes, listNodeOf).findBestNodes(sid)
   const [target] = bestNodes.toSorted((a, b) => (haLoadByNode.get(a) ?? 0) - (haLoadByNode.get(b) ?? 0))
   if (target !== undefined) return { target }
@@ -152,7 +159,10 @@ function chooseByHa(
 
 const bytesPerGib = 1024 ** 3
 
-/** Less than a GiB makes no difference, because memory in use changes every second and people confirm this choice. */
+/**
+ * Returns the candidate with the most free memory, or `undefined` if there is none or the running guest doesn't fit on
+ * it. Compares whole GiB, because memory usage changes every second and the user has to confirm this choice.
+ */
 function findNodeWithMostFreeMemory(
   guest: ModelGuest,
   candidates: readonly string[],
@@ -172,7 +182,9 @@ function planMove({ facts }: DrainContext, { sid, name, running }: ModelGuest, t
   return { sid, name, target, ha, running, localDisks, bounces: false }
 }
 
-/** Flags the moves that HA would undo. A stopped guest counts as started, because somebody may start it meanwhile. */
+/**
+ * Sets `bounces` on the moves that HA would undo. Treats stopped guests as started, since someone may start them later.
+ */
 function flagBounces(model: ClusterModel, moves: readonly Move[]): Move[] {
   const targetBySid = new Map(moves.filter(({ ha }) => ha).map(({ sid, target }) => [sid, target]))
   const managed = model.managed.map((guest) => {
@@ -184,6 +196,7 @@ function flagBounces(model: ClusterModel, moves: readonly Move[]): Move[] {
   return moves.map((move) => ({ ...move, bounces: leavingSids.has(move.sid) }))
 }
 
+/** Returns the most useful explanation of why no target was found for a guest. */
 function explainStay(
   context: DrainContext,
   guest: ModelGuest,
@@ -193,13 +206,14 @@ function explainStay(
   if (wouldHaMove && fitsNodeInMaintenance(context, guest)) return { why: 'others-in-maintenance', key: '' }
   if (knownReason) return { why: knownReason, key: '' }
 
-  // A local disk is the reason only if copying it would help.
+  // Only report a local disk as the reason if copying it would make the move possible.
   const obstaclesByTarget = [...context.freeMemory.keys()].map((target) => listObstacles(context, guest, target))
   const onlyLocalDisks = obstaclesByTarget.find((obstacles) => obstacles.every(({ why }) => why === 'local-disk'))
   const obstacle = onlyLocalDisks?.[0] ?? obstaclesByTarget.flat().find(({ why }) => why !== 'local-disk')
   return { why: obstacle?.why ?? 'no-node', key: obstacle?.key ?? '' }
 }
 
+/** Returns whether the guest could move to another node if that node weren't in maintenance mode. */
 function fitsNodeInMaintenance(context: DrainContext, guest: ModelGuest): boolean {
   const { model } = context.facts
   const maintenanceNodes = listMaintenanceNodes(model).filter((name) => name !== context.node)
@@ -213,22 +227,27 @@ function listObstacles({ facts, mayCopyDisks }: DrainContext, guest: ModelGuest,
   return findObstacles(facts, guest, target, { isAllowed: mayCopyDisks })
 }
 
-/** HA does not move a guest whose requested state is `ignored`, so that one counts as not managed. */
+/**
+ * Returns the guest's HA entry, if any. A guest whose requested state is `ignored` has none here, as HA doesn't move
+ * it.
+ */
 function findManagedGuest(model: ClusterModel, sid: string): ManagedGuest | undefined {
   return model.managed.find((managed) => managed.sid === sid && managed.wanted !== 'ignored')
 }
 
-/** This is added to the HA comment of a guest whose failback was switched off, so that `undrain` finds it in the cluster. */
+/**
+ * Returns the mark that we add to a guest's HA comment when disabling its failback, so that `node undrain` can find it.
+ */
 const formatDrainMark = (node: string): string => `[quorum: failback off while ${node} is drained]`
 
-/** Whether the drain of any node has disabled the failback that this comment belongs to. */
+/** Returns whether an HA comment has the drain mark of any node. */
 export const hasDrainMark = (comment = ''): boolean => comment.includes('[quorum: failback off while ')
 
 export function addDrainMark(comment: string | undefined, node: string): string {
   return comment ? `${comment} ${formatDrainMark(node)}` : formatDrainMark(node)
 }
 
-/** Returns the comment without the mark of this node's drain, if it has that mark. */
+/** Returns the comment without this node's drain mark, or `undefined` if the comment doesn't have that mark. */
 export function removeDrainMark(comment: string | undefined, node: string): string | undefined {
   if (!comment?.includes(formatDrainMark(node))) return undefined
   return comment.replace(formatDrainMark(node), '').trim()

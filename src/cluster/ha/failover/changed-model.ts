@@ -1,6 +1,6 @@
 /**
- * Builds the cluster as it will be after some changes of the HA configuration, so that a plan can predict failures for
- * a configuration that Proxmox does not have yet.
+ * Models the cluster as it will be after some changes to the HA configuration. This lets a command predict the effect
+ * of node failures for a configuration that hasn't been written to Proxmox yet.
  */
 import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { type Affinities, listLinkedSids } from '../affinity.ts'
@@ -10,8 +10,8 @@ import { applyChangesToModel, toEffectiveAffinities } from '../due-moves.ts'
 import type { MigrationFacts } from '../migration.ts'
 
 /**
- * Lists the affected guests that HA is to keep running.
- * @param pending those of the changes that the snapshot does not show yet
+ * Returns the HA IDs of the guests that are affected by `changes` and that HA is supposed to keep running.
+ * @param pending the subset of `changes` that the snapshot doesn't include yet
  */
 export function listStartedSids(
   snapshot: HaSnapshot,
@@ -28,8 +28,8 @@ export function listStartedSids(
 }
 
 /**
- * Lists the guests whose failover these changes can alter: those that they name, followed by all guests that a rule
- * keeps together with one of them or apart from it, directly or through other guests.
+ * Lists the guests whose failover the changes can affect. These are the guests that the changes mention, followed by
+ * all guests that together or apart rules link to them, directly or through other guests.
  * @param affinities the rules after the changes
  */
 function listAffectedSids(affinities: Affinities, changes: readonly HaChange[]): string[] {
@@ -45,19 +45,23 @@ function listAffectedSids(affinities: Affinities, changes: readonly HaChange[]):
   return listLinkedSids(affinities, sids)
 }
 
-/** A group that only gains or loses guests stays the same for its other members. */
+/**
+ * Returns the HA IDs of the guests that a rule change affects. If a group (a `prefer` rule) only gains or loses guests,
+ * these are just the added and removed ones. Otherwise they are all old and new members.
+ */
 export function listChangedMembers({ was, to }: RuleChange): string[] {
   const before = new Set(was?.sids)
   const after = new Set(to?.sids)
   const members = [...new Set([...after, ...before])]
 
-  const keepsNodes = was?.kind === 'prefer' && to !== null && areEqual({ ...was, sids: [] }, { ...to, sids: [] })
-  return keepsNodes ? members.filter((sid) => before.has(sid) !== after.has(sid)) : members
+  const onlyMembersChanged =
+    was?.kind === 'prefer' && to !== null && areEqual({ ...was, sids: [] }, { ...to, sids: [] })
+  return onlyMembersChanged ? members.filter((sid) => before.has(sid) !== after.has(sid)) : members
 }
 
 /**
- * Models the cluster once HA has read the changes and started its guests, but before it has migrated any.
- * @param readSids the guests whose configuration was requested. All others are judged by the rules alone.
+ * Returns a model of the cluster after HA has applied the changes and started its guests, but before it migrates any.
+ * @param readSids the guests whose configuration was fetched. All other guests are evaluated by the HA rules alone.
  */
 export function modelChanges(
   facts: MigrationFacts,
@@ -77,7 +81,10 @@ export function modelChanges(
   return { ...model, managed, guests }
 }
 
-/** The HA manager needs a round or two to pick up a new guest and to start it. An idle manager wakes up for that. */
+/**
+ * Returns the guest as already started if HA is about to start it. The HA manager needs a round or two to pick up a new
+ * guest and start it, and an idle manager wakes up to do so.
+ */
 function assumeStarted(resource: ManagedGuest, guestNode: string | undefined): ManagedGuest {
   const { wanted, node, state = '' } = resource
   if (!isStartedState(wanted) || guestNode === undefined) return resource
