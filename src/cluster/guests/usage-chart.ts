@@ -1,15 +1,15 @@
 /**
- * Lays out a guest's usage history as a chart for the library ECharts. It draws nothing itself.
+ * Builds the ECharts options for a chart of a guest's usage history. The rendering happens elsewhere.
  *
- * The chart is a grid of small panels in two columns: CPU, memory, disk and network. The chart of the last hour is for
- * finding out why a guest was slow. So it adds, where Proxmox has the data, the guest's "pressure" (the share of time
- * in which it waited for CPU, disk or memory) and the load of its node.
+ * The chart is a two-column grid of small panels: CPU, memory, disk and network. The chart of the last hour is meant
+ * for finding out why a guest was slow, so it has up to two more panels if Proxmox has the data: the guest's "pressure"
+ * (the percentage of time it spent waiting for CPU, disk or memory) and the load on its node.
  */
 import type { Strings } from '../../core/ports.ts'
 import type { NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 import type { Timeframe } from '../../proxmox/replies/usage.ts'
 
-/** CPU, memory, disk and network of a guest in a period that ends now. */
+/** The data for a chart of a guest's CPU, memory, disk and network usage over a period that ends now. */
 export interface UsageChart {
   kind: 'usage'
   period: Timeframe
@@ -18,7 +18,7 @@ export interface UsageChart {
   lastHour?: LastHour
 }
 
-/** What helps to tell why a guest was slow: its waiting, its node, and the tasks of that time as grey bands. */
+/** Extra data that helps explain why a guest was slow. The tasks are drawn as grey bands behind the lines. */
 interface LastHour {
   nodeSamples: NodeUsageSample[]
   tasks: Pick<Task, 'starttime' | 'endtime'>[]
@@ -32,7 +32,7 @@ interface Line {
 
 interface Panel {
   title: string
-  /** Proxmox reports CPU use as a share from 0 to 1, and pressure in percent. */
+  /** `share` is a fraction from 0 to 1 (CPU usage), `percent` is for pressure, and `rate` is bytes per second. */
   unit: 'share' | 'percent' | 'bytes' | 'rate'
   lines: Line[]
 }
@@ -41,12 +41,15 @@ const panelWidth = 300
 const panelHeight = 170
 const captionHeight = 22
 const columnCount = 2
-/** With fewer values, as for a new guest, each gets a dot, because a line would be too short to see. */
+/** A panel with fewer values than this, as for a new guest, draws dots because its lines would be too short to see. */
 const minValuesForPlainLine = 30
 const colors = ['#1f6feb', '#d4760a', '#8250df']
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
-/** The units are the same in English and Spanish. A year of Proxmox VE 9 has 360 days. */
+/**
+ * The x-axis for each period. `min` and `interval` are in units of `unitSeconds`, and the unit symbols work in both
+ * English and Spanish. In Proxmox VE 9, a year of history covers 360 days.
+ */
 const axes: Record<Timeframe, { unitSeconds: number; min: number; interval: number; formatter: string }> = {
   hour: { unitSeconds: 60, min: -60, interval: 20, formatter: '{value} min' },
   day: { unitSeconds: 3600, min: -24, interval: 8, formatter: '{value} h' },
@@ -56,8 +59,8 @@ const axes: Record<Timeframe, { unitSeconds: number; min: number; interval: numb
 }
 
 /**
- * Returns the samples that lie within the period. Before Proxmox VE 9, a history goes back further than its name says:
- * that of an hour 70 minutes, that of a day 35 hours, that of a year 490 days.
+ * Returns the samples that fall within the period, counting back from the last sample. Before Proxmox VE 9, the API
+ * returns more history than requested: 70 minutes for an hour, 35 hours for a day and 490 days for a year.
  */
 export function keepPeriod<Sample extends { time: number }>(samples: readonly Sample[], period: Timeframe): Sample[] {
   const { unitSeconds, min } = axes[period]
@@ -65,7 +68,10 @@ export function keepPeriod<Sample extends { time: number }>(samples: readonly Sa
   return samples.filter(({ time }) => time >= startSeconds)
 }
 
-/** The panels as options of ECharts. Times count back from the last sample, so they are the same in every time zone. */
+/**
+ * Returns the chart's size in pixels and its ECharts options. Times are relative to the last sample, so the chart looks
+ * the same in every time zone.
+ */
 export function layOutUsageChart(chart: UsageChart) {
   const panels = listPanels(chart).map((panel, index) => buildPanel(chart, panel, index))
   const panelsHeight = Math.ceil(panels.length / columnCount) * panelHeight
@@ -181,6 +187,7 @@ function buildPanel({ period, samples, labels, lastHour }: UsageChart, panel: Pa
   }
 }
 
+/** Returns the y-axis unit and what to divide the values by. Byte units are scaled to the largest value. */
 function chooseUnit({ unit }: Panel, values: readonly number[]): { unit: string; divisor: number } {
   if (unit === 'share') return { unit: '%', divisor: 0.01 }
   if (unit === 'percent') return { unit: '%', divisor: 1 }

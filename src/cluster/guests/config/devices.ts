@@ -3,7 +3,7 @@
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, parseOptions } from './grammar.ts'
 
-/** A device or folder that a resource mapping of the cluster names for each node. */
+/** A device or directory that is passed through via a resource mapping, which specifies its path on each node. */
 export interface MappedDevice {
   kind: 'mapped'
   key: string
@@ -11,7 +11,7 @@ export interface MappedDevice {
   mapping: string
 }
 
-/** `host` is hardware of one node. `virtual` needs none: USB redirection through SPICE, or a serial socket. */
+/** `host` is hardware of one specific node. `virtual` needs no hardware: SPICE USB redirection or a serial socket. */
 export type Device = MappedDevice | { kind: 'host' | 'virtual'; key: string }
 
 export const parseDevices = (config: GuestConfig): Device[] =>

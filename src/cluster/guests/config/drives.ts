@@ -1,62 +1,63 @@
 /**
- * Parses the drives in a guest's configuration: disks, mount points, CD-ROM drives and paths of the node.
+ * Parses the drives in a guest's configuration: disks, mount points, CD-ROM drives and paths on the host node.
  *
- * The key alone does not tell what a drive is. `scsi0: local-lvm:vm-100-disk-0,size=8G` is a volume, named by its
- * "volid" `STORAGE:NAME`. Under the same key, `/dev/sdb` is a physical disk, and `local:iso/debian.iso,media=cdrom` a
- * CD-ROM drive. The kind decides whether Proxmox can back it up, migrate it or delete it, so callers switch on `kind`.
+ * The key alone doesn't determine the kind of drive. `scsi0: local-lvm:vm-100-disk-0,size=8G` is a storage volume,
+ * identified by a volume ID (`volid`) of the form `STORAGE:NAME`. Under the same key, `/dev/sdb` would be a physical
+ * disk and `local:iso/debian.iso,media=cdrom` a CD-ROM drive. Whether Proxmox can back up, migrate or delete a drive
+ * depends on its kind, so callers switch on `kind`.
  */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, isOff, isOn, parseDiskSize, parseOptions, storageOfVolume } from './grammar.ts'
 
-interface AnyDrive {
-  /** `scsi0`, `ide2`, `rootfs`, `unused0`. */
+interface BaseDrive {
+  /** The configuration key, such as `scsi0`, `ide2`, `rootfs` or `unused0`. */
   key: string
-  /** Everything after the volume or path, such as `discard` or `mp`. */
+  /** All options other than the volume or path, such as `discard` or `mp`. */
   options: Readonly<Record<string, string>>
-  /** The size that the configuration states. It need not state one. */
+  /** The size from the `size` option, or `undefined` if the configuration doesn't specify it. */
   bytes: number | undefined
 }
 
-interface OnStorage extends AnyDrive {
+interface StorageBackedDrive extends BaseDrive {
   volid: string
   storage: string
 }
 
-/** An attached volume on a storage: a disk or mount point, the UEFI variables or the state of the TPM. */
-export interface Disk extends OnStorage {
+/** An attached storage volume: a disk or mount point (`disk`), the UEFI variables (`efi`) or the TPM state (`tpm`). */
+export interface Disk extends StorageBackedDrive {
   kind: 'disk' | 'efi' | 'tpm'
   isBackedUp: boolean
-  /** A replication job of the guest includes it. */
+  /** Whether the guest's replication jobs include this disk. */
   allowsReplication: boolean
-  /** Somebody has declared with `shared=1` that every node has it. */
+  /** Whether an admin has set `shared=1` to declare that the volume is available on every node. */
   isMarkedShared: boolean
 }
 
-/** A detached volume, which keeps its data. */
-export interface UnusedDisk extends OnStorage {
+/** A volume that has been detached from the guest but still holds its data. */
+export interface UnusedDisk extends StorageBackedDrive {
   kind: 'unused'
 }
 
-/** A CD-ROM drive whose disc Proxmox makes from the settings of the VM at each start. */
-export interface CloudInitDrive extends OnStorage {
+/** A CD-ROM drive whose disc Proxmox generates from the VM's cloud-init settings on every start. */
+export interface CloudInitDrive extends StorageBackedDrive {
   kind: 'cloud-init'
 }
 
-/** A disk or folder of the node. Proxmox never deletes, resizes or snapshots it. */
-export interface HostPath extends AnyDrive {
+/** A disk or directory on the host node. Proxmox never deletes, resizes or snapshots it. */
+export interface HostPath extends BaseDrive {
   kind: 'physical-disk' | 'bind-mount'
   path: string
   isBackedUp: boolean
-  /** Somebody has declared with `shared=1` that every node has it. */
+  /** Whether an admin has set `shared=1` to declare that the path is available on every node. */
   isMarkedShared: boolean
 }
 
-/** A drive whose disc can be changed. */
-export interface CdromDrive extends AnyDrive {
+/** A regular CD-ROM drive, whose disc can be changed. */
+export interface CdromDrive extends BaseDrive {
   kind: 'cdrom'
-  /** A volume id, a path, `cdrom` for the drive of the node, or `none`. */
+  /** A volume ID, a path, `cdrom` for the node's physical drive, or `none` if the drive is empty. */
   disc: string
-  /** Only a volume is on a storage. */
+  /** The storage that holds the disc, or `undefined` if `disc` isn't a volume ID. */
   storage: string | undefined
 }
 
@@ -65,6 +66,7 @@ export type Drive = VolumeDrive | HostPath | CdromDrive
 
 const driveKeyPattern = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
 const mountKeyPattern = /^(?:mp\d+|rootfs)$/
+/** Matches `local-lvm:cloudinit`, `local-lvm:vm-100-cloudinit` and `local:100/vm-100-cloudinit.qcow2`. */
 const cloudInitVolumePattern = /(?::cloudinit|[:/]vm-\d+-cloudinit(?:\.(?:raw|qcow2|vmdk))?)$/
 const firmwareKinds: Record<string, Disk['kind']> = { efidisk0: 'efi', tpmstate0: 'tpm' }
 
@@ -86,7 +88,7 @@ function parseDrive(key: string, value: string): Drive {
   if (isCdrom) return { ...drive, kind: 'cdrom', disc: source, storage }
   if (storage === undefined) return parseHostPath(drive, source)
 
-  // By default a backup leaves out the mount points of a container and includes all other disks.
+  // By default, backups exclude a container's mount points and include all other disks.
   const isBackedUp = key.startsWith('mp') ? isOn(options.backup) : !isOff(options.backup)
   return {
     ...drive,
@@ -99,20 +101,20 @@ function parseDrive(key: string, value: string): Drive {
   }
 }
 
-function parseHostPath(drive: AnyDrive, path: string): HostPath {
+function parseHostPath(drive: BaseDrive, path: string): HostPath {
   const { key, options } = drive
   const common = { ...drive, path, isMarkedShared: isOn(options.shared) }
   if (!mountKeyPattern.test(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
 
-  // A backup of a container has its root file system and its volumes, whatever `backup` says of other mount points.
+  // A container backup includes a host path only if it is the root file system, regardless of the `backup` option.
   return { ...common, kind: path.startsWith('/dev/') ? 'physical-disk' : 'bind-mount', isBackedUp: key === 'rootfs' }
 }
 
-/** The volume id, path or disc, as the configuration names it. */
+/** Returns the drive's volume ID, path or disc, as written in the configuration. */
 export function sourceOf(drive: Drive): string {
   if ('volid' in drive) return drive.volid
   return drive.kind === 'cdrom' ? drive.disc : drive.path
 }
 
-/** The image format. Only a file can have another one than raw, and its name ends with it. */
+/** Returns the disk's image format, based on its file extension. A volume that isn't a file is always `raw`. */
 export const formatOf = ({ volid }: Pick<Disk, 'volid'>): string => /\.(qcow2|vmdk)$/.exec(volid)?.[1] ?? 'raw'

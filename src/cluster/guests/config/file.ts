@@ -1,15 +1,15 @@
 /**
- * Parses a guest's configuration file, such as the one inside a backup. It has a `key: value` on each line. The API
- * returns a live guest's configuration already parsed, but that of a backup only as text.
+ * Parses a guest's configuration file, which has one `key: value` pair per line. We need this for backups: the API
+ * returns an existing guest's configuration already parsed, but the configuration in a backup only as text.
  */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 
 /**
- * Converts the text of a configuration file, as a backup holds it, to the form in which the API returns a configuration.
- * Snapshots and pending changes are left out.
+ * Converts the text of a configuration file to the same shape that the API returns for an existing guest. Ignores
+ * snapshots and pending changes.
  */
 export function parseConfigFile(text: string): GuestConfig {
-  // Each snapshot and the pending changes have a section of their own, which begins with `[name]`.
+  // Keep only the main section. Snapshots and pending changes follow it, in sections that begin with `[name]`.
   const [mainSection = ''] = text.split(/^\[/m)
 
   const config: GuestConfig = {}
@@ -20,13 +20,13 @@ export function parseConfigFile(text: string): GuestConfig {
   }
   if (lxcPairs.length > 0) config.lxc = JSON.stringify(lxcPairs)
 
-  // The description is stored as comments. A backup of a VM adds comments of its own about the disks.
+  // The description is stored as comment lines. Skip the comments that the backup itself adds, such as `#qmdump#…`.
   const comments = [...mainSection.matchAll(/^#(?!qmdump#|vzdump#)(.*)$/gm)].map(([, line = '']) => decodeComment(line))
   if (comments.length > 0) config.description = `${comments.join('\n')}\n`
 
   return config
 }
 
-/** Proxmox percent-encodes special characters in these comments. */
+/** Decodes the percent-encoding that Proxmox applies to special characters in comment lines. */
 const decodeComment = (line: string): string =>
   line.replace(/(?:%[\da-f]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString())

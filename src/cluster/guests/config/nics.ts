@@ -1,20 +1,22 @@
 /**
- * Parses the network cards in the configuration of a VM (`net0: virtio=BC:24:11:00:00:01,bridge=vmbr0`) or of a
- * container (`net0: name=eth0,hwaddr=BC:24:11:00:00:01,bridge=vmbr0`) into one form.
+ * Parses a guest's network interfaces (NICs) and their static IP addresses. VMs
+ * (`net0: virtio=BC:24:11:00:00:01,bridge=vmbr0`) and containers
+ * (`net0: name=eth0,hwaddr=BC:24:11:00:00:01,bridge=vmbr0`) use different formats, and both are converted to the same
+ * `Nic` type.
  */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, isOn, parseOptions } from './grammar.ts'
 
 export interface Nic {
-  /** `net0`. */
+  /** The configuration key, such as `net0`. */
   key: string
-  /** `virtio` or `e1000` in a VM, `veth` in a container. */
+  /** The emulated hardware of a VM, such as `virtio` or `e1000`. Always `veth` for a container. */
   model: string
   mac: string | undefined
   bridge: string | undefined
   vlan: number | undefined
   isConnected: boolean
-  /** All options. `printOptions` makes the value from them again. */
+  /** All options, unchanged. Pass them to `printOptions` to rebuild the configuration value. */
   options: Readonly<Record<string, string>>
 }
 
@@ -41,14 +43,17 @@ function parseNic(key: string, value: string): Nic {
   }
 }
 
-/** An address that a guest does not get by DHCP, and where its card is plugged in. */
+/** A static (non-DHCP) IP address of a guest, with the bridge and VLAN that its NIC is connected to. */
 export interface FixedAddress extends Pick<Nic, 'key' | 'bridge' | 'vlan'> {
-  /** `10.0.0.5/24`. */
+  /** The address with its prefix length, such as `10.0.0.5/24`. */
   cidr: string
   gateway: string | undefined
 }
 
-/** A container has its addresses in the card, and a VM in the key of cloud-init with the same number. */
+/**
+ * Returns the guest's static IPv4 and IPv6 addresses. A container has them in the NIC's own options (`net0`), while a
+ * VM has them in the cloud-init key with the same number (`ipconfig0`).
+ */
 export function parseFixedAddresses(config: GuestConfig): FixedAddress[] {
   return entriesMatching(config, /^(?:net|ipconfig)\d+$/).flatMap(([addressKey, value]) => {
     const key = addressKey.replace('ipconfig', 'net')

@@ -1,10 +1,9 @@
 /**
- * Interprets the configuration of a VM or container.
+ * Converts the raw configuration of a VM or container into typed values, with Proxmox's defaults applied.
  *
- * Proxmox returns a configuration as flat text values, such as `{ memory: '2048', boot: 'order=scsi0;net0' }`, and does
- * not fill in defaults for keys that are not set. Some defaults differ by the kind of guest: without `cores`, a VM has
- * one core and a container may use all. The result is cached for each configuration object, which must therefore not be
- * changed.
+ * Proxmox returns a configuration as flat strings, such as `{ memory: '2048', boot: 'order=scsi0;net0' }`, and omits
+ * keys that aren't set. Some defaults depend on the kind of guest: without `cores`, a VM has one core, but a container
+ * may use all of them. Results are cached per configuration object, so don't mutate a configuration after parsing it.
  */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { type Device, parseDevices } from './devices.ts'
@@ -20,65 +19,70 @@ import {
 import { isOn, parseList, parseOptions } from './grammar.ts'
 import { type Nic, parseNics } from './nics.ts'
 
-/** A file on a storage that Proxmox reads at each start. The start fails on a node that lacks it. */
+/** A file on a storage that Proxmox reads on every start. The guest fails to start on a node without that file. */
 export interface Snippet {
   key: 'cicustom' | 'hookscript'
-  /** For `cicustom`, the part of cloud-init's data that it replaces: `user`, `network`, `meta` or `vendor`. */
+  /** For `cicustom`, the part of the cloud-init data that the file replaces: `user`, `network`, `meta` or `vendor`. */
   part?: string
   volid: string
   storage: string
 }
 
 /**
- * What the configuration of a VM or container means, with Proxmox's defaults. It says nothing about snapshots: a guest can
- * have some without a `parent`, so only `proxmox.snapshots()` knows.
+ * The parsed configuration of a VM or container. It has no information on snapshots, because a guest can have snapshots
+ * even if its configuration has no `parent` key. Use `proxmox.snapshots()` for those.
  */
 export interface ParsedConfig {
-  /** All drives, sorted by key. The next five fields have the same drives by kind. */
+  /** All drives, sorted by key. The next five fields contain the same drives, grouped by kind. */
   drives: readonly Drive[]
   disks: readonly Disk[]
   unusedDisks: readonly UnusedDisk[]
   hostPaths: readonly HostPath[]
   cdroms: readonly CdromDrive[]
   cloudInit: CloudInitDrive | undefined
-  /** The root file system of a container; of a VM the first disk in the boot order, or else its first disk. */
+  /** A container's root file system. For a VM, the first disk in the boot order, falling back to its first disk. */
   systemDisk: Disk | undefined
   snippets: readonly Snippet[]
   nics: readonly Nic[]
   devices: readonly Device[]
-  /** Such as `lxc.apparmor.profile: unconfined`. Only root can write them. */
+  /** Raw LXC settings, such as `lxc.apparmor.profile: unconfined`. Only root can set them. */
   lxcLines: readonly string[]
   bootOrder: readonly string[]
-  /** For each socket. A container without a limit uses all cores of its node. */
+  /** The number of cores per socket. `all` is for a container without a limit, which uses all cores of its node. */
   cores: number | 'all'
   sockets: number
   cpuType: string
   memoryMiB: number
-  /** The least memory that ballooning leaves to a VM. */
+  /** The lowest amount of memory that ballooning can shrink a VM to. */
   minMemoryMiB: number
   tags: readonly string[]
   isAgentEnabled: boolean
   startsOnBoot: boolean
   isProtected: boolean
   isTemplate: boolean
-  /** Since the epoch. Proxmox records it only for VMs, and a clone has the time of its source. */
+  /**
+   * The creation time as a Unix timestamp. Proxmox records it only for VMs, and a clone inherits it from its source.
+   */
   createdAtSeconds: number | undefined
 }
 
-/** Proxmox's defaults for keys that a configuration leaves out. */
+/** Proxmox's defaults for when `memory` or `cpu` isn't set. */
 const defaultMemoryMiB = 512
 const defaultCpuType = 'kvm64'
 
 const parsedConfigs = new WeakMap<GuestConfig, ParsedConfig>()
 
-/** Each answer of Proxmox is parsed once, so call this wherever a configuration is at hand. */
+/** Parses a configuration. The result is cached, so it is cheap to call this wherever you need a parsed value. */
 export function parseConfig(config: GuestConfig): ParsedConfig {
   const parsed = parsedConfigs.get(config) ?? parseValues(config)
   parsedConfigs.set(config, parsed)
   return parsed
 }
 
-/** The storage of each attached drive. The guest needs them all to start, and those of CD-ROM drives only for that. */
+/**
+ * Returns the storage used by each attached drive. The guest needs all of them to start, but those of CD-ROM and
+ * cloud-init drives (`cdrom: true`) aren't needed once it is running.
+ */
 export const storagesInUse = (config: GuestConfig): { key: string; storage: string; cdrom: boolean }[] =>
   parseConfig(config).drives.flatMap((drive) => {
     if (drive.kind === 'unused' || !('storage' in drive) || drive.storage === undefined) return []
@@ -124,7 +128,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
 function parseSnippets({ cicustom, hookscript }: GuestConfig, drives: readonly Drive[]): Snippet[] {
   const toFile = (volid = '') => ({ volid, storage: volid.split(':')[0]! })
 
-  // Without a cloud-init drive Proxmox does not read `cicustom`.
+  // Proxmox ignores `cicustom` if the VM has no cloud-init drive.
   const parts = drives.some(({ kind }) => kind === 'cloud-init') ? Object.entries(parseOptions(cicustom)) : []
   const snippets = parts.map(([part, volid]): Snippet => ({ key: 'cicustom', part, ...toFile(volid) }))
   if (hookscript) snippets.push({ key: 'hookscript', ...toFile(hookscript) })
@@ -142,7 +146,7 @@ function parseCores({ cores, rootfs }: GuestConfig): ParsedConfig['cores'] {
   return isContainer ? 'all' : 1
 }
 
-/** The API lists the `lxc.*` lines as pairs, which `GuestConfig` keeps as JSON. */
+/** Rebuilds the `lxc.*` lines. The API returns them as key-value pairs, which `GuestConfig` stores as a JSON string. */
 function parseLxcLines(json = '[]'): string[] {
   const pairs: [string, string][] = JSON.parse(json)
   return pairs.map(([key, value]) => `${key}: ${value}`)

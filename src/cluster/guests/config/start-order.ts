@@ -1,9 +1,9 @@
 /**
- * The argument `startup` of `vm set`: how people type it, and how cards show it.
+ * Parses the `startup` argument of `vm set`, and formats the resulting setting for chat cards.
  *
- * Proxmox's option of that name, such as `order=2,up=30,down=60`, sets a guest's place in the order in which a node
- * starts its guests, the pause after its start, and its time to shut down. Proxmox replaces the whole value, so a typed
- * `up=10` is merged with the stored parts here.
+ * Proxmox's `startup` option, such as `order=2,up=30,down=60`, sets a guest's position in its node's start order, the
+ * delay before the next guest starts, and the shutdown timeout. Proxmox always replaces the whole value, so when a user
+ * types only `up=10`, we merge it with the parts that are already stored.
  */
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -24,7 +24,7 @@ const partTexts = defineTexts({
   },
 })
 
-/** A command that calls `changeStartup` has these among its errors. */
+/** The errors that `changeStartup` can throw. A command that calls it must include them in its own errors. */
 export const startupErrors = defineTexts({
   en: {
     'bad-startup': {
@@ -42,11 +42,12 @@ export const startupErrors = defineTexts({
 const startupError = createErrorFactory(startupErrors.en)
 
 const nonePattern = /^(?:none|ningun[oa])$/
+/** Matches one part, such as `up=30`, `up=none` or just `2` (the order). `orden` is Spanish for `order`. */
 const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/
 
 /**
- * The value to store after `2`, `order=2,up=30,down=60` or `up=none`. Parts that are left out stay as they are.
- * Undefined if no part is left, as after `none`.
+ * Applies user input such as `2`, `order=2,up=30,down=60` or `up=none` to the stored option, and returns the new value.
+ * Parts that the user didn't mention are kept. Returns `undefined` if no parts remain, as after `none`.
  * @throws UserError `bad-startup`
  */
 export function changeStartup(stored: string | undefined, typed: string): string | undefined {
@@ -64,7 +65,7 @@ export function changeStartup(stored: string | undefined, typed: string): string
   return printOptions({ order, up, down }) || undefined
 }
 
-/** A part without a value is to be removed. */
+/** Parses one part, or returns `undefined` if it is invalid. A result without `value` means "remove this part". */
 function parsePart(typed: string): { name: string; value?: number } | undefined {
   const { name: typedName = 'order', value = '' } = partPattern.exec(typed)?.groups ?? {}
   const name = typedName === 'orden' ? 'order' : typedName
@@ -74,7 +75,7 @@ function parsePart(typed: string): { name: string; value?: number } | undefined 
   return { name, value: Number(value) }
 }
 
-/** Empty for a guest without the option. */
+/** Formats the option for display, such as "order 2, up to 60 s to shut down". Returns `''` if it isn't set. */
 export function describeStartup(stored: string | undefined, language: Language): string {
   const { order, upSeconds, downSeconds } = parseStartup(stored)
   const texts = partTexts[language]

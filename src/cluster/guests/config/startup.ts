@@ -1,4 +1,4 @@
-/** The option `startup` of a guest, such as `order=1,up=30,down=60`. */
+/** Parses a guest's `startup` option, such as `order=1,up=30,down=60`, and groups guests by their start order. */
 
 import { groupBy } from '../../../core/values/group-by.ts'
 import { parseOptions } from './grammar.ts'
@@ -6,7 +6,7 @@ import { parseOptions } from './grammar.ts'
 export interface Startup {
   /** Lower numbers start earlier and stop later. Guests without a number start last and stop first. */
   order?: number
-  /** The pause after this guest has started, before the next one starts. */
+  /** How long to wait after starting this guest before starting the next one. */
   upSeconds?: number
   /** How long this guest may take to shut down. */
   downSeconds?: number
@@ -22,7 +22,7 @@ export function parseStartup(value?: string): Startup {
   return startup
 }
 
-/** Puts guests with the same `order` into one group, and sorts the groups as they start. */
+/** Groups guests that have the same `order`, and returns the groups in the order in which they start. */
 export function groupByStartOrder<T extends { startup: Startup }>(guests: readonly T[]): T[][] {
   const groupsByOrder = groupBy(guests, ({ startup }) => startup.order ?? Number.MAX_SAFE_INTEGER)
 

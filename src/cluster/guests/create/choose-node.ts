@@ -1,9 +1,10 @@
 /**
- * Chooses the node for a new guest, or checks the one that a person has named.
+ * Chooses the node for a new guest, or validates the node that the user specified. Proxmox doesn't do this for us: the
+ * API call that creates a guest has to name a node.
  *
- * Proxmox does not place guests: the call that creates one names its node. A node is ruled out if it has fewer cores or
- * less memory in total than the guest, or lacks the wanted storage, ISO image or bridge. Free memory only sets the order,
- * since Proxmox allows overcommitting it. A "drained" node is one that `node drain` has emptied for maintenance.
+ * A node is ruled out if it has fewer cores or less total memory than the guest needs, or is missing the requested
+ * storage, ISO image or bridge. Free memory only affects the ranking, because Proxmox allows memory to be
+ * overcommitted.
  */
 import { UserError } from '../../../core/errors.ts'
 import { isUp } from '../../../core/evidence/node-liveness.ts'
@@ -20,37 +21,40 @@ import { type CurrentWork, placeGuest } from './placement.ts'
 interface Requirements {
   cores: number
   memoryBytes: number
-  /** By default any storage for disk images will do. */
+  /** The requested storage. If omitted, any storage that can hold disk images will do. */
   storage?: string | undefined
-  /** File name or volume id. */
+  /** The ISO image, as a file name or volume ID. */
   iso?: string | undefined
-  /** It takes a request, so the other nodes are asked only if the best one fails. */
+  /** Returns whether the node has the guest's networks. Each call costs a request, so we try the best node first. */
   hasNetworks?: ((node: string) => Promise<boolean>) | undefined
 }
 
-interface Circumstances {
-  /** The node that a person has named. */
+interface PlacementOptions {
+  /** The node that the user specified, if any. */
   given: string | undefined
-  /** By default any node may be chosen. */
+  /** The nodes to choose from. Defaults to all nodes. */
   eligible?: readonly Node[]
   cluster: string
+  /** The online nodes that shouldn't receive new guests, such as those in maintenance mode. */
   closed: ClosedNodes
+  /** Quorum's other jobs and plans, which may be about to use memory on some of the nodes. */
   work: CurrentWork
 }
 
 /**
- * Chooses the node for a new VM: the one that a person gave, else the one with the most free memory that is large enough and
- * can reach the storage and the ISO image. Returns the image as it is named on that node.
+ * Returns the node for a new VM, along with the requested ISO image as found on that node. If the user didn't specify a
+ * node, picks the one with the most free memory among those that meet the requirements.
  *
- * A node is closed if it is drained or in maintenance mode. Unless a person names it, a drained node is chosen only if no other
- * one fits, and one in maintenance mode never.
- * @throws UserError `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, and as `findNode` and `findIso`
+ * A node that `node drain` has emptied is picked only if no other node fits, and a node in maintenance mode is never
+ * picked. The user can still specify either of them explicitly.
+ * @throws UserError `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, or
+ *   any error of `findNode` and `findIso`
  */
 export async function chooseNode(
   proxmox: Proxmox,
   resources: Resources,
   required: Requirements,
-  { given, eligible = resources.nodes, cluster, closed, work }: Circumstances,
+  { given, eligible = resources.nodes, cluster, closed, work }: PlacementOptions,
 ): Promise<{ node: Node; iso: Iso | undefined; placement: Omit<GuestPlacement, 'name'> }> {
   const nodes = await readNodesWithoutCaches(proxmox, resources)
   const online = nodes.filter((node) => isUp(node) && eligible.some(({ name }) => name === node.name))
@@ -78,9 +82,10 @@ export async function chooseNode(
   let choice = await chooseAmong(candidates)
   const { hasNetworks } = required
   if (hasNetworks && candidates.length > 1 && !(await hasNetworks(choice.placement.nodes[0]!))) {
-    const answers = await requestEach(candidates, ({ name }) => hasNetworks(name))
-    // If no node has them, the later check of the bridge explains the reason.
-    if (answers.includes(true)) choice = await chooseAmong(candidates.filter((_, i) => answers[i]))
+    const hasNetworksResults = await requestEach(candidates, ({ name }) => hasNetworks(name))
+    // Choose again among the nodes that have the networks. If none does, the later bridge check reports the problem.
+    if (hasNetworksResults.includes(true))
+      choice = await chooseAmong(candidates.filter((_, i) => hasNetworksResults[i]))
   }
 
   const { placement, iso } = choice
@@ -89,11 +94,13 @@ export async function chooseNode(
   return { node, iso, placement }
 }
 
-/** Sizes are 0 while Proxmox does not know them, shortly after the start of the node. */
+/**
+ * Returns whether the guest fits on the node. A node passes if its size is still unknown (0), as just after booting.
+ */
 export const isLargeEnough = ({ cpus, maxMemory }: Node, { cores, memoryBytes }: Requirements) =>
   maxMemory === 0 || (cpus >= cores && maxMemory >= memoryBytes)
 
-/** The order in which nodes get new guests: the one with the most free memory first. */
+/** Compares nodes so that the one with the most free memory, the best place for a new guest, sorts first. */
 export const byFreeMemory = (a: Node, b: Node): number =>
   freeMemoryOf(b) - freeMemoryOf(a) || a.name.localeCompare(b.name)
 
@@ -108,7 +115,7 @@ const describeSizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
   needBytes: memoryBytes,
 })
 
-/** The nodes that are large enough, sorted by free memory. */
+/** Returns the nodes that are large enough, with the most free memory first. Throws a user error if there are none. */
 function listLargeEnough(online: readonly Node[], required: Requirements, cluster: string): Node[] {
   const largest = findLargest(online)
   if (!largest) throw new UserError('no-online-node', { cluster })
@@ -119,6 +126,7 @@ function listLargeEnough(online: readonly Node[], required: Requirements, cluste
   return fitting.sort(byFreeMemory)
 }
 
+/** Throws a user error if the node is too small for the guest, suggesting a larger node if there is one. */
 function refuseTooSmall(node: Node, online: readonly Node[], required: Requirements, closed: ClosedNodes): void {
   if (isLargeEnough(node, required)) return
 
@@ -128,7 +136,7 @@ function refuseTooSmall(node: Node, online: readonly Node[], required: Requireme
   throw new UserError('no-node-large-enough', describeSizes(findLargest(online) ?? node, required))
 }
 
-/** If no node can reach the storage, all are returned: the later check of the storage explains the reason. */
+/** Returns the nodes that can use the storage. If none can, returns all, and the later storage check reports why. */
 function filterByStorage(nodes: Node[], storages: StorageOnNode[], wantedStorage: string | undefined): Node[] {
   const usable = storages.filter(
     ({ storage, content, status }) =>
@@ -140,7 +148,10 @@ function filterByStorage(nodes: Node[], storages: StorageOnNode[], wantedStorage
   return nodesWithStorage.length > 0 ? nodesWithStorage : nodes
 }
 
-/** Asks the best node first and the others only if it lacks the image: most images are on shared storages. */
+/**
+ * Chooses a node that has the ISO image. Most images are on shared storage, so we check the best node first and query
+ * the others only if the image isn't there.
+ */
 async function placeWithIso<Placement extends { nodes: string[] }>(
   proxmox: Proxmox,
   { storages }: Resources,
@@ -160,7 +171,7 @@ async function placeWithIso<Placement extends { nodes: string[] }>(
     return { placement: withImage, iso: findIso(await isosOn(proxmox, storages, node), isoName, node) }
   }
 
-  // No candidate has the image. If no other node has it either, `findIso` throws the refusal that lists similar names.
+  // No candidate has the image. If no other node has it either, let `findIso` throw its error with similar names.
   const [first] = nodesWithImage
   if (first === undefined) return { placement, iso: findIso(images, isoName, best) }
   throw new UserError('iso-elsewhere', { given: isoName, node: best, nodes: nodesWithImage.join(', '), first })

@@ -1,22 +1,22 @@
 /**
- * Chooses the storage for the disk of a new guest, or checks the one that a person has named.
+ * Chooses the storage for a new disk, or validates the storage that the user specified.
  *
- * Proxmox lists each storage once for every node, with the types of content that it takes: `images` for the disks of
- * VMs, and `rootdir` for containers. A shared storage is preferred, because a guest on it can be recovered on another
- * node. Among those with room, one that can take snapshots comes first.
+ * Proxmox lists each storage once per node, along with the content types that it accepts: `images` for VM disks and
+ * `rootdir` for containers. We prefer shared storage, because a guest on it can be recovered on another node. Among the
+ * storages with enough free space, we then prefer one that supports snapshots.
  */
 import { UserError } from '../../../core/errors.ts'
 import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
 import { snapshotSupport } from '../../storage/storage-features.ts'
 
-/** A storage can be named by itself or as part of the disk (`local-lvm:32`). */
+/** A requested disk. The user can specify its storage separately or as part of the disk (`local-lvm:32`). */
 interface NewDisk {
   kind?: GuestRef['kind']
   storage?: string | undefined
   disk: { storage?: string; bytes: number }
 }
 
-/** Names of storages are compared without regard to case, as people type them. */
+/** Finds a storage on the node by name. Ignores case, because the name may have been typed by a user. */
 export const findStorageOnNode = (
   storages: readonly StorageOnNode[],
   node: string,
@@ -24,16 +24,19 @@ export const findStorageOnNode = (
 ): StorageOnNode | undefined =>
   storages.find((entry) => entry.node === node && entry.storage.toLowerCase() === typedName.toLowerCase())
 
-/** The content type of the storages that can hold disks of this kind of guest. */
+/** Returns the content type that a storage must accept to hold the disks of this kind of guest. */
 export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu' ? 'images' : 'rootdir')
 
-/** The available storages of a node that take this content type, shared ones first. */
+/** Returns the node's available storages that accept this content type, with the shared ones first. */
 export const storagesFor = (storages: readonly StorageOnNode[], node: string, content: string): StorageOnNode[] =>
   storages
     .filter((entry) => entry.node === node && entry.status === 'available' && entry.content.includes(content))
     .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
 
-/** @throws UserError `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
+/**
+ * Throws if the storage can't hold a disk of this size and kind. A storage of unknown size passes the space check.
+ * @throws UserError `not-for-images`, `too-little-space`
+ */
 export function refuseUnfitStorage(entry: StorageOnNode, needBytes: number, kind?: GuestRef['kind']): void {
   const { storage, node, content } = entry
   if (!content.includes(diskContent(kind))) throw new UserError('not-for-images', { storage, node })
@@ -41,11 +44,15 @@ export function refuseUnfitStorage(entry: StorageOnNode, needBytes: number, kind
   if (freeBytes < needBytes) throw new UserError('too-little-space', { storage, freeBytes, needBytes })
 }
 
-/** Infinite while the size is unknown. */
+/** Returns the storage's free space in bytes, or `Infinity` if its size is unknown. */
 export const freeBytesOn = ({ total, used }: StorageOnNode): number =>
   total === undefined || used === undefined ? Number.POSITIVE_INFINITY : total - used
 
-/** Among the shared storages, or the local ones if there is none: the first that has room and can take snapshots of the disk. */
+/**
+ * Returns the best storage for a new disk. `usable` must list shared storages first, as `storagesFor` does, and local
+ * ones are considered only if there is no shared one. Prefers a storage with enough space and snapshot support, then
+ * one with enough space, and falls back to the first.
+ */
 export function suggestStorage(
   usable: readonly StorageOnNode[],
   kind: GuestRef['kind'],
@@ -60,8 +67,8 @@ export function suggestStorage(
 }
 
 /**
- * The storage for a new disk: the given one, else a shared one, if possible with snapshots.
- * @throws UserError `two-storages`, `no-images-storage`, `unknown-storage`, and as `refuseUnfitStorage`
+ * Returns the storage for a new disk: the one that the user specified, or else the pick of `suggestStorage`.
+ * @throws UserError `two-storages`, `no-images-storage`, `unknown-storage`, or any error of `refuseUnfitStorage`
  */
 export function chooseStorage(
   storages: readonly StorageOnNode[],

@@ -1,12 +1,13 @@
 /**
  * The job steps that clone a VM, container or template.
  *
- * A crash must not lead to a second clone, but Proxmox files a clone task under the VMID of the source. So if two jobs
- * clone template 9000 at once, their tasks look alike. The job recognizes its own task by the new VMID in the task's
- * log, and a finished clone by the job id that it has put into the description.
+ * A job that resumes after a crash must not create a second clone, so it has to recognize its earlier work. That is
+ * tricky because Proxmox lists a clone task under the VMID of the source: if two jobs clone template 9000 at the same
+ * time, their tasks look the same. We therefore identify our task by the new VMID in its log, and a finished clone by
+ * the job ID that we put in its description.
  *
- * The chosen VMID is a stored step, so a resumed job keeps it. If Redis has lost even that, `findStartedClone` recovers
- * it from the tasks. If another client takes the VMID first, the steps run again with a new one.
+ * The chosen VMID is stored as a step result, so a resumed job reuses it. If Redis has lost that too,
+ * `findStartedClone` recovers it from the task logs. If another client takes the VMID first, we retry with a new one.
  */
 import { z } from 'zod'
 import { findGuest } from '../../../core/guests/find.ts'
@@ -23,10 +24,10 @@ import { isCreatedBy, jobMarker, listOwnTasks, verifyOwnGuest, withoutMarkers } 
 export const ClonePayload = z.object({
   /** VMID of the VM or template to clone. */
   source: z.int().min(100),
-  /** Default: qemu. */
+  /** Whether the source is a VM (`qemu`, the default) or a container (`lxc`). */
   kind: z.enum(['qemu', 'lxc']).optional(),
   name: z.string(),
-  /** The node of the clone. */
+  /** The node on which to create the clone. */
   node: z.string(),
   full: z.boolean(),
   /** Storage for the disks of a full clone. By default each disk stays on the storage of its original. */
@@ -34,13 +35,13 @@ export const ClonePayload = z.object({
   format: z.literal('qcow2').optional(),
   vmid: z.int().min(100).optional(),
   pool: z.string().optional(),
-  /** Seconds, for a temporary guest. */
+  /** For a temporary guest, the number of seconds until it expires. */
   lifetime: z.int().optional(),
 })
 export type ClonePayload = z.output<typeof ClonePayload>
 
 export const clonePermissions: Permission[] = [
-  // Without these, Proxmox silently leaves the disks of a failed clone out of a storage's contents.
+  // Without the next two, Proxmox silently omits the disks of a failed clone when we list a storage's contents.
   readPermissions.storages,
   { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
   { path: '/vms/{vmid}', privileges: ['VM.Clone', 'VM.Allocate'] },
@@ -48,15 +49,15 @@ export const clonePermissions: Permission[] = [
   { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
 ]
 
-/** The new VMID is at the beginning of a clone task's log. */
+/** How many lines of a clone task's log to search for the new VMID, which appears near the top. */
 const searchedLogLineCount = 50
 const logPolling = { intervalMs: 500, timeoutMs: 5000 }
 
 type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', ClonePayload>
 
 /**
- * Clones a guest or template, and returns the clone.
- * @throws UserError `vmid-taken`, or why Proxmox could not clone it
+ * Clones a guest or template, and returns a reference to the clone.
+ * @throws UserError `vmid-taken`, or an error that explains why Proxmox couldn't create the clone
  */
 export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   const { payload, proxmox, runStep, startTaskOnce, waitForTask, job } = context
@@ -84,24 +85,27 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
     return { node, kind, vmid }
   }
 
+  // Wait until few enough other jobs are using the target storages, then clone.
   return context.inStorageTurn({ step: 'clone', load: 'copies' }, () =>
     retryTakenVmid(context, () => findStartedClone(context, source.node), clone),
   )
 }
 
 /**
- * Builds the clone's description from the source's notes and this job's marker. Proxmox would copy the notes only if
- * the call had no description. The source's own marker and expiry date are dropped, or the clone would count as another
- * job's guest and expire with its source. Notes may hold passwords, so they are not stored in a step.
+ * Builds the clone's description from the source's notes and a marker with this job's ID. We copy the notes ourselves,
+ * because Proxmox only does so if the request has no description.
+ *
+ * The source's own marker and expiry date are removed, or the clone would appear to belong to another job and would
+ * expire with its source. The notes may contain passwords, so we don't store them as a step result.
  */
 async function buildDescription(context: CloneContext, source: GuestRef): Promise<string> {
   const { description = '' } = await context.proxmox.guestConfig(source)
   const notes = withExpiry(withoutMarkers(description), undefined)
-  // Proxmox renders notes as Markdown. The empty line keeps the marker out of a final list or table.
+  // Proxmox renders notes as Markdown, so add a blank line to keep the marker out of a trailing list or table.
   return withExpiry(`${notes}\n\n${jobMarker(context.job.id)}`, computeExpiry(context))
 }
 
-/** The options of the call, the same as in `qm clone`. */
+/** Returns the parameters for the clone request. They are the same as the options of `qm clone`. */
 export const cloneOptions = (order: ClonePayload, sourceNode: string): Params => ({
   [nameKey(order.kind ?? 'qemu')]: order.name,
   full: order.full,
@@ -111,7 +115,10 @@ export const cloneOptions = (order: ClonePayload, sourceNode: string): Params =>
   pool: order.pool,
 })
 
-/** The new VMID according to the log of a clone task: newer versions name it, in older ones only the new disks do. */
+/**
+ * Returns the VMID that a clone task creates, or `undefined` if its log doesn't show it. Newer Proxmox versions log the
+ * VMID itself (`with ID 105`). In older ones, it only appears in the names of the new disks (`vm-105-disk-0`).
+ */
 export async function readNewVmidFromLog(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
   const { lines } = await proxmox.taskLog(upid, { start: 0, limit: searchedLogLineCount })
   for (const line of lines) {
@@ -124,17 +131,18 @@ export async function readNewVmidFromLog(proxmox: Proxmox, upid: string, source:
   return undefined
 }
 
+/** Returns the running and finished tasks in which Quorum's API token cloned this job's source. */
 function listCloneTasks({ payload, proxmox, job }: CloneContext, node: string): Promise<Task[]> {
   const filter: Parameters<typeof listOwnTasks>[2] = {
     typefilter: taskType({ kind: payload.kind ?? 'qemu' }, 'clone'),
     vmid: payload.source,
   }
-  // The job was dated by the clock of one node, which says nothing about the clocks of others.
+  // Filter by time only if the job's timestamp came from this node, because the clocks of other nodes may differ.
   if (job.ordered.node === node) filter.since = Math.floor(job.ordered.at)
   return listOwnTasks(proxmox, node, filter)
 }
 
-/** A clone that this job started before Redis lost its state. */
+/** Looks for a clone that this job started before Redis lost the job's stored steps. */
 async function findStartedClone(context: CloneContext, sourceNode: string): Promise<ChosenGuest | undefined> {
   const { payload, proxmox, job, claim } = context
   const { node, kind = 'qemu' } = payload
@@ -143,19 +151,19 @@ async function findStartedClone(context: CloneContext, sourceNode: string): Prom
     const vmid = await waitForNewVmid(context, { upid: task.upid, running: task.endtime === undefined })
     if (vmid === undefined) continue
     if (await isCreatedBy(proxmox, { node, kind, vmid }, job.id)) return { vmid, node }
-    // A running clone has no description yet. If another job has claimed the VMID, the clone is that job's.
+    // A clone in progress has no description yet, so treat it as ours unless another job has reserved its VMID.
     if (task.endtime === undefined && (await claim(`vmid:${vmid}`))) return { vmid, node }
   }
   return undefined
 }
 
-/** The new VMID of a clone task. Waits up to 5 s if the task is running and has logged nothing yet. */
+/** Returns the VMID that a clone task creates. If the task is running, waits up to 5 s for the log to show it. */
 async function waitForNewVmid({ payload, proxmox, pollUntil }: CloneContext, task: { upid: string; running: boolean }) {
   const readVmid = () => readNewVmidFromLog(proxmox, task.upid, payload.source)
   return task.running ? pollUntil(readVmid, logPolling) : readVmid()
 }
 
-/** Whether a clone task of this source creates the VMID that this job has chosen. */
+/** Returns whether the given clone task creates the VMID that this job has chosen. */
 async function createsChosenVmid(
   context: CloneContext,
   sourceNode: string,
@@ -166,13 +174,14 @@ async function createsChosenVmid(
   const loggedVmid = await waitForNewVmid(context, { upid, running })
   if (loggedVmid !== undefined) return loggedVmid === vmid
 
+  // The log doesn't show a VMID. Find out whether the same is true of our other clone tasks for this source.
   const upidsWithoutVmid: string[] = []
   for (const task of await listCloneTasks(context, sourceNode)) {
-    // Earlier attempts have failed before they could log a new disk.
+    // Ignore earlier attempts that failed on a lock or a taken VMID before they could log a new disk.
     if (lockTimeout.test(task.exit ?? '')) continue
     if (task.upid !== upid && isLostRace(task.exit ?? '', vmid)) continue
     if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) upidsWithoutVmid.push(task.upid)
   }
-  // If only this task has an unclear log, it must be ours. Following a wrong task is better than cloning twice.
+  // If this is the only such task, assume that it is ours. Waiting for the wrong task is better than cloning twice.
   return upidsWithoutVmid.length === 1 && upidsWithoutVmid[0] === upid
 }

@@ -1,9 +1,9 @@
 /**
- * Plans a clone of a guest or template, and refuses beforehand what Proxmox would refuse. It only reads.
+ * Plans the cloning of a guest or template, and rejects up front what Proxmox would reject. Nothing is changed here.
  *
- * A full clone copies every disk. A linked clone shares the disks of a template and stores only its differences, so it
- * is made at once, but needs a storage that supports it and cannot go to another storage. A template gets a linked
- * clone by default where that is possible. Proxmox clones to another node only if the source's storages are shared.
+ * A full clone copies every disk. A linked clone shares a template's disks and stores only the differences, so it is
+ * created instantly, but it needs a storage that supports this and must stay on that storage. Templates get a linked
+ * clone by default where possible. Proxmox can only clone to another node if the source is on shared storage.
  */
 
 import type { CommonPlanContext, RunPlan } from '../../../core/command.ts'
@@ -30,12 +30,12 @@ import { refuseTakenVmid, shellNextVmid } from './create-guest.ts'
 import { warnOfNamesakes } from './namesakes.ts'
 import { toStorageLock } from './placement.ts'
 
-/** Each command has its own text for `source-is-local`, because the next step differs. */
+/** The calling command supplies its own text for `source-is-local`, because each one suggests a different fix. */
 export type CloneContext = CommonPlanContext & {
   userError: (code: 'source-is-local', values: ValuesOf<'source' | 'from' | 'new' | 'storage'>) => UserError
 }
 
-/** What a person has asked for, and the node that the command has chosen if they named none. */
+/** The clone that the user asked for. If they didn't specify a node, `node` is the one that the command chose. */
 interface WantedClone {
   name: string
   node: string
@@ -47,14 +47,15 @@ interface WantedClone {
 
 interface PlannedClone {
   order: ClonePayload
-  /** The part of the card that all clones have. */
+  /** The parts of the plan that are the same for every command that clones. */
   plan: Pick<RunPlan, 'node' | 'placement' | 'fields' | 'warnings' | 'risk'>
+  /** The equivalent `qm clone` or `pct clone` command. */
   shellLine: string
 }
 
 /**
- * Decides the kind and the storage of a clone of `source`.
- * @throws UserError if Proxmox could not make it
+ * Decides whether to make a full or linked clone of `source` and on which storage, and builds the job payload and plan.
+ * @throws UserError if Proxmox wouldn't be able to create the clone
  */
 export async function planClone(
   { proxmox, cluster, services, caller, signal, userError }: CloneContext,
@@ -70,7 +71,7 @@ export async function planClone(
   refuseNodePaths(source)
   const full = isFullClone(source, wanted)
   const node = findNode(source.nodes, wanted.node, cluster).name
-  if (node !== guest.node) refuseOtherNode(source, { ...wanted, node }, userError)
+  if (node !== guest.node) requireSharedStorages(source, { ...wanted, node }, userError)
 
   const targets = findTargetStorages(source, node, wanted.storage)
   if (full) {
@@ -81,7 +82,7 @@ export async function planClone(
   const storages = targets.map(({ storage }) => storage)
   const order: ClonePayload = { source: guest.vmid, kind: guest.kind, name, node, full, vmid, pool }
   if (wanted.storage !== undefined) order.storage = storages[0]?.storage
-  // A copy keeps the format of its source otherwise, and a raw image file prevents snapshots.
+  // Request qcow2 on file-based storage. Otherwise the copy keeps its source's format, and raw files prevent snapshots.
   const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
   if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
 
@@ -115,13 +116,16 @@ export async function planClone(
   }
 }
 
-/** Proxmox gives a clone new MAC addresses, but the IP addresses of its source. */
+/** Returns a warning field with the static IP addresses that the clone inherits. Only its MAC addresses are new. */
 export function warnOfInheritedAddresses(addresses: readonly FixedAddress[], { newGuest }: Strings): Field[] {
   const value = addresses.map(({ key, cidr }) => `${key}: ${cidr}`).join(', ')
   return value === '' ? [] : [{ name: newGuest.inherited, value, tone: 'warning' }]
 }
 
-/** The nodes on which Proxmox can create a clone: others than that of the source only if all storages are shared with them. */
+/**
+ * Returns the nodes on which Proxmox can create the clone: the source's own node, plus any node on which all the
+ * storages involved are shared and available.
+ */
 export function nodesForClone(source: GuestFacts, typedStorage: string | undefined): GuestFacts['nodes'] {
   const snippetStorages = parseConfig(source.config).snippets.map(({ storage }) => storage)
   const names = [...listStoragesOfDrives(source), ...snippetStorages, typedStorage].filter((name) => name !== undefined)
@@ -134,50 +138,62 @@ export function nodesForClone(source: GuestFacts, typedStorage: string | undefin
   )
 }
 
-/** An inserted disc counts too. Unused disks are not cloned. */
+/**
+ * Returns the storages of the source's drives, including inserted discs. Unused disks are skipped, as they aren't
+ * cloned.
+ */
 const listStoragesOfDrives = ({ config }: GuestFacts): string[] =>
   parseConfig(config).drives.flatMap((drive) =>
     'storage' in drive && drive.kind !== 'unused' ? (drive.storage ?? []) : [],
   )
 
+/** Throws if the source uses a physical disk or bind mount of its node, which can't be cloned. */
 function refuseNodePaths({ config, called }: GuestFacts): void {
   const [first] = parseConfig(config).hostPaths
   if (first) throw new UserError('clone-of-node-path', { source: called, key: first.key, path: first.path })
 }
 
-/** A template gets a linked clone where that works. @throws UserError if one was asked for and is not possible */
+/**
+ * Returns whether to make a full clone. Unless the user chose, a template gets a linked clone where possible.
+ * @throws UserError if the user asked for a linked clone and that isn't possible
+ */
 function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: WantedClone): boolean {
   if (wanted.full === true) return true
 
   const storageWithoutLinks = parseConfig(config)
     .disks.flatMap(({ storage }) => findStorageOnNode(storages, guest.node, storage) ?? [])
     .find(({ type }) => lacksLinkedClones(type, guest.kind))
-  const plainDisk = parseConfig(config).disks.find((disk) =>
+  const diskWithoutBase = parseConfig(config).disks.find((disk) =>
     lacksBaseVolume(disk, findStorageOnNode(storages, guest.node, disk.storage)?.type),
   )
-  const canLink = guest.template && !storageWithoutLinks && !plainDisk
+  const canLink = guest.template && !storageWithoutLinks && !diskWithoutBase
   if (wanted.full === undefined) return !canLink || wanted.storage !== undefined
 
-  // A linked clone was asked for.
+  // The user explicitly asked for a linked clone, so report why if that isn't possible.
   const values = { source: called, new: wanted.name }
   if (!guest.template) throw new UserError('not-a-template', values)
   if (wanted.storage !== undefined) throw new UserError('linked-stays', { ...values, storage: wanted.storage })
   if (storageWithoutLinks)
     throw new UserError('no-links', { ...values, storage: storageWithoutLinks.storage, type: storageWithoutLinks.type })
-  if (plainDisk) throw new UserError('no-base-volume', { ...values, volid: plainDisk.volid }).withCode('no-links')
+  if (diskWithoutBase)
+    throw new UserError('no-base-volume', { ...values, volid: diskWithoutBase.volid }).withCode('no-links')
   return false
 }
 
 /**
- * Converting a guest to a template renames its disks to `base-…`, but setting `template: 1` does not. Btrfs links any volume,
- * plugins of other vendors have their own names, and a TPM state is always copied.
+ * Returns whether the disk can't be linked because it isn't a base volume. Converting a guest to a template renames its
+ * disks to `base-…`, but just setting `template: 1` doesn't.
+ *
+ * Three cases are exempt: Btrfs can link any volume, third-party storage plugins have their own naming schemes, and a
+ * TPM state is always copied.
  */
 function lacksBaseVolume({ kind, volid }: Disk, storageType = ''): boolean {
   const needsBase = kind !== 'tpm' && storageType !== 'btrfs' && snapshotSupport(storageType) !== 'never'
   return needsBase && !/[:/]base(?:vol)?-[^/]+$/.test(volid)
 }
 
-function refuseOtherNode(
+/** Throws if the source's drives or the requested storage are local, which rules out cloning to another node. */
+function requireSharedStorages(
   source: GuestFacts,
   { name, node, storage }: WantedClone,
   userError: CloneContext['userError'],
@@ -193,7 +209,7 @@ function refuseOtherNode(
   }
 }
 
-/** The storages of the clone with their disks: the given one, else each disk stays on that of its original. */
+/** Groups the source's disks by the storage that they are cloned to: `typedStorage`, or else their current storage. */
 function findTargetStorages(
   { config, storages }: GuestFacts,
   node: string,

@@ -1,9 +1,10 @@
 /**
- * Keeps new guests off "closed" nodes, which are online but should get none.
+ * Keeps new guests off "closed" nodes, meaning nodes that are online but shouldn't receive guests right now. Proxmox
+ * itself would create a guest on any online node.
  *
- * Proxmox itself creates a guest on any online node. But one in maintenance mode, or one that high availability (HA)
- * has not yet seen come back, is used only if a person names it. A node that `node drain` has emptied is the last
- * choice. A booting node has the most free memory, but is passed over until its API answers.
+ * A node that is in maintenance mode, or that high availability (HA) hasn't yet seen come back online, is used only if
+ * the user specifies it. A node that `node drain` has emptied is a last resort. A node that is still booting would look
+ * best because it has the most free memory, so we skip it until its API responds.
  */
 import { UserError } from '../../../core/errors.ts'
 import { isUp, mayBeBooting } from '../../../core/evidence/node-liveness.ts'
@@ -14,7 +15,7 @@ import type { Services } from '../../../core/services.ts'
 import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import { type IntakeFacts, judgeIntake } from '../receiving-nodes.ts'
 
-/** The online nodes that are to get no guests, each with its reason. `drained`: `node drain` has emptied it. */
+/** Maps the name of each closed node to the reason why it is closed. */
 export type ClosedNodes = ReadonlyMap<string, 'maintenance' | 'not-ready' | 'drained'>
 
 export function findClosedNodes(facts: IntakeFacts, drained: readonly string[]): ClosedNodes {
@@ -34,7 +35,10 @@ interface ClusterContext {
   signal: AbortSignal
 }
 
-/** Sends one request to Proxmox, or none if the cluster has a single node, and one to each node that has just booted. */
+/**
+ * Fetches the closed nodes. This costs one request for the HA status, plus one to each node that has just booted. A
+ * single-node cluster needs no requests to Proxmox.
+ */
 export async function readClosedNodes(
   { proxmox, services, cluster, signal }: ClusterContext,
   nodes: readonly Node[],
@@ -53,27 +57,30 @@ export async function readClosedNodes(
   return closed
 }
 
+/** Returns the recently booted nodes whose API doesn't respond yet. We probe them by asking for the time. */
 async function listNodesWithoutApi(proxmox: Proxmox, nodes: readonly Node[], signal: AbortSignal): Promise<string[]> {
   const justBooted = nodes.filter((node) => isUp(node) && mayBeBooting(node))
   const clocks = await Promise.all(justBooted.map(({ name }) => observe(proxmox.nodeTime(name, { signal }))))
   return justBooted.filter((_, i) => !clocks[i]!.isKnown).map(({ name }) => name)
 }
 
-/** Open nodes first, then drained ones, then those that HA has closed. Within each, the order stays. */
+/** Returns the nodes sorted by preference: open, then drained, then not ready or in maintenance. The sort is stable. */
 export function openFirst<T extends { name: string }>(nodes: readonly T[], closed: ClosedNodes): T[] {
   const ranks = { open: 0, drained: 1, 'not-ready': 2, maintenance: 2 }
   const getRank = ({ name }: T): number => ranks[closed.get(name) ?? 'open']
   return nodes.toSorted((a, b) => getRank(a) - getRank(b))
 }
 
-/** The names of the open nodes in their order, or else of those that `openFirst` puts first. */
+/**
+ * Returns the names of the open nodes. If there are none, returns those closed for the same reason as the best node.
+ */
 export function listMostOpen(nodes: readonly { name: string }[], closed: ClosedNodes): string[] {
   const names = openFirst(nodes, closed).map(({ name }) => name)
   return [...new Set(names.filter((name) => closed.get(name) === closed.get(names[0]!)))]
 }
 
 /**
- * Checks a node that Quorum has chosen. Only a person can put a guest on a node that HA has closed, by naming it.
+ * Throws if a node that Quorum chose is in maintenance mode or not ready. Only the user may pick such a node.
  * @throws UserError `only-closed-node`
  */
 export function refuseClosedChoice(node: string, closed: ClosedNodes): void {

@@ -1,9 +1,10 @@
 /**
- * What VMs with cloud-init need: the official cloud images, and the public SSH keys that people paste.
+ * Support for VMs that use cloud-init: the list of official cloud images, and parsing of the public SSH keys that users
+ * paste into the chat.
  *
- * A cloud image is an installed system without a login. At its start the program cloud-init reads the user, keys and
- * address from a small disc that Proxmox generates from the VM's configuration. So a key that was cut off in the chat
- * would lock its owner out, and each key is decoded to check that it is complete.
+ * A cloud image is a preinstalled system without any login. On boot, cloud-init reads the user name, keys and IP
+ * address from a small disc that Proxmox generates from the VM's configuration. A key that was truncated in the chat
+ * would lock the user out, so we decode each key to check that it is complete.
  */
 import { UserError } from '../../../core/errors.ts'
 import { parseConfig } from '../config/parse.ts'
@@ -11,7 +12,10 @@ import { type GuestFacts, guestTitle } from '../guest.ts'
 
 const debianImages = 'https://cloud.debian.org/images/cloud'
 
-/** The newest official image of each system. `hasAgent`: it contains the QEMU guest agent, which reports the IP address. */
+/**
+ * The latest official image of each distribution. `user` is its default login, and `hasAgent` says whether it includes
+ * the QEMU guest agent, which reports the VM's IP address.
+ */
 export const cloudImages = {
   'debian-13': { user: 'debian', hasAgent: false, url: `${debianImages}/trixie/latest/debian-13-generic-amd64.qcow2` },
   'debian-12': {
@@ -35,7 +39,8 @@ export const cloudImageNames = Object.keys(cloudImages) as [CloudImage, ...Cloud
 export const isCloudImage = (name: string): name is CloudImage => Object.hasOwn(cloudImages, name)
 
 /**
- * Checks that Proxmox will pass this part of the settings on. A snippet replaces all that it would generate for its part.
+ * Throws if the user or network settings wouldn't reach the VM. That happens if it has no cloud-init drive, or if a
+ * custom snippet file replaces everything that Proxmox would generate for that part.
  * @throws UserError `no-cloud-init`, `user-from-snippet`, `network-from-snippet`
  */
 export function requireCloudInit({ config, guest }: GuestFacts, part: 'user' | 'network'): void {
@@ -49,10 +54,10 @@ export function requireCloudInit({ config, guest }: GuestFacts, part: 'user' | '
   throw new UserError(part === 'user' ? 'user-from-snippet' : 'network-from-snippet', values)
 }
 
-/** Keys of the configuration that cloud-init reads when the VM starts. Proxmox does not list them as pending. */
+/** Returns whether cloud-init reads this configuration key on boot. Proxmox doesn't list such changes as pending. */
 export const isCloudInitKey = (key: string): boolean => /^(?:ciuser|sshkeys|ipconfig\d+)$/.test(key)
 
-/** How many fields a public key of each type has, the name of the type included (RFC 4253, 5656, 8709). */
+/** The number of fields in a public key of each type, including the type name (RFC 4253, 5656 and 8709). */
 const fieldCounts: Record<string, number> = {
   'ssh-ed25519': 2,
   'ssh-rsa': 3,
@@ -64,18 +69,19 @@ const fieldCounts: Record<string, number> = {
 }
 
 /**
- * The public SSH keys in a text, one on each line and without their comments.
- * @throws UserError `private-key`; `bad-key` if there is none, or if one was cut off
+ * Extracts the public SSH keys from pasted text, and returns them one per line, without their comments.
+ * @throws UserError `private-key`, or `bad-key` if the text contains no key or a truncated one
  */
 export function parseSshKeys(text: string): string {
   if (text.includes('PRIVATE KEY')) throw new UserError('private-key', { arg: 'key' })
 
-  // A text without any key is treated like one empty key, which is refused.
+  // The base64 data of every key starts with `AAAA`. If there is no match, use an empty key so that `bad-key` is
+  // thrown.
   const encodedKeys = text.match(/\bAAAA[A-Za-z0-9+/]+={0,2}/g) ?? ['']
   return encodedKeys.map(formatSshKey).join('\n')
 }
 
-/** Puts the type, which is the first field of a key, in front of its base64 text. */
+/** Validates a base64-encoded key and returns it as `TYPE BASE64`. The type is the first field of the decoded key. */
 function formatSshKey(encoded: string): string {
   const fields = splitFields(Buffer.from(encoded, 'base64'))
   const type = String(fields[0])
@@ -86,7 +92,7 @@ function formatSshKey(encoded: string): string {
 
 const lengthPrefixBytes = 4
 
-/** Each field of a key begins with its length. Empty if the lengths do not add up. */
+/** Splits a decoded key into its length-prefixed fields. Returns an empty array if the lengths don't add up. */
 function splitFields(key: Buffer): Buffer[] {
   const fields: Buffer[] = []
   let end = 0
@@ -98,5 +104,5 @@ function splitFields(key: Buffer): Buffer[] {
   return end === key.length ? fields : []
 }
 
-/** The type and the end of each key, by which people recognise theirs: `ssh-ed25519 …HItV6/T+`. */
+/** Shortens each key to its type and last eight characters, such as `ssh-ed25519 …HItV6/T+`, for display. */
 export const describeSshKeys = (keys: string): string => keys.trim().replace(/AAAA\S*(\S{8})/g, '…$1')

@@ -1,9 +1,9 @@
 /**
- * Tells whether the guest that a line would create exists already, so that a pasted block need not create it twice.
- * `vm create`, `ct create` and `vm clone` use it as their `describeExisting`.
+ * Detects whether the guest that a command would create already exists, so that pasting the same block of commands
+ * again doesn't create it twice. `vm create`, `ct create` and `vm clone` use this for their `describeExisting` hook.
  *
- * The name alone proves nothing. The guest counts if the same line has created it, or if it matches every typed
- * argument.
+ * A matching name isn't enough. The guest must either have been created by the same command with the same arguments, or
+ * match every argument that the user typed.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { CommandStrings, PlanContext } from '../../../core/command.ts'
@@ -39,7 +39,11 @@ interface ComparedArguments {
 
 type Context = Omit<PlanContext<ComparedArguments, CommandStrings>, 'translate' | 'userError'>
 
-/** @param kind absent for a clone, which has the kind of its source */
+/**
+ * Returns a description of the existing guest, or `undefined` if no guest matches the command.
+ * @param typed the arguments that the user typed, as text
+ * @param kind omitted for a clone, which has the same kind as its source
+ */
 export async function describeExistingGuest(
   context: Context,
   typed: Order['values'],
@@ -50,6 +54,7 @@ export async function describeExistingGuest(
   const vmids = findVmidsByName(guests, args.name)
   const guest = vmids.length === 1 ? guests.find(({ vmid }) => vmid === vmids[0]) : undefined
   if (!guest || guest.lock !== undefined || guest.kind !== (kind ?? guest.kind)) return undefined
+  // Ignore a guest outside the pools that this user is restricted to.
   if (caller.pools !== undefined && !caller.pools.includes(guest.pool ?? '')) return undefined
 
   const createdAtMs = await findCreationTime(context, typed)
@@ -67,7 +72,10 @@ export async function describeExistingGuest(
   return `${facts} ${interpolate(created, { time: timestampMarkup(createdAtMs, caller) })}`
 }
 
-/** Returns when the same line has succeeded, if that was the last of the recent jobs that gave a guest this name. */
+/**
+ * Returns when an identical command finished successfully. Only the most recent job that gave a guest this name is
+ * considered, and the result is `undefined` if that job failed or ran a different command.
+ */
 async function findCreationTime(context: Context, typed: Order['values']): Promise<number | undefined> {
   const { args, path, cluster, services } = context
   const [newest] = await services.work.listEnded(
@@ -79,7 +87,10 @@ async function findCreationTime(context: Context, typed: Order['values']): Promi
   return hasSucceeded && newest.path === path && isDeepStrictEqual(newest.values, typed) ? newest.endedAt : undefined
 }
 
-/** An argument that the cluster's list of guests does not show, such as `template`, never matches. */
+/**
+ * Returns whether the guest matches every argument that the user typed. An argument that we can't verify from the
+ * cluster's guest list, such as `template`, counts as a mismatch.
+ */
 function matchesTypedArguments(guest: Guest, args: ComparedArguments, typed: Order['values']): boolean {
   const matches: Record<string, boolean> = {
     name: !guest.template,

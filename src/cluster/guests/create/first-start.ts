@@ -1,9 +1,9 @@
 /**
  * Starts a guest that a job has just created, and describes the result: its state, its address and how to log in.
  *
- * Whether the guest ran already is stored before the start is sent. So a job that resumes after a crash does not take
- * its own start for somebody else's, and waits for that task. The stored answer also tells a failed job that only the
- * start is missing.
+ * Before sending the start request, we store whether the guest was already running. A job that resumes after a crash
+ * therefore waits for its own start task, instead of assuming that someone else started the guest. If the job fails,
+ * the stored result also shows that the guest was created and only needs to be started.
  */
 
 import { UserError } from '../../../core/errors.ts'
@@ -21,18 +21,21 @@ import { readCondition, warnOfCondition } from '../read-condition.ts'
 import { findChosenGuest } from './create-guest.ts'
 
 const addressPolling = { intervalMs: 2000, timeoutMs: 60_000 }
-/** The iteration of the step `start` that stores whether the guest was running before. */
+/** The iteration number under which the `start` step stores whether the guest was already running. */
 const precheckIteration = 0
 
-/** Runs the step `start`. Before a retry, somebody may have started the guest by hand. @throws UserError if the start fails */
+/**
+ * Runs the `start` step. Skips the start if the guest is already running, as when a user started it before a retry.
+ * @throws UserError if the start fails
+ */
 export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef): Promise<void> {
   const { proxmox, runStep } = context
-  const hasProcess = await runStep(
+  const wasRunning = await runStep(
     'start',
     async () => (await proxmox.guestState(guest)).status !== 'stopped',
     precheckIteration,
   )
-  if (hasProcess) return
+  if (wasRunning) return
 
   await runTask(context, 'start', {
     guest,
@@ -41,7 +44,7 @@ export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef
   })
 }
 
-/** The first address that the guest reports within a minute. */
+/** Waits up to a minute for the guest to report an IP address, and returns the first one, if any. */
 export async function waitForAddress(
   { proxmox, pollUntil }: WithSteps<never>,
   guest: GuestRef,
@@ -50,7 +53,8 @@ export async function waitForAddress(
     const reading = await observe(proxmox.guestAddresses(guest))
     if (reading.isKnown) return reading.value.length > 0 ? reading.value : undefined
 
-    // Before Proxmox VE 9, the tokens of `quorum setup` may not ask the guest agent. Waiting would not change that.
+    // Stop polling if we lack the privilege. Before Proxmox VE 9, tokens from `quorum setup` can't query the guest
+    // agent.
     return reading.reason.kind === 'privilege' ? [] : undefined
   }, addressPolling)
   return addresses?.[0]
@@ -58,7 +62,10 @@ export async function waitForAddress(
 
 export type VerifiedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
 
-/** The guest's state as Proxmox shows it now. @throws UserError `stopped-after-start` */
+/**
+ * Reads the state of the started guest, and returns it as card fields and warnings.
+ * @throws UserError `stopped-after-start` if the guest has already stopped again
+ */
 export async function readStartedState(
   context: WithSteps<never, { name: string }> & { strings: Strings },
   guest: GuestRef,
@@ -72,7 +79,10 @@ export async function readStartedState(
   return { verified: known(reading), fields, warnings }
 }
 
-/** The guest's state as Proxmox shows it now, its address, and how to log in. @throws UserError `stopped-after-start` */
+/**
+ * Returns the result of `readStartedState`, with extra fields for the guest's address and the `ssh` command to log in.
+ * @throws UserError `stopped-after-start`
+ */
 export async function describeStartedGuest(
   context: WithSteps<never, { name: string }> & { strings: Strings },
   guest: GuestRef,
@@ -88,7 +98,10 @@ export async function describeStartedGuest(
   return { ...started, fields }
 }
 
-/** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
+/**
+ * Returns a note for a job that failed after creating the guest, so that the user starts it instead of creating it
+ * again. Returns an empty array if the job didn't get that far.
+ */
 export function describeMissingStart(results: StoredSteps, strings: Strings): string[] {
   const vmid = findChosenGuest(results)?.vmid
   if (vmid === undefined || !results.has('start', precheckIteration)) return []
