@@ -1,16 +1,16 @@
 /**
- * Two wrappers of the Proxmox client that save requests for its lists.
+ * Two wrappers around the Proxmox client that reduce the number of requests for its lists.
  *
- * `withCache` may return old data, which is acceptable for suggestions while somebody types. `withSharedResources`
- * never does: callers that arrive during a request share the next one. For example, if ten commands ask for the list of
- * guests while it is being read, one more request answers all ten.
+ * `withCache` may return stale data, which is fine for autocompletion. `withSharedResources` never does. Instead,
+ * callers that arrive while a request is in flight share the next request. For example, if ten commands ask for the
+ * guest list while it is being fetched, one additional request serves all ten.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CallOptions } from './http/call-options.ts'
 import { race } from './http/deadline.ts'
 import type { Proxmox } from './port.ts'
 
-/** The current request for a list, and the last list that arrived. */
+/** The latest request for a list (`value`, sent at `at`), and the last successful response (`last`). */
 interface CacheEntry {
   at: number
   value: Promise<unknown>
@@ -18,8 +18,9 @@ interface CacheEntry {
 }
 
 /**
- * A client whose lists may be `maxAgeMs` old, for completion while typing, where every key press would be a request. If the
- * cluster does not answer within `staleAfterMs`, the previous list is returned and the new one is used from the next call on.
+ * Returns a client that caches lists for `maxAgeMs`, so that autocompletion doesn't send a request on every key press.
+ * If a refresh fails or takes longer than `staleAfterMs`, the previous list is returned. A late response is still
+ * cached for later calls.
  */
 export function withCache(
   proxmox: Proxmox,
@@ -38,7 +39,7 @@ export function withCache(
       (value) => {
         next.last = { value }
       },
-      // A failed request is repeated with the next call.
+      // Expire the entry if the request fails, so that the next call retries.
       () => {
         next.at = Number.NEGATIVE_INFINITY
       },
@@ -66,12 +67,13 @@ export function withCache(
 }
 
 /**
- * A client that asks for the lists of guests and of tasks, and for the status of HA, once for everybody who wants them at the same
- * moment. Nobody gets an answer that was requested before they asked, so a job sees what was done before it got its locks, and its
- * own writes. Callers share the answer's objects and must not change them.
- * @param pauseAfterCrowd starts with each request that many callers share. The next request waits for its end, and so collects more
- * callers. Without it, requests follow each other as fast as Proxmox answers. Once in each pause, a request may also
- * overlap another, so that the second of two people does not wait for two answers.
+ * Returns a client on which concurrent callers share one request for the resource list, the task list or the HA status.
+ * A caller never gets the response to a request that was sent before its call, so a job sees its own writes and
+ * everything done before it acquired its locks. Callers share the response objects and must not modify them.
+ * @param pauseAfterCrowd A delay that starts with each request shared by many callers (a "crowd"). The next request
+ *   waits for it, and so collects more callers. If omitted, requests follow each other as fast as Proxmox responds. If
+ *   provided, two requests may also overlap once per delay, so that the second of two users doesn't have to wait for
+ *   two responses.
  */
 export function withSharedResources<P extends Proxmox>(proxmox: P, pauseAfterCrowd?: Pause): P {
   return {
@@ -86,38 +88,40 @@ export function withSharedResources<P extends Proxmox>(proxmox: P, pauseAfterCro
 type Read<T> = (options?: CallOptions) => Promise<T>
 type Pause = () => Promise<void>
 
-/** More callers than one command or a few people have, so that those never wait. */
+/** How many callers make a crowd. A single command or a few users stay below this, so they never wait for a pause. */
 const crowdSize = 10
 
 /**
- * A signal ends only its caller's wait. A caller with a time limit, such as a shutdown on battery, gets a request of its own,
- * because the current one could use up that time.
+ * Wraps `call` so that concurrent callers share requests. An abort signal only cancels its own caller's wait. A caller
+ * with routing options or a timeout (such as a shutdown on battery power) gets a separate request, since waiting for
+ * the one in flight could use up its time.
  */
 function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Read<T> {
-  let current: Promise<unknown> = Promise.resolve()
-  let next: Promise<T> | undefined
+  let currentTurn: Promise<unknown> = Promise.resolve()
+  let nextRequest: Promise<T> | undefined
   let callerCount = 0
-  let openCount = 0
+  let inFlightCount = 0
   let isCrowd = false
   let hasJustOverlapped = false
 
   function sendNext(): Promise<T> {
     isCrowd = callerCount >= crowdSize
-    next = undefined
+    nextRequest = undefined
     callerCount = 0
 
-    openCount += 1
+    inFlightCount += 1
     const request = call().finally(() => {
-      openCount -= 1
+      inFlightCount -= 1
     })
-    current = Promise.allSettled([request, isCrowd ? pauseAfterCrowd?.() : undefined])
+    currentTurn = Promise.allSettled([request, isCrowd ? pauseAfterCrowd?.() : undefined])
     return request
   }
 
+  /** Waits for the previous request and its pause, unless the next request is allowed to overlap it. */
   async function awaitTurn(): Promise<void> {
-    const mayOverlap = pauseAfterCrowd !== undefined && openCount === 1 && !isCrowd && !hasJustOverlapped
+    const mayOverlap = pauseAfterCrowd !== undefined && inFlightCount === 1 && !isCrowd && !hasJustOverlapped
     if (!mayOverlap) {
-      await current
+      await currentTurn
       return
     }
 
@@ -131,7 +135,7 @@ function coalesceCalls<T>(call: Read<T>, pauseAfterCrowd: Pause | undefined): Re
     if (options.avoid || options.prefer || options.wait || options.timeoutMs !== undefined) return call(options)
 
     callerCount += 1
-    next ??= awaitTurn().then(sendNext)
-    return options.signal ? race(next, options.signal) : next
+    nextRequest ??= awaitTurn().then(sendNext)
+    return options.signal ? race(nextRequest, options.signal) : nextRequest
   }
 }

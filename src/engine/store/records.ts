@@ -1,11 +1,12 @@
 /**
- * The schemas of all signed records in Redis, keyed by the purpose for which `RecordCrypto` signs them.
+ * The schemas of all signed records in Redis, keyed by the `purpose` string that `RecordCrypto` signs them with.
  *
- * A valid signature shows that Quorum wrote a record, but it may have been another version of Quorum. So `readRecord`
- * also checks the shape, converts a record of format 1 where it can, and otherwise calls it unreadable.
+ * A valid signature proves that Quorum wrote a record, but a different release may have written it. So `readRecord`
+ * also validates the shape, converts records from format 1 (the first data layout) where it can, and reports the rest
+ * as unreadable.
  *
- * A schema names only the fields that readers cannot do without. It checks and never strips, so a new optional field
- * needs no change here. docs/develop/extending.md has the rules.
+ * A schema only lists the fields that readers depend on. It is used to validate and never strips fields, so adding an
+ * optional field needs no change here. See docs/develop/extending.md for the rules.
  */
 import { z } from 'zod'
 import { roles } from '../../core/roles.ts'
@@ -16,7 +17,10 @@ import { upgradeLastPoll, upgradeWatchState } from './format-1/watcher.ts'
 
 interface RecordDefinition {
   schema: z.ZodType
-  /** Converts a value of format 1, and throws for any other. Kinds that span several values are in format-1/migrate.ts. */
+  /**
+   * Converts a format 1 value, and throws for any other shape. Records that span several values are converted in
+   * `format-1/migrate.ts` instead.
+   */
   fromFormat1?(value: unknown, id: string): unknown
 }
 
@@ -48,7 +52,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   format: { schema: formatMark },
   tombstone: { schema: z.union([number, z.literal(true)]) },
 
-  // Orders and jobs. The payload of a job is checked by the schema of its worker.
+  // Orders and jobs. A job's payload is validated by its worker's own schema.
   pending: {
     schema: z.object({
       kind: text,
@@ -74,7 +78,8 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'run view': defineRecord({ state: text, endedAt: number.optional() }),
   'run plan': defineRecord({ value: z.object({ title: text, shows: z.array(object) }) }),
   'run step': { schema: object },
-  // An intent that counted as absent would have its request sent again, so every signed one is read.
+  // An intent records that a job was about to send a request. The schema is deliberately loose, because skipping an
+  // intent as unreadable would make the job send that request again.
   'run intent': defineRecord({ value: object }),
   'run upid': defineRecord({ value: text }),
   'run log': defineRecord({ value: z.array(text) }),
@@ -160,7 +165,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'page-ack': defineRecord({ via: text, atMs: number }),
   'page-outcome': defineRecord({ outcome: text }),
 
-  // People, roles and the rotation that were set in the chat.
+  // Users, roles and the on-call rotation that were set up from the chat.
   team: defineRecord({
     members: listOf({
       name: text,
@@ -235,7 +240,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'health-snoozes': defineRecord({ untilMsById: object }),
   'health-brief': defineRecord({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
 
-  // What processes tell each other. It expires within minutes.
+  // Data that processes exchange with each other, which expires within minutes.
   process: defineRecord({
     role: text,
     host: text,
@@ -254,7 +259,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
 export interface UnreadableRecord {
   kind: string
   id: string
-  /** Names the field, never its value. */
+  /** Why the record is unreadable. Mentions the invalid field, but never its value. */
   reason: string
 }
 
@@ -262,9 +267,9 @@ export type RecordReading =
   | { state: 'current' | 'upgraded'; value: unknown }
   | ({ state: 'unreadable' } & UnreadableRecord)
 
-/** Checks a value whose signature is right, and converts it if it has an older format. */
+/** Validates a value whose signature has already been verified, and upgrades it if it is in format 1. */
 export function readRecord(purpose: string, id: string, value: unknown): RecordReading {
-  // The name of a step follows a colon: `run step:choose`.
+  // Drop the step name that may follow a colon, as in `run step:choose`.
   const [kind = ''] = purpose.split(':')
   const { schema, fromFormat1 }: RecordDefinition = recordDefinitions[kind] ?? { schema: z.unknown() }
   const { error } = schema.safeParse(value)
@@ -278,7 +283,7 @@ export function readRecord(purpose: string, id: string, value: unknown): RecordR
   }
 }
 
-/** The message of a SyntaxError quotes the stored text, so only its name is used. */
+/** Describes a parse error without its data. A `SyntaxError` quotes the stored text, so we only use its name. */
 export function describeFault(error: Error): string {
   const [issue] = error instanceof z.ZodError ? error.issues : []
   return issue ? `${issue.path.join('.')}: ${issue.message}` : error.name

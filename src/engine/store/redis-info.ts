@@ -1,16 +1,20 @@
+/** Reads a Redis server's status and settings, and checks that its version is recent enough for Quorum. */
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { StoreRefused } from './format.ts'
 import { connectOnce, type Redis } from './redis.ts'
 import { describeOldServer, isTooOld } from './redis-server.mjs'
 
-/** `INFO` and some of `CONFIG` of a Redis. Hosted ones often refuse `CONFIG`; then it is empty. */
+/**
+ * A server's `INFO` fields and selected `CONFIG` values. `config` is empty if the server forbids `CONFIG`, as hosted
+ * services often do.
+ */
 export interface RedisInfo {
   info: Readonly<Record<string, string>>
   config: Readonly<Record<string, string>>
 }
 
-/** Rejects when Redis does not answer. */
+/** Reads the server's `INFO` and its `appendfsync` setting. Rejects if Redis doesn't respond. */
 export async function inspectRedis(redis: Redis): Promise<RedisInfo> {
   const info = parseInfo(await redis.info())
   const config = await bestEffort(
@@ -18,21 +22,26 @@ export async function inspectRedis(redis: Redis): Promise<RedisInfo> {
     'hosted servers forbid CONFIG, and the setting then stays unknown',
     [],
   )
-  const pairs = config as string[]
+  const namesAndValues = config as string[]
   return {
     info,
-    config: Object.fromEntries(pairs.flatMap((key, i) => (i % 2 === 0 ? [[key, pairs[i + 1] ?? '']] : []))),
+    config: Object.fromEntries(
+      namesAndValues.flatMap((key, i) => (i % 2 === 0 ? [[key, namesAndValues[i + 1] ?? '']] : [])),
+    ),
   }
 }
 
-/** @throws StoreRefused */
+/** Throws `StoreRefused` if the server is too old. A server that hides its version is accepted. */
 export async function refuseOldServer(redis: Redis): Promise<void> {
   const info = await bestEffort(redis.info('server'), 'a server that hides its version is tried', '')
   const version = parseInfo(info).redis_version
   if (isTooOld(version)) throw new StoreRefused(describeOldServer('the server at REDIS_URL', version))
 }
 
-/** The same before a process has created its key or its queues. @throws StoreRefused */
+/**
+ * Runs `refuseOldServer` on a temporary connection, for use before the process has created its key or queues. Does
+ * nothing if the server is down.
+ */
 export async function refuseOldServerAt(address: RedisAddress): Promise<void> {
   const redis = await bestEffort(
     connectOnce(address, { silenceMs: 2000 }),

@@ -1,9 +1,10 @@
 /**
- * Runs the process of the private Redis: a server that Quorum starts on a Unix socket when no other one is configured.
+ * Runs the private Redis: the server that Quorum starts on a Unix socket when no other server is configured.
  *
- * A child process outlives a parent that is killed, and two servers on one folder would corrupt its files. So the
- * server runs under a small shell script, the guard, which stops it as soon as Quorum's end of a pipe closes. A new
- * start first waits for the previous server to end, and repairs an append-only file that a power cut has damaged.
+ * A child process keeps running when its parent is killed, and two servers in one folder would corrupt its files. We
+ * therefore run the server under a small shell script, the "guard", which stops it as soon as Quorum's end of a pipe
+ * closes. Before starting, we wait for any previous server to exit, and repair the append-only file if a power cut has
+ * damaged it.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,31 +20,32 @@ import { describeAofDamage, repairAof } from './aof-repair.ts'
 
 const logTailLines = 5
 
-/** The private Redis cannot be used. The message says what to do. */
+/** Thrown if the private Redis can't be used. The message tells the admin what to do. */
 export class NoPrivateRedis extends Error {
   override readonly name = 'NoPrivateRedis'
 }
 
 export interface RedisProcess {
-  /** The process id of the server, not of the shell that watches it. */
+  /** The process ID of the server itself, not of the guard script. */
   readonly pid: number
-  /** Sends SIGTERM, after five seconds SIGKILL. Resolves when the server has ended. */
+  /** Sends `SIGTERM`, followed by `SIGKILL` after five seconds. Resolves once the server has exited. */
   end(): Promise<void>
   kill9(): Promise<void>
 }
 
 /** How long the server may take to load its data. */
 const startTimeoutMs = 60_000
-/** How long the server of an earlier, killed process may take to stop. */
+/** How long to wait for the server of a previous, killed Quorum process to stop. */
 const oldServerTimeoutMs = 10_000
 const probeIntervalMs = 25
 
 /**
- * A shell that starts the server and stops it when this process ends. It reads from a pipe that only this process holds
- * open: the kernel closes it, even after a SIGKILL. Arguments: program, log file, arguments of the server.
- * Prints the process id of the server, and exits with its code.
+ * A shell script that starts the server and stops it when this process exits. It detects the exit by reading from a
+ * pipe that only this process holds open, which the kernel closes even after a `SIGKILL`.
  *
- * From version 7.2 on, Redis exits if the shell's locale is not installed, which is usual over ssh.
+ * Its arguments are the server binary, the log file and the server's arguments. It prints the server's process ID and
+ * exits with the server's exit code. It sets `LC_ALL=C` because Redis 7.2 and later exit if the shell's locale isn't
+ * installed, which is common over SSH.
  */
 const guardScript = `
 umask 077
@@ -76,7 +78,7 @@ function buildServerArguments(folder: string, socketPath: string): string[] {
     '--dir': folder,
     '--appendonly': 'yes',
     '--appendfsync': 'everysec',
-    // Redis and Valkey can read each other's commands, but not each other's snapshots.
+    // Keep snapshots out of the file. Redis and Valkey can load each other's commands, but not snapshots.
     '--aof-use-rdb-preamble': 'no',
     '--save': '',
     '--maxmemory-policy': 'noeviction',
@@ -84,7 +86,10 @@ function buildServerArguments(folder: string, socketPath: string): string[] {
   return Object.entries(settings).flat()
 }
 
-/** Starts the server. Resolves when it has loaded its data. @throws NoPrivateRedis with the end of its log */
+/**
+ * Starts the server and resolves once it has loaded its data.
+ * @throws NoPrivateRedis with an explanation or the end of the server's log, if it fails to start
+ */
 export async function launchRedis(options: {
   folder: string
   socketPath: string
@@ -103,7 +108,7 @@ export async function launchRedis(options: {
   const hasSnapshot = await beginsWithSnapshot(folder)
   if (hasSnapshot) args.push(...listSnapshotArguments(binary))
 
-  // Detached, so that Ctrl-C in a terminal does not stop Redis before the running jobs are back in the queue.
+  // Run it detached, so that Ctrl-C in a terminal doesn't stop Redis before the running jobs have been requeued.
   const guard = spawn('/bin/sh', args, { cwd: folder, detached: true, stdio: ['pipe', 'pipe', 'ignore'] })
   guard.stdin?.on('error', () => {})
 
@@ -133,7 +138,7 @@ export async function launchRedis(options: {
   }
 }
 
-/** The server of a killed process may still write its files. Two servers must never write to one folder. */
+/** Waits for the server of a killed process to stop, because two servers must never write to the same folder. */
 async function waitUntilSocketIsFree(socketPath: string, folder: string): Promise<void> {
   const deadlineMs = performance.now() + oldServerTimeoutMs
   while (await isSocketListening(socketPath)) {
@@ -162,7 +167,7 @@ async function readFirstLine(guard: ChildProcess): Promise<string> {
   return line
 }
 
-/** ioredis sends its first command only when the server has loaded its data. */
+/** Waits for the server to load its data. ioredis holds back the first command (our `PING`) until then. */
 async function waitUntilReady(socketPath: string, rejectOnExit: Promise<never>): Promise<void> {
   const deadlineMs = performance.now() + startTimeoutMs
   const retryStrategy = () => (performance.now() > deadlineMs ? null : probeIntervalMs)
@@ -175,7 +180,7 @@ async function waitUntilReady(socketPath: string, rejectOnExit: Promise<never>):
   }
 }
 
-/** Lets this process end although the server runs. */
+/** Allows this process to exit while the server is still running. */
 function unref(guard: ChildProcess): void {
   guard.stdout?.destroy()
   if (guard.stdin instanceof Socket) guard.stdin.unref()

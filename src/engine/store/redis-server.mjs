@@ -1,23 +1,27 @@
 // @ts-check
 /**
- * Finds the Redis or Valkey of this machine, and judges the version of any server.
+ * Finds the Redis or Valkey server installed on this machine, and checks whether a server version is recent enough.
  *
- * It is plain JavaScript without dependencies, because `npm run lab` uses it before anything is installed or compiled.
+ * This is plain JavaScript with no dependencies, because `npm run lab` uses it before anything is installed or
+ * compiled.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 
-/** Older servers lack stream commands that Quorum and BullMQ use. Valkey began at 7.2. */
+/** Older servers lack stream commands that Quorum and BullMQ use. Valkey's versions start at 7.2. */
 export const minRedisVersion = '6.2'
 
 export const serverNames = ['redis-server', 'valkey-server']
 
-/** A service or an ssh command can have a shorter PATH than a login shell. */
+/**
+ * Prints the path and version of the program `$0`. Adds the usual folders to `PATH`, because a service or an SSH
+ * command can have a shorter `PATH` than a login shell.
+ */
 const findScript =
   'PATH="$PATH:/usr/bin:/usr/sbin:/usr/local/bin:/opt/homebrew/bin"; command -v "$0" && LC_ALL=C "$0" --version'
 
 /**
- * A server whose version is unknown is tried, since some hosted ones hide it.
+ * Returns whether a version is below the minimum. An unknown version passes, since some hosted servers hide it.
  * @param {string | undefined} version
  * @returns {boolean}
  */
@@ -28,7 +32,8 @@ export function isTooOld(version) {
 }
 
 /**
- * The first of these programs that is new enough, or else one that is too old. Undefined if none is installed.
+ * Returns the first of these programs that is installed and recent enough, or else one that is too old. Returns
+ * `undefined` if none is installed.
  * @param {readonly string[]} names
  * @returns {{ path: string, version: string | undefined, isValkey: boolean } | undefined}
  */
@@ -42,8 +47,8 @@ export function findServer(names = serverNames) {
 }
 
 /**
- * Where this system gets a newer server. Installing its own package again would give the same one.
- * @returns {string} a link or a shell line
+ * Returns where to get a newer server for this OS, since reinstalling its own package would give the same version.
+ * @returns {string} a link or a shell command
  */
 export function findNewerServerSource() {
   if (process.platform === 'darwin') return 'brew install valkey'
@@ -53,9 +58,10 @@ export function findNewerServerSource() {
 }
 
 /**
+ * Builds the error message for a server that is too old.
  * @param {string} server such as `/usr/bin/redis-server`
  * @param {string | undefined} version
- * @returns {string} one sentence with the next step
+ * @returns {string} one sentence that includes what to do next
  */
 export function describeOldServer(server, version) {
   return `Quorum needs Redis ${minRedisVersion} or newer, or Valkey, but ${server} is version ${version}: install a newer one (${findNewerServerSource()}), or set REDIS_URL to a newer server.`

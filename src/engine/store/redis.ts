@@ -1,9 +1,9 @@
 /**
  * Opens ioredis connections to a Unix socket, a TCP server or a Sentinel group, with or without TLS.
  *
- * What a command should do while Redis is down depends on who waits for it. A BullMQ worker waits until Redis is back,
- * a person in a chat needs an error within seconds, and a backup or restore must never have a command sent twice.
- * `connect` serves the first two and `connectOnce` the third.
+ * Callers need different behaviour while Redis is down. A BullMQ worker should wait until Redis is back, a chat user
+ * needs an error within seconds, and a backup or restore must never send a command twice. Use `connect` for the first
+ * two cases and `connectOnce` for the third.
  */
 import { isIP } from 'node:net'
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls'
@@ -11,7 +11,10 @@ import { Redis, type RedisOptions } from 'ioredis'
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { followFailovers, isRefusedByReplica, leavingEvent, PrimaryConnector, reconnectAll } from './failover.ts'
 
-/** A primary whose host has failed closes no connection. BullMQ blocks for 10 s at most. */
+/**
+ * Milliseconds of silence after which a connection is considered dead. We need this because a primary whose host has
+ * failed doesn't close its connections. BullMQ's blocking calls last at most 10 s.
+ */
 const socketTimeout = 15_000
 
 function toRedisOptions(address: RedisAddress): RedisOptions {
@@ -27,46 +30,53 @@ function toRedisOptions(address: RedisAddress): RedisOptions {
     return tcp
   }
 
-  // `failoverDetector` is not used: it ends a connection for good if the failover is announced while it reconnects.
+  // Don't enable `failoverDetector`. It closes a connection permanently if a failover is announced during a reconnect.
   const sentinel: RedisOptions = { ...login, sentinels: address.sentinels, name: address.master, socketTimeout }
   if (address.sentinelPassword) sentinel.sentinelPassword = address.sentinelPassword.reveal()
   return address.tls ? { ...sentinel, tls: buildTrustOptions(address.ca), enableTLSForSentinelMode: true } : sentinel
 }
 
-/** Hosted services route by the server name (SNI), which ioredis does not send by itself. An IP address is no valid name. */
+/**
+ * Builds the TLS options, including the server name (SNI), which hosted services use for routing and ioredis doesn't
+ * send by default. An IP address isn't a valid server name.
+ */
 function buildTlsOptions({ host, ca }: { host: string; ca?: string | undefined }): ConnectionOptions {
   return isIP(host) ? buildTrustOptions(ca) : { ...buildTrustOptions(ca), servername: host }
 }
 
 /**
- * The chain is always verified, whatever NODE_TLS_REJECT_UNAUTHORIZED says. The certificate must also name the host, unless `ca`
- * holds that very certificate: this identifies the server too, and some hosted services put another name in theirs.
+ * Builds the options for verifying the server's certificate. The chain is always verified, regardless of
+ * `NODE_TLS_REJECT_UNAUTHORIZED`. The certificate must also match the host name, unless `ca` contains that exact
+ * certificate. Pinning identifies the server just as well, and some hosted services use a different name in theirs.
  */
 function buildTrustOptions(ca: string | undefined): ConnectionOptions {
-  // PEM has each certificate in base64 between two marks that begin and end with five hyphens.
-  const pinned = (ca ?? '').replaceAll(/\s/g, '').split('-----')
+  // Split the PEM text at the hyphens of its `BEGIN` and `END` lines to get each certificate's base64 body.
+  const pinnedCertificates = (ca ?? '').replaceAll(/\s/g, '').split('-----')
   return {
     ca,
     rejectUnauthorized: true,
     checkServerIdentity: (host, certificate) =>
-      pinned.includes(certificate.raw.toString('base64')) ? undefined : checkServerIdentity(host, certificate),
+      pinnedCertificates.includes(certificate.raw.toString('base64'))
+        ? undefined
+        : checkServerIdentity(host, certificate),
   }
 }
 
-/** 50 ms at first, 2 s at most, so that a Redis that is back is used again within two seconds. */
+/** Backs off exponentially but for at most 2 s, so that we reconnect within two seconds of Redis coming back. */
 const retryStrategy = (times: number) => Math.min(50 * 2 ** Math.min(times, 6), 2000)
 
 const requestTimeoutMs = 2000
 const timeoutStepMs = 250
 
 /**
- * Fails a command that Redis leaves unanswered. The `commandTimeout` of ioredis would also fail one whose answer has arrived
- * while this process was busy. So the time is counted in steps, and a stall of any length is only one of them.
+ * A client whose commands time out after `requestTimeoutMs`. We don't use ioredis's `commandTimeout`, because it also
+ * fails commands whose response arrived while this process was busy. Instead we count timer ticks, so a blocked event
+ * loop only counts as one tick, however long it was blocked.
  */
 class RequestRedis extends Redis {
   override sendCommand(...[command, stream]: Parameters<Redis['sendCommand']>): unknown {
-    // A command that has failed while it waited for a connection must not take effect afterwards. A transaction,
-    // which comes with a stream, can only be sent whole.
+    // Drop a command that has already failed while waiting for a connection, so that it can't take effect later.
+    // Commands with a `stream` belong to a transaction, which must be sent in full.
     if (command.isSettled && !stream) return command.promise
 
     let waitedMs = 0
@@ -83,10 +93,10 @@ class RequestRedis extends Redis {
 
 type Settings = Omit<RedisOptions, 'replyMapping'>
 
-/** The results of `reconnectOnError` with which ioredis connects again, by what becomes of the refused command. */
+/** The `reconnectOnError` results that make ioredis reconnect, named for what happens to the rejected command. */
 const refusedCommand = { fails: 1, isSentAgain: 2 } as const
 
-/** BullMQ copies these settings for its own connections. */
+/** Builds the settings that both modes of `connect` share. BullMQ copies them for its own connections. */
 function buildSettings(address: RedisAddress, outcome: keyof typeof refusedCommand): Settings {
   return {
     ...toRedisOptions(address),
@@ -105,12 +115,12 @@ function connectForQueues(address: RedisAddress): Redis {
   return new Redis(settings)
 }
 
-/** It accepts a replica, so that people are told that Redis is read-only, and not that it is away. */
+/** Opens a fail-fast connection. It accepts a replica, so that users see "read-only" rather than "unreachable". */
 function connectForRequests(address: RedisAddress): Redis {
   const failFast = { maxRetriesPerRequest: 1, enableOfflineQueue: false, connectTimeout: requestTimeoutMs }
   const redis = new RequestRedis({ ...buildSettings(address, 'fails'), ...failFast })
 
-  // The moment between two connections is no outage, so a command waits for the second within its time limit.
+  // A deliberate reconnect isn't an outage, so let commands wait for the new connection, up to their timeout.
   redis.on(leavingEvent, () => {
     redis.options.enableOfflineQueue = true
   })
@@ -121,8 +131,9 @@ function connectForRequests(address: RedisAddress): Redis {
 }
 
 /**
- * Opens a connection. `queue`: commands wait until Redis is back, as BullMQ's workers need it. `request`: they fail within
- * two seconds, so that a person in a chat learns at once that Redis does not answer.
+ * Opens a connection that reconnects automatically. `mode` determines what commands do while Redis is down:
+ * - `queue`: wait until Redis is back, which BullMQ's workers require.
+ * - `request`: fail within two seconds, so that a chat user quickly learns that Redis isn't responding.
  */
 export function connect(address: RedisAddress, mode: 'queue' | 'request', onError: (error: Error) => void): Redis {
   const redis = mode === 'queue' ? connectForQueues(address) : connectForRequests(address)
@@ -131,7 +142,10 @@ export function connect(address: RedisAddress, mode: 'queue' | 'request', onErro
   return redis
 }
 
-/** For a backup or restore: a command may take a minute, and is never sent again. Rejects if Redis does not answer. */
+/**
+ * Opens a connection that never reconnects or resends a command, as needed for a backup or restore. A command may take
+ * up to `silenceMs`. Rejects if Redis can't be reached.
+ */
 export async function connectOnce(
   address: RedisAddress,
   { silenceMs = 60_000 }: { silenceMs?: number } = {},
@@ -151,7 +165,7 @@ export async function connectOnce(
   return redis
 }
 
-/** Resolves when the connection takes commands. */
+/** Resolves once the connection is ready for commands. */
 export function waitUntilConnected(redis: Redis): Promise<void> {
   if (redis.status === 'ready') return Promise.resolve()
   return new Promise((resolve) => redis.once('ready', () => resolve()))

@@ -1,14 +1,15 @@
-/** Iterates over keys with SCAN, which does not block Redis as KEYS does, but can return a key more than once. */
+/** Iterates over keys with `SCAN`, which unlike `KEYS` doesn't block Redis, but can return a key more than once. */
 import type { Redis } from './redis.ts'
 
 export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream'
 
-/** Each key of one type that begins with `start`, once. `id` is the rest of its name. */
+/** Yields each key of the given type that begins with `start`, without duplicates. `id` is the rest of the key. */
 export async function* scanKeys(
   redis: Redis,
   start: string,
   type: KeyType,
 ): AsyncGenerator<{ key: string; id: string }> {
+  // Escape the characters that are special in a `MATCH` pattern.
   const pattern = `${start.replaceAll(/[\\*?[\]]/g, '\\$&')}*`
   const seen = new Set<string>()
   let cursor = '0'

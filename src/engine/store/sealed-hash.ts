@@ -1,20 +1,23 @@
 /**
  * A Redis hash of signed ("sealed") records that several processes can update safely.
  *
- * An update is optimistic: it reads the record, computes the new value, and a Lua script writes it only if the stored
- * text still has the same checksum. For example, if two workers change one record at once, the slower one reads the
- * other's result and applies its change to that.
+ * Updates use optimistic locking: we read the record, compute the new value, and a Lua script writes it only if the
+ * stored text still has the same checksum. For example, if two workers change a record at the same time, the slower one
+ * reads the other's result and applies its change again.
  *
- * Every write raises the record's revision, and a deletion leaves a signed tombstone for a day. `RecordMonitor` uses
- * both to tell Quorum's own changes from a deletion or rollback by somebody else.
+ * Every write increases the record's revision, and a deletion leaves a signed tombstone for a day. `RecordMonitor` uses
+ * both to distinguish Quorum's own changes from a deletion or rollback by someone else.
  */
 import type { RecordCrypto } from './record-crypto.ts'
 import { monitorForMs, type RecordKind, type RecordState, type TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
 
 /**
- * Replaces a record, or deletes it if `sealed` is empty. Returns 0 if another process has changed it since it was read.
- * KEYS hash tombstone; ARGV field checksumBefore sealed tombstone tombstoneMs
+ * Replaces a record, or deletes it and stores a tombstone if the new record is empty. Returns 0 if another process has
+ * changed the record since it was read.
+ *
+ * - KEYS: hash, tombstone
+ * - ARGV: field, expected checksum, new signed record, signed tombstone, tombstone TTL in milliseconds
  */
 const writeScript = `
 if redis.sha1hex(redis.call('HGET', KEYS[1], ARGV[1]) or '') ~= ARGV[2] then return 0 end
@@ -26,7 +29,10 @@ else
 end
 return 1`
 
-/** KEYS hash tombstone; ARGV field. The checksum is made here because a forged value need not be valid UTF-8. */
+/**
+ * Returns a record, its checksum and its tombstone. The checksum is computed in Redis because a forged value may not be
+ * valid UTF-8. KEYS: hash, tombstone. ARGV: field.
+ */
 const readScript = `
 local sealed = redis.call('HGET', KEYS[1], ARGV[1]) or ''
 return {sealed, redis.sha1hex(sealed), redis.call('MGET', KEYS[2])[1] or ''}`
@@ -36,16 +42,13 @@ interface Options {
   recordCrypto: RecordCrypto
   key: string
   kind: RecordKind
-  /** Part of each signature; see `RecordCrypto`. */
+  /** A label for this type of record, which is included in each signature. See `RecordCrypto`. */
   purpose: string
-  /** Set where each cluster has its own hash, so that a record cannot be copied to another cluster. */
+  /** Set this if each cluster has its own hash. It is signed too, so a record can't be copied to another cluster. */
   cluster?: string
 }
 
-/**
- * Signed records in a Redis hash. Forged records are ignored. Each record has a revision, and deleting one leaves a signed
- * tombstone, so that `RecordMonitor` can tell Quorum's changes from those of others.
- */
+/** Stores signed records by field name. A record with an invalid signature is treated as missing. */
 export class SealedHash<T extends object> {
   readonly #options: Options
   readonly #idPrefix: string
@@ -87,7 +90,10 @@ export class SealedHash<T extends object> {
     await Promise.all(fields.map((field) => this.update(field, () => undefined)))
   }
 
-  /** Stores and returns the result of `change`; undefined deletes. `change` is called again if another process was faster. */
+  /**
+   * Stores and returns the result of `change`, or deletes the record if that is `undefined`. If another process changes
+   * the record first, `change` is called again with the new value.
+   */
   async update(field: string, change: (current: T | undefined) => T | undefined): Promise<T | undefined> {
     const { redis, recordCrypto, key, purpose } = this.#options
     const id = this.#toRecordId(field)
@@ -98,7 +104,7 @@ export class SealedHash<T extends object> {
       const value = change(current.value)
       if (value === current.value) return value
 
-      // A revision is at least the current time, so that it still grows if a record is created again after its
+      // Use at least the current time as the revision, so that it still increases if a record is recreated after its
       // tombstone has expired.
       const revision = Math.max((current.state?.revision ?? 0) + 1, Date.now())
       const sealed = value ? recordCrypto.wrap(purpose, id, { ...value, revision }) : ''
@@ -131,7 +137,7 @@ export class SealedHash<T extends object> {
     const stored = recordCrypto.unwrap<{ revision?: number }>(purpose, this.#toRecordId(field), sealed)
     if (!stored) return undefined
 
-    // Earlier versions of Quorum stored no revision.
+    // Records from earlier releases have no revision.
     const { revision = 0, ...value } = stored
     return { value: value as T, state: { revision } }
   }

@@ -1,10 +1,10 @@
 /**
- * Reads and writes all Redis keys of an installation as plain values, for backup and restore. Unlike the output of
- * DUMP, these do not depend on the version of Redis or Valkey.
+ * Reads and writes all of an installation's Redis keys as plain values, for backup and restore. Unlike the output of
+ * `DUMP`, these values don't depend on the Redis or Valkey version. For example, a hash with two fields becomes
+ * `rows: [[field1, value1], [field2, value2]]`, which are the arguments of the `HSET` that recreates it.
  *
- * Quorum may be running during a backup, so one Lua script reads the keys at a single moment; only the bulk of the
- * audit stream is read beforehand. A restore replaces the keys in one transaction. For example, a hash with two fields
- * becomes `rows: [[field1, value1], [field2, value2]]`, which are the arguments of the HSET that recreates it.
+ * Quorum may be running during a backup, so a single Lua script reads all keys atomically. Only the bulk of the audit
+ * stream is read beforehand. A restore replaces the keys in one transaction.
  */
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
@@ -12,12 +12,12 @@ import type { Redis } from './redis.ts'
 
 const maxRowsPerCommand = 500
 
-/** Texts hold one byte per character (Latin-1), so that values which are not UTF-8 survive too. */
+/** One Redis key in a snapshot. Values are decoded as Latin-1, so that bytes that aren't valid UTF-8 survive. */
 export const storedKey = z.object({
   key: z.string(),
   type: z.enum(['string', 'hash', 'list', 'set', 'zset', 'stream']),
   expiresAtMs: z.number().optional(),
-  /** The arguments of each command that fills the key: a field and its value, a score and its member, and so on. */
+  /** The key's items, as arguments for the command that adds them: a field and value, a score and member, and so on. */
   rows: z.array(z.array(z.string()).min(1)),
 })
 export type StoredKey = z.output<typeof storedKey>
@@ -27,9 +27,11 @@ const fillCommands = { string: 'SET', hash: 'HSET', list: 'RPUSH', set: 'SADD', 
 const auditEntriesPerPage = 1000
 
 /**
- * One script reads the keys, so that jobs, queues and the audit trail are of the same moment. Of the audit stream it returns
- * the length and only the entries that the pages did not have. It skips the entries of other installations' audit streams.
- * ARGV pattern auditKey firstUnreadId.
+ * Reads all matching keys atomically, so that jobs, queues and the audit trail are consistent with each other. For our
+ * audit stream, it returns the length and only the entries that haven't been read yet. It skips the entries of other
+ * installations' audit streams.
+ *
+ * ARGV: key pattern, audit stream key, `XRANGE` start of the unread entries
  */
 const readScript = `
 local function rowsOf(key, kind)
@@ -61,7 +63,10 @@ return keys`
 
 type ScriptReply = [key: Buffer, type: Buffer, ttlMs: number, rows: Buffer[][], streamLength: number][]
 
-/** Leaves out other installations whose prefix begins with this one, such as `quorum:test`. Each has an audit trail. */
+/**
+ * Filters out the keys of other installations whose prefix starts with ours, such as `quorum:test` for `quorum`. We
+ * recognize an installation by its `audit:head` key.
+ */
 function filterInstallationKeys(keys: readonly string[], prefix: string): Set<string> {
   const auditPrefixes = keys.filter((key) => key.endsWith(':audit:head')).map((key) => key.replace(/audit:head$/, ''))
   const otherPrefixes = auditPrefixes.filter((start) => start !== `${prefix}:`)
@@ -69,8 +74,8 @@ function filterInstallationKeys(keys: readonly string[], prefix: string): Set<st
 }
 
 /**
- * All keys as of one moment. Redis needs several times the size of a script's result in memory and serves nobody meanwhile,
- * so the audit stream, which is most of the data, is read in pages beforehand.
+ * Returns a consistent snapshot of the installation's keys. The audit stream, which is most of the data, is read in
+ * pages first, because a script blocks Redis and needs several times the size of its result in memory.
  */
 export async function readSnapshot(redis: Redis, prefix: string): Promise<StoredKey[]> {
   const auditKey = `${prefix}:audit`
@@ -89,7 +94,8 @@ export async function readSnapshot(redis: Redis, prefix: string): Promise<Stored
 
     let rows = scriptRows.map(toRow)
     if (key === auditKey && type.toString() === 'stream') {
-      // Entries are only added at the end and deleted at the start, so the newest ones are the stream that the script saw.
+      // The stream may have been trimmed since we read the pages. Entries are only appended at the end and deleted from
+      // the start, so the last `streamLength` entries are the ones that the script saw.
       const allRows = pagedRows.concat(rows)
       rows = allRows.slice(allRows.length - streamLength)
     }
@@ -110,7 +116,7 @@ async function readStreamInPages(redis: Redis, key: string): Promise<StoredKey['
   }
 }
 
-/** The start for XRANGE that follows these rows of a stream. */
+/** Returns the `XRANGE` start argument that continues after these stream rows. */
 function startAfter(rows: StoredKey['rows']): string {
   const lastId = rows.at(-1)?.[0]
   return lastId === undefined ? '-' : `(${lastId}`
@@ -118,7 +124,9 @@ function startAfter(rows: StoredKey['rows']): string {
 
 const toRow = (values: Buffer[]): string[] => values.map((bytes) => bytes.toString('latin1'))
 
-/** Replaces all keys of the installation in one transaction. What has expired since the snapshot is left out. */
+/**
+ * Replaces all of the installation's keys in one transaction. Keys that have expired since the snapshot are dropped.
+ */
 export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly StoredKey[]): Promise<void> {
   const existingKeys = filterInstallationKeys(await redis.keys(`${prefix}:*`), prefix)
   const transaction = redis.multi()
@@ -139,7 +147,7 @@ export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly
   }
 }
 
-/** ioredis needs much less memory for a text than for a Buffer, so only what is not UTF-8 stays one. */
+/** Decodes a stored value. Uses a string if it is valid UTF-8, because ioredis needs far more memory for a Buffer. */
 function toArgument(latin1: string): string | Buffer {
   const bytes = Buffer.from(latin1, 'latin1')
   return isUtf8(bytes) ? bytes.toString() : bytes

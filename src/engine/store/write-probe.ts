@@ -1,22 +1,25 @@
-/** Finds out whether Redis takes writes. PING does not show that: a replica and a server without memory still answer it. */
+/**
+ * Checks whether Redis accepts writes. `PING` isn't enough, since a replica or an out-of-memory server responds too.
+ */
 import type { Redis } from './redis.ts'
 
 export type StoreFault = 'disk' | 'memory' | 'read-only' | 'unreachable' | 'hanging' | 'refused'
 
-/** Redis 6.2 puts other words before the code if a script has failed. */
+/** The errors with which Redis rejects writes. Not anchored, because Redis 6.2 adds a prefix to errors in scripts. */
 const refusals: readonly (readonly [RegExp, StoreFault])[] = [
   [/\bMISCONF /, 'disk'],
   [/\bOOM command not allowed/, 'memory'],
   [/\b(?:READONLY|MASTERDOWN|NOREPLICAS) /, 'read-only'],
 ]
 
-/** The fault, if this is the message with which Redis refuses every write. */
+/** Returns the cause if the error message means that Redis is rejecting all writes, and `undefined` otherwise. */
 export const findWriteRefusal = (message: string): StoreFault | undefined =>
   refusals.find(([pattern]) => pattern.test(message))?.[1]
 
 /**
- * Sends a write that changes nothing, since its key never exists. So it is harmless on data of another key or format too.
- * @param redis a `request` connection, whose commands fail within seconds
+ * Tests Redis with a write that has no effect: `SET … XX` on a key that never exists. That makes it safe to use even on
+ * data with a different signing key or format.
+ * @param redis A connection in `request` mode, whose commands fail within seconds.
  */
 export async function probeWrite(redis: Redis, prefix: string): Promise<StoreFault | 'writable'> {
   try {

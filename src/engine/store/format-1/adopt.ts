@@ -1,12 +1,12 @@
 /**
- * Signs what format 1 (the first layout of Quorum's data in Redis) stored without a signature: cards, messages of the
- * web chat, and the state that lists show of a job.
+ * Signs ("adopts") the data that format 1, the first layout of Quorum's data in Redis, stored without a signature:
+ * cards, web chat messages and the job status shown in job lists.
  *
- * Anybody with access to Redis could have written these, so nothing that orders or allows something is taken from them.
- * For example, a card with a button that is not in the list below stays unsigned, and is therefore ignored.
+ * Anyone with access to Redis could have written this data, so we don't adopt anything that could start or authorize an
+ * action. For example, a card with a button that isn't listed below stays unsigned and is therefore ignored.
  *
- * Each conversion is one guarded write that removes the unsigned form, so an interrupted migration finds only what is
- * left.
+ * Each conversion is a single compare-and-set write that also removes the unsigned form, so a migration that is
+ * interrupted and resumed only finds the remaining records.
  */
 import { z } from 'zod'
 import type { Conversion, StoreContext } from '../migration.ts'
@@ -17,7 +17,10 @@ type Hash = Record<string, string>
 
 const text = z.string()
 
-/** What these buttons do is decided by signed records. A button that carries its own command did not exist in format 1. */
+/**
+ * The buttons that are safe to adopt, because signed records determine what they do. Format 1 had no buttons that carry
+ * their own command.
+ */
 const oldButton = z.object({
   id: z.enum([
     'ack',
@@ -50,6 +53,7 @@ const oldWebMessage = z.object({
 })
 const oldView = z.looseObject({ state: text.default('queued'), endedAt: z.number().optional() })
 
+/** Yields a conversion for each unsigned card, job status and web chat message. Writes nothing itself. */
 export async function* findUnsignedRecords(migration: StoreContext): AsyncGenerator<Conversion> {
   const { redis, prefix } = migration
   for await (const { key, id } of scanKeys(redis, `${prefix}:card:`, 'hash')) {
@@ -65,7 +69,7 @@ export async function* findUnsignedRecords(migration: StoreContext): AsyncGenera
   }
 }
 
-/** A field that format 2 has already signed is newer than the unsigned one, so it is kept. */
+/** Signs a card. Keeps any field that format 2 has already signed, because it is newer than the unsigned one. */
 async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCrypto }: StoreContext): Promise<void> {
   const card = {
     target: text.parse(hash.target),
@@ -85,6 +89,7 @@ async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCry
   })
 }
 
+/** Combines a job's separate `view:*` fields into one signed `view` field, unless that already exists. */
 async function adoptView(key: string, id: string, hash: Hash, { redis, recordCrypto }: StoreContext): Promise<void> {
   const names = ['state', 'progress', 'error', 'endedAt'].filter((name) => hash[`view:${name}`])
   const view = oldView.parse(Object.fromEntries(names.map((name) => [name, JSON.parse(hash[`view:${name}`]!)])))
@@ -105,7 +110,8 @@ async function* findWebMessages(
   const times = await redis.hgetall(`${prefix}:chan:${channel}:times`)
   const getTime = (field: string): number => Number(times[field]) || 0
   const unsigned = Object.entries(bodies).filter(([, json]) => json.startsWith('{'))
-  // Format 1 had no list of channels. The newest message comes first, so that it dates the channel there.
+  // Format 1 had no list of channels. Convert the newest message first, so that its time becomes the channel's time in
+  // that list.
   for (const [field, json] of unsigned.sort(([a], [b]) => getTime(b) - getTime(a))) {
     const id = `${channel}/${field}`
     const apply = async (): Promise<void> => {

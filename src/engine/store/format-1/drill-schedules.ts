@@ -1,8 +1,8 @@
 /**
- * Converts the schedules of drills (planned failures of a node) from format 1, the first layout of Quorum's data.
+ * Converts the schedules of drills (planned node failures) from format 1, the first layout of Quorum's data.
  *
- * Format 1 stored what happened at each due time in a separate hash. The current format has it in the schedule's
- * `runs`, with other names for the outcomes and for the reasons to skip a run.
+ * Format 1 stored the events of each scheduled run in a separate hash. The current format keeps them in the schedule's
+ * `runs`, and uses different names for the outcomes and for the reasons to skip a run.
  */
 import { z } from 'zod'
 import { orderCardKey } from '../../../core/cards/card-keys.ts'
@@ -17,6 +17,7 @@ const oldOutcome = z.discriminatedUnion('how', [
   z.object({ how: z.literal('vetoed'), by: z.string() }),
 ])
 
+/** Maps format 1's reasons for skipping a run to their current codes. */
 const skipCodes: Readonly<Record<string, string>> = {
   unannounced: 'announced-late',
   unclear: 'start-failed',
@@ -32,7 +33,10 @@ const skipCodes: Readonly<Record<string, string>> = {
   gate: 'check',
 }
 
-/** Format 1 kept the runs of a schedule apart from it, as "ticks" named `notice@TIME`, `end@TIME` and `told@TIME`. */
+/**
+ * Converts a schedule and merges its `ticks` into `runs`, newest first. The ticks are format 1's separate hash, with
+ * the fields `notice@TIME`, `end@TIME` and `told@TIME` for each run.
+ */
 export function upgradeSchedule(schedule: Fields, ticks: Fields): Fields {
   const dueTimes = new Set(Object.keys(ticks).map((name) => Number(name.split('@')[1])))
   const runs = [...dueTimes]
@@ -55,6 +59,7 @@ function upgradeOutcome(stored: unknown, schedule: Fields, dueAt: number): Field
       reasons: outcome.against.map(({ code, about }) => ({ code: skipCodes[code] ?? code, about })),
     }
   }
+  // The run took place. The current format stores its whole job, so rebuild that from the schedule.
   const { how: _how, job: id, ...plan } = outcome
   const { cluster, requester, approvedBy, approvedIn, target, language, tz, line, order: payload } = schedule
   const order = {

@@ -1,14 +1,14 @@
-/** Helpers that reshape stored JSON objects in a migration, without a full type for each old shape. */
+/** Helpers for reshaping stored JSON objects in a migration, without needing a full type for each old shape. */
 import { z } from 'zod'
 
 export type Fields = Record<string, unknown>
 
 const anyObject = z.looseObject({})
 
-/** @throws ZodError unless the value is an object */
+/** Returns the value as `Fields`. Throws a `ZodError` if it isn't an object. */
 export const parseFields = (value: unknown): Fields => anyObject.parse(value)
 
-/** A copy in which the fields in `newNames` have their new names. All others stay. */
+/** Returns a copy with its fields renamed according to `newNames` (old name to new name). Other fields are kept. */
 export const rename = (value: unknown, newNames: Readonly<Record<string, string>>): Fields =>
   Object.fromEntries(Object.entries(parseFields(value)).map(([name, field]) => [newNames[name] ?? name, field]))
 

@@ -1,7 +1,9 @@
 /**
- * Converts incidents, and the position up to which cluster events were turned into incidents, from format 1 (the first
- * layout of Quorum's data). Each function throws for a value of another shape, so that `readRecord` can try it on any
- * record that fails the current schema.
+ * Converts incidents from format 1, the first layout of Quorum's data. Also converts the cursor that marks which
+ * cluster events have already been turned into incidents.
+ *
+ * The exported functions throw for any other shape, so `readRecord` can try them on any record that fails the current
+ * schema.
  */
 import { z } from 'zod'
 import { type Fields, rename } from './fields.ts'
@@ -14,7 +16,10 @@ const oldIncident = z.looseObject({
   affected: z.array(oldGuest),
 })
 
-/** Format 1 filed these under their node, where they would now take in a failure of the node itself. */
+/**
+ * Incident kinds for which format 1 used the node as the subject. They get a new subject, because otherwise a failure
+ * of the node itself would now be merged into them.
+ */
 const kindsAboutGuests = ['guest.move-failed', 'guest.error', 'guest.no-target', 'guest.stuck']
 const guestStates: Readonly<Record<string, string>> = { hit: 'down', fine: 'running' }
 
@@ -26,7 +31,10 @@ export function upgradeIncident(value: unknown): Fields {
   return upgraded
 }
 
-/** Format 1 kept no HA state. It marked guests without HA as `alone`, and listed others only if HA wanted them started. */
+/**
+ * Converts an affected guest. Format 1 stored no HA state: it marked non-HA guests as `alone`, and only listed HA
+ * guests whose requested state was `started`.
+ */
 function upgradeGuest({ alone, ...guest }: z.output<typeof oldGuest>): Fields {
   const state = guestStates[guest.state] ?? guest.state
   return alone ? { ...guest, state } : { haState: 'started', ...guest, state }

@@ -1,7 +1,7 @@
 /**
- * Converts the record of a job from format 1, the first layout of Quorum's data, so that a job which was queued before
- * an upgrade still runs after it. The workers `host-*` become `node-*`, and some payloads get other keys. steps.ts
- * converts the progress that the job has made.
+ * Converts a job's record from format 1, the first layout of Quorum's data, so that a job queued before an upgrade
+ * still runs afterwards. The `host-*` workers become `node-*`, and some payload keys are renamed. The job's progress is
+ * converted in `steps.ts`.
  */
 import { z } from 'zod'
 import { type Fields, parseFields, rename } from './fields.ts'
@@ -16,10 +16,10 @@ export const oldJob = z.looseObject({
 })
 export type OldJob = z.output<typeof oldJob>
 
-/** Format 1 stored the number of the run as `orderBase`, which grew by this much with each retry. */
+/** Format 1 stored the run number as `orderBase`, which increased by this amount with each retry. */
 const orderBasePerRun = 100
 
-/** The job gets no plan hash, so it runs as it was ordered and approved, as it would have in format 1. */
+/** Converts a job's record. It gets no plan hash, so it runs as requested and approved, as it did in format 1. */
 export function upgradeJob({ orderBase, ...job }: OldJob, tz: string): Fields {
   return {
     run: orderBase / orderBasePerRun,
@@ -38,6 +38,7 @@ export const upgradeApprovedEffects = (schedule: Fields): Fields => ({
   approved: rename(schedule.approved, { fates: 'predictions' }),
 })
 
+/** Payload conversions, keyed by the worker's name in format 1. Other workers' payloads are unchanged. */
 const payloadUpgrades: Readonly<Record<string, (payload: Fields) => Fields>> = {
   'drill-schedule': upgradeApprovedEffects,
   'host-drain': (payload) => rename(payload, { aside: 'failbacks' }),

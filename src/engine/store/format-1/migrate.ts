@@ -1,10 +1,10 @@
 /**
- * Finds the records that format 1 (the first layout of Quorum's data in Redis) has signed, and signs them again in the
- * current shape. A record with a wrong signature is left alone, so a migration never makes a forged one valid.
+ * Finds the signed records in format 1, the first layout of Quorum's data in Redis, and re-signs them in the current
+ * shape. Records with an invalid signature are skipped, so a migration never makes a forged record valid.
  *
- * The generators only find records. Each yields a `Conversion`, whose `apply` writes only if the stored value is still
- * the one that was read. So several processes can migrate at once, and after a crash the next start finds just the
- * records that still have the old shape.
+ * The generators only read. They yield `Conversion`s, whose `apply` only writes if the stored value hasn't changed
+ * since it was read. Several processes can therefore migrate at the same time, and after a crash the next startup finds
+ * only the records that still have the old shape.
  */
 import type { Conversion, StoreContext } from '../migration.ts'
 import { readRecord } from '../records.ts'
@@ -15,7 +15,10 @@ import { type Fields, parseFields } from './fields.ts'
 import { type OldJob, oldJob, upgradeJob } from './jobs.ts'
 import { upgradeProgress } from './steps.ts'
 
-/** Each record is judged by its own shape, because format 2 may have run on the same data without converting it. */
+/**
+ * Yields a conversion for each signed record in the old shape. Every record is checked individually, because a format 2
+ * release may have run on the same data without converting it.
+ */
 export async function* findSignedRecords(migration: StoreContext): AsyncGenerator<Conversion> {
   yield* findJobs(migration)
   yield* findSchedules(migration)
@@ -34,6 +37,7 @@ interface StoredValue {
   replace(sealed: string): Promise<unknown>
 }
 
+/** Yields the records that are stored as a single value, which `readRecord` can upgrade on their own. */
 async function* findSingleValues({ redis, prefix }: StoreContext): AsyncGenerator<StoredValue> {
   async function readHashField(kind: string, id: string, key: string, field: string): Promise<StoredValue> {
     const sealed = (await redis.hget(key, field)) ?? ''
@@ -74,7 +78,7 @@ async function* findJobs(migration: StoreContext): AsyncGenerator<Conversion> {
   }
 }
 
-/** A job and its steps change in one write, since the shape of the job is what says which format its steps have. */
+/** Converts a job and its steps in a single write, because only the job's shape shows which format its steps have. */
 async function convertJob(
   { key, id, hash, job }: { key: string; id: string; hash: Record<string, string>; job: OldJob },
   { redis, recordCrypto, tz }: StoreContext,

@@ -1,14 +1,14 @@
 /**
- * Converts a pending order from format 1, the first layout of Quorum's data. A pending order is a command that waits
- * for a form, a confirmation or an approval. Format 1 stored the command and the state of the question in one flat
- * object; the current format nests the command under `order`.
+ * Converts a pending order (a command that is waiting for a form, a confirmation or an approval) from format 1, the
+ * first layout of Quorum's data. Format 1 stored the command and the state of the prompt in one flat object, while the
+ * current format nests the command under `order`.
  */
 import { z } from 'zod'
 import type { Fields } from './fields.ts'
 
-/** How long a question stayed open in format 1, which stored only when it expires. */
+/** How long a prompt stayed open in format 1. We use it to derive `askedAt`, since only the expiry was stored. */
 const openForMs = 15 * 60_000
-/** These need a role for the whole installation, which an order has to say since format 2. */
+/** Commands that require an installation-wide role. Since format 2, their orders must have the `everything` flag. */
 const installationWidePaths = ['node prepare', 'oncall set', 'oncall swap', 'audit verify', 'doctor']
 
 const oldPendingOrder = z.looseObject({ path: z.string(), cluster: z.string().default(''), expiresAt: z.number() })

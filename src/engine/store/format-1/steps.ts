@@ -1,26 +1,28 @@
 /**
- * Converts the progress of a job from format 1, the first layout of Quorum's data, so that a job which an upgrade
- * interrupts continues without sending a request twice.
+ * Converts a job's progress from format 1, the first layout of Quorum's data, so that a job that is interrupted by an
+ * upgrade can resume without sending a request twice.
  *
- * A job's hash has three kinds of progress fields: `step:` holds the result of a finished step, `intent:` records that
- * a request was about to be sent, and `upid:` holds the id of the Proxmox task that it started. After the colon come an
- * optional child job (`3/`), the step's name, and an optional iteration (`#2`).
+ * A job's hash has three kinds of progress fields:
+ * - `step:` holds the result of a finished step.
+ * - `intent:` records that a request was about to be sent.
+ * - `upid:` holds the ID of the Proxmox task that the request started.
  *
- * The table below lists the steps whose name or result differs. For example, `step:aside` of `host-drain` becomes
- * `step:failbacks`. Steps that are not listed keep both.
+ * The colon is followed by an optional child job number (`3/`), the step's name and an optional iteration (`#2`).
  */
 import { z } from 'zod'
 import { type Fields, mapValues, parseFields, rename } from './fields.ts'
 import type { OldJob } from './jobs.ts'
 
-/** `repeat`: the result is dropped, because the step only reads or is safe to run again. */
+/** A step's new name and result. `repeat` drops the stored step, because it only reads or is safe to run again. */
 type StepUpgrade = 'repeat' | { name?: string; result?(stored: unknown, payload: Fields): unknown }
 
 const chosenGuest: StepUpgrade = { result: (vmid, { node }) => ({ vmid, node }) }
 const nodeStates: Fields = { back: 'back', away: 'still-down', 'never-gone': 'never-down' }
 
 /**
- * By worker and step, with their names of format 1. `name#2` matches one iteration of a step, `name` all the others.
+ * The steps whose name or result has changed, keyed by the format 1 names of the worker and step. For example,
+ * `step:aside` of `host-drain` becomes `step:failbacks`. A key like `name#2` matches that one iteration, and `name`
+ * matches all others. Steps that aren't listed keep their name and result.
  */
 const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>>>> = {
   'vm-create': { choose: chosenGuest, check: 'repeat' },
@@ -32,7 +34,7 @@ const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>
   'storage-update': { reach: 'repeat' },
   'host-drain': { aside: { name: 'failbacks' } },
   'host-power': {
-    // The node may be down already, so it is too late to predict anything.
+    // Use an empty prediction. The node may already be down, so it's too late to make a real one.
     see: { name: 'predict', result: () => ({ changes: [], isOnlyWayIn: false, recovering: [], recoveryMs: 0 }) },
     gone: { name: 'down', result: (gone) => rename(gone, { seen: 'seenBy' }) },
   },
@@ -55,7 +57,7 @@ const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>
   },
 }
 
-/** Converts what a job has done so far. The keys are fields of its hash, such as `step:choose#2` or `upid:3/create`. */
+/** Converts a job's progress. The keys of `progress` are hash fields, such as `step:choose#2` or `upid:3/create`. */
 export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): Fields {
   const upgraded: Fields = {}
   for (const [field, value] of Object.entries(progress)) {
@@ -79,7 +81,10 @@ function findChildJob(job: OldJob, partNumber: number): Pick<OldJob, 'worker' | 
   return z.object({ worker: z.string(), payload: z.looseObject({}) }).parse(part)
 }
 
-/** Format 1 dated a request by the node's clock. Counting it as sent just now makes the job wait longest for its effect. */
+/**
+ * Converts an intent. Format 1 timed requests by the node's clock, so we treat the request as sent just now, which
+ * gives it the longest possible time to take effect.
+ */
 function upgradeIntent(intent: unknown, nowMs: number): Fields {
   return { sentAt: nowMs, state: parseFields(intent).unanswered ? 'unanswered' : 'sent' }
 }
@@ -90,7 +95,7 @@ function upgradeJoinTarget(stored: unknown): Fields {
   return joined ? { name, member } : { name, member, look }
 }
 
-/** The drill expects no changes, because format 1 has opened a maintenance window for them. */
+/** Converts a drill's baseline. `changes` is empty because format 1 already opened a maintenance window for them. */
 function upgradeBaseline(stored: unknown): Fields {
   const { steady, guests, within, observer } = parseFields(stored)
   const baseline = parseFields(steady)

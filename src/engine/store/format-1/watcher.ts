@@ -1,20 +1,23 @@
 /**
- * Converts the watcher's stored state from format 1, the first layout of Quorum's data.
+ * Converts the cluster watcher's stored state from format 1, the first layout of Quorum's data.
  *
- * The watcher polls a cluster and reports what differs from its previous poll, so it must remember nodes, guests, HA
- * services and which problems it has already reported. In each `rename` below, the key is the name in format 1 and the
- * value is the current one.
+ * The watcher polls a cluster and reports what has changed since its previous poll, so it stores the nodes, guests and
+ * HA services it has seen, and which problems it has already reported. Each `rename` below maps format 1 names to
+ * current names.
  */
 import { z } from 'zod'
 import { type Fields, mapValues, parseFields, rename } from './fields.ts'
 
-/** Format 2 could not read the watched time of format 1, and stored null from then on. */
+/**
+ * Converts the record of the last poll. Also resets `watchedMs` to 0 where format 2, which couldn't read format 1's
+ * `steady` field, stored `null`.
+ */
 export function upgradeLastPoll(value: unknown): Fields {
   const { steady = 0, ...poll } = parseFields(value)
   return { ...poll, watchedMs: steady }
 }
 
-/** Only names have changed. Without this state the watcher would miss what happened during the upgrade. */
+/** Renames the state's fields. Without this state, the watcher would miss whatever happened during the upgrade. */
 export function upgradeWatchState(value: unknown): Fields {
   const state = rename(z.looseObject({ version: z.literal(3) }).parse(value), {
     born: 'earlierEvents',
