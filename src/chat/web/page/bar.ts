@@ -1,12 +1,14 @@
+/** Progress bar and usage meter components for the web chat. */
 import type { VNode } from 'preact'
 import { html } from './html.ts'
 
 interface BarProps {
   label: string
-  /** 0-100; undefined: unknown. */
+  /** From 0 to 100, or `undefined` if the progress is unknown. */
   percent: number | undefined
-  /** The length of the bar, if it is not the percent. */
+  /** How much of the bar to fill, in percent. Defaults to `percent`. */
   drawn?: number
+  /** Describes the progress to screen readers. */
   text?: string
 }
 
@@ -17,7 +19,7 @@ export function Bar({ label, percent, drawn = percent ?? 0, text }: BarProps): V
   </div>`
 }
 
-/** `42%`, or `42 %` in Spanish; empty while unknown. */
+/** Formats a percentage, as `42%` in English or `42 %` in Spanish. Returns an empty string for `undefined`. */
 export function percentText(percent: number | undefined, language: string): string {
   return percent === undefined ? '' : (percent / 100).toLocaleString(language, { style: 'percent' })
 }
@@ -25,7 +27,7 @@ export function percentText(percent: number | undefined, language: string): stri
 const highPercent = 85
 const criticalPercent = 95
 
-/** How much of a resource is used. */
+/** Shows how much of a resource is in use, and highlights high and critical usage. */
 export function Meter({ label, percent }: { label: string; percent: number }): VNode {
   const used = Math.round(Math.min(100, Math.max(0, percent)))
   const classes = ['bar', 'meter', used >= highPercent && 'high', used >= criticalPercent && 'critical']

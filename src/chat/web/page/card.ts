@@ -1,8 +1,8 @@
 /**
- * Draws the messages of the web chat with Preact: the lines that people type, and Quorum's cards.
+ * The Preact components that render the web chat's messages: what users typed, and the bot's cards.
  *
- * A card has a title and a state, and any of these parts: text, fields, progress, a table, a log, a picture, files, an
- * error, and buttons or a form. The same data is rendered for Slack and Discord elsewhere.
+ * A card has a title and a state, plus any of these parts: text, fields, progress, a table, a log, an image, files, an
+ * error, and buttons or a form. The Slack and Discord adapters render the same data in their own formats.
  */
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'
@@ -23,50 +23,53 @@ import { TablePart } from './table-part.ts'
 import type { Thread as ThreadOf } from './timeline.ts'
 import type { ChatMessage } from './wire.ts'
 
-/** A channel shows only the newest replies of a longer thread, with a link to all of them. */
-const maxUnfoldedReplies = 3
-const foldedReplyCount = 2
+/** In the channel view, a thread with more replies than this is collapsed to its newest ones and a link to the rest. */
+const maxRepliesBeforeCollapse = 3
+const collapsedReplyCount = 2
 
-/** A message with its replies; `isOpen` shows all of them. */
+/** Renders a message and its replies. `isOpen` shows all replies instead of collapsing a long thread. */
 export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: boolean }): VNode {
   const { strings, channel } = usePage()
-  const showsAllReplies = isOpen || replies.length <= maxUnfoldedReplies
-  const newest = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
-  // An open form, a running job and the newest buttons stay in sight above their own replies.
+  const showsAllReplies = isOpen || replies.length <= maxRepliesBeforeCollapse
+  const newestReplies = showsAllReplies ? replies : replies.slice(-collapsedReplyCount)
+  // Even in a collapsed thread, keep showing open forms, jobs that can be cancelled, and the newest reply with buttons.
   const newestWithButtons = replies.findLast(({ message }) => message.actions?.length)
-  const shown = replies.filter(
+  const visibleReplies = replies.filter(
     (reply) =>
-      newest.includes(reply) ||
+      newestReplies.includes(reply) ||
       reply === newestWithButtons ||
       reply.message.actions?.some(({ id }) => id === 'cancel' || id === 'form.cancel'),
   )
-  // A click on a reply is answered in the same thread, which frees its buttons.
+  // Pass the thread's reply count to each reply too. The response to a click arrives in the same thread, and the
+  // changed count re-enables the reply's buttons.
   const renderReply = (listed: ChatMessage) =>
     html`<li key=${listed.id}><${Entry} listed=${listed} replies=${replies.length} /></li>`
   return html`<li class="thread">
     <${Entry} listed=${card} replies=${replies.length} isEcho=${isEcho} />
     ${!showsAllReplies && html`<a class="all-replies" href=${hrefOf(channel, getThreadAddress(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
-    ${shown.length > 0 && html`<ol class="replies">${shown.map(renderReply)}</ol>`}
+    ${visibleReplies.length > 0 && html`<ol class="replies">${visibleReplies.map(renderReply)}</ol>`}
   </li>`
 }
 
-/** The name of a thread in the page's address: the id of its incident, or of its first message. */
+/** Returns the thread's ID in the URL, which is the ID of its incident, or otherwise of its first message. */
 const getThreadAddress = ({ id, message }: ChatMessage): string => message.incident ?? id
 
 interface EntryProps {
   listed: ChatMessage
+  /** The number of replies in the thread. */
   replies: number
+  /** Whether the card's title only repeats what the user typed above it. */
   isEcho?: boolean
 }
 
 function Entry({ listed, replies, isEcho }: EntryProps): VNode {
   return listed.author === 'quorum'
     ? html`<${Card} listed=${listed} replies=${replies} isEcho=${isEcho} />`
-    : html`<${TypedLine} listed=${listed} />`
+    : html`<${UserMessage} listed=${listed} />`
 }
 
-/** What a person typed. */
-function TypedLine({ listed }: { listed: ChatMessage }): VNode {
+/** Renders a message that a user typed. */
+function UserMessage({ listed }: { listed: ChatMessage }): VNode {
   const { studentName } = usePage()
   return html`<article class="said" data-id=${listed.id}>
     <span class="who">${studentName ?? listed.authorName ?? listed.author.replace(/^web:/, '')}</span><span class="typed">${listed.message.title}</span>
@@ -74,14 +77,14 @@ function TypedLine({ listed }: { listed: ChatMessage }): VNode {
   </article>`
 }
 
-/** These states are shown in words next to the title. The others only have an icon, and words for screen readers. */
+/** The states that get a visible label next to the title. The others only have an icon and a screen reader label. */
 const labelledStates: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'stale'])
 
 function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
-  const shown = withoutFieldFaults(listed.message)
-  const message = forPeople(isEcho ? withFaultAsTitle(shown) : shown)
+  const dedupedMessage = withoutFieldErrors(listed.message)
+  const message = forPeople(isEcho ? withErrorAsTitle(dedupedMessage) : dedupedMessage)
   const appearance = appearanceOf(message)
   const isOffer = appearance === 'offer'
   const state = strings.states[isOffer ? 'info' : message.state]
@@ -92,22 +95,24 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
       <span class="aside"><span class=${labelledStates.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
     </header>
     ${listed.onlyTo && html`<p class="marks">${strings.onlyYou}</p>`}
-    <${Parts} message=${message} />
+    <${CardBody} message=${message} />
     <${CardActions} listed=${listed} clicks=${clicks} />
     <${Footer} message=${message} />
   </article>`
 }
 
-/** An error that the form shows at its fields is not repeated above it. */
-function withoutFieldFaults(message: Message): Message {
+/** Removes the message's error if the form already shows it next to each affected field. */
+function withoutFieldErrors(message: Message): Message {
   const { error, ...rest } = message
   const names = Object.keys(error?.fields ?? {})
   const isInForm = (name: string) => message.form?.fields.some((field) => field.name === name)
   return names.length > 0 && names.every(isInForm) ? rest : message
 }
 
-/** A title shows neither line breaks nor commands, so further lines stay below it. */
-function withFaultAsTitle(message: Message): Message {
+/**
+ * Uses the error's first line as the title. Other lines stay below, since a title can't show line breaks or commands.
+ */
+function withErrorAsTitle(message: Message): Message {
   const { error } = message
   if (!error) return message
 
@@ -115,16 +120,16 @@ function withFaultAsTitle(message: Message): Message {
   return { ...message, title, error: details.length > 0 ? { ...error, says: details.join('\n') } : error }
 }
 
-/** Longer fields follow after the table. */
+/** If the card has a table, fields with longer values than this are shown below it instead of above. */
 const maxShortFieldLength = 200
 
-function Parts({ message }: { message: Message }): VNode {
+function CardBody({ message }: { message: Message }): VNode {
   const { text, quote, fields = [], table, progress, log, image, files, error } = message
   const hasHintButton = message.actions?.some(({ label }) => label === error?.hint)
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
   const longFields = table ? mainFields.filter(({ value }) => value.length > maxShortFieldLength) : []
-  // Bars come first, so that they stand side by side.
+  // Put the fields that have a usage bar first, so that the bars appear side by side.
   const shortFields = mainFields
     .filter((field) => !longFields.includes(field))
     .sort((a, b) => Number('percent' in b) - Number('percent' in a))
@@ -154,7 +159,7 @@ function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }
     ${clicks.fault && html`<${ErrorPart} error=${clicks.fault} alert=${true} />`}`
 }
 
-/** Without a percent the bar shows the finished steps. */
+/** Renders a job's progress. If there is no percentage, the bar shows the share of completed steps. */
 function ProgressPart({ progress, title }: { progress: NonNullable<Message['progress']>; title: string }): VNode {
   const { strings, language } = usePage()
   const { step, of, label, percent } = progress
@@ -174,7 +179,9 @@ function Log({ lines }: { lines: string[] }): VNode {
   return html`<pre class="log" role="group" aria-label=${strings.log} tabindex="0">${lines.join('\n')}</pre>`
 }
 
-/** Pictures from elsewhere are not loaded; the Content-Security-Policy would block them too. */
+/**
+ * Renders an image, or only its alt text if the URL is external. The Content-Security-Policy would block those anyway.
+ */
 function Picture({ image }: { image: { alt: string; url: string } }): VNode {
   const isOwnUrl = /^\/(?!\/)|^data:image\//.test(image.url)
   return isOwnUrl
@@ -182,7 +189,7 @@ function Picture({ image }: { image: { alt: string; url: string } }): VNode {
     : html`<p class="text">${image.alt}</p>`
 }
 
-/** Who asked with which line, and the job or incident that the card is about. */
+/** Shows who requested the card and with which command, and the ID of its job or incident. */
 function Footer({ message }: { message: Message }): VNode | null {
   const { strings, studentName } = usePage()
   const { request, thread, state, job, incident } = message
@@ -190,14 +197,14 @@ function Footer({ message }: { message: Message }): VNode | null {
   const hasReference = !thread && (incident || (job && !isDone))
   if (!request && !hasReference) return null
 
-  const showLine = incident ? `incident show ${incident}` : `job show ${job}`
+  const showCommand = incident ? `incident show ${incident}` : `job show ${job}`
   return html`<footer class="marks">
     ${request && html`<span class="request">${strings.requestedBy(studentName ?? request.by)} <${Command} text=${request.line} /></span>`}
-    ${hasReference && html`<span>${incident ? strings.incident : strings.job} <${Command} text=${showLine} label=${incident ?? shortJobId(job!)} /></span>`}
+    ${hasReference && html`<span>${incident ? strings.incident : strings.job} <${Command} text=${showCommand} label=${incident ?? shortJobId(job!)} /></span>`}
   </footer>`
 }
 
-/** When the message was posted, as a link to it. */
+/** Shows when the message was posted, as a link to its thread. */
 function Time({ listed }: { listed: ChatMessage }): VNode | null {
   const { language, channel, isReadOnly } = usePage()
   const date = new Date(listed.at ?? Number.NaN)

@@ -1,9 +1,9 @@
 /**
- * The input line of the web chat, which behaves like a shell prompt.
+ * The web chat's message input, which behaves like a shell prompt.
  *
- * The keys have two modes. While suggestions are shown, the arrows choose one, Tab accepts it and Escape closes the
- * list. Otherwise, starting from an empty line, the arrows walk through the lines sent before. Sending clears the input
- * at once, and a failure puts the line back unless something else has been typed since.
+ * While suggestions are shown, the arrow keys select one, Tab accepts it and Escape closes the list. Otherwise,
+ * starting from an empty input, the arrow keys browse the history of sent messages. Sending clears the input
+ * immediately. If sending fails, we restore the text unless the user has typed something else in the meantime.
  */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -14,25 +14,31 @@ import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import type { ApiError, Completion } from './wire.ts'
 
-/** Stands for a line break, which an input would turn into a space. A note would then swallow the next pasted line. */
-const breakMark = '↵'
+/**
+ * Represents a line break in pasted text. An `<input>` would turn a real one into a space, and a command that ends in a
+ * free-text note would then swallow the next line.
+ */
+const lineBreakMarker = '↵'
 
 interface ComposerProps {
-  /** A command somebody clicked; a new object each time. */
+  /**
+   * A command that the user clicked, to put in the input. Each click passes a new object, so the same text works twice.
+   */
   draft: { text: string } | undefined
   history: string[]
+  /** Fetches the autocomplete suggestions for `text`. */
   ask: (text: string, signal: AbortSignal) => Promise<{ items: Completion[] }>
   onSend: (text: string) => Promise<ApiError | undefined>
 }
 
-/** The input line, with completion, history and the error of the last line. */
+/** Renders the input with its autocompletion and history, and the error if the last message couldn't be sent. */
 export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode {
   const { strings } = usePage()
   const input = useRef<HTMLInputElement>(null)
   const [text, setText] = useState('')
   const [query, setQuery] = useState<string>()
-  const [active, setActive] = useState(-1)
-  const [historyOffset, setHistoryOffset] = useState(0) // lines back in the history; 0 is the line being written
+  const [activeIndex, setActiveIndex] = useState(-1)
+  const [historyOffset, setHistoryOffset] = useState(0) // 1 is the last sent message, 0 is the current input
   const [fault, setFault] = useState<ApiError>()
   const items = useCompletion(query, ask)
 
@@ -43,18 +49,20 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
     input.current?.focus()
   }, [draft])
 
-  /** Sets the line; `showsSuggestions` shows completions for it. */
+  /** Replaces the input's text, and optionally shows suggestions for it. */
   function setLine(next: string, showsSuggestions = false): void {
     setText(next)
     setQuery(showsSuggestions ? next : undefined)
-    setActive(-1)
+    setActiveIndex(-1)
     setHistoryOffset(0)
   }
 
   function readInput(): void {
-    const typed = input.current!.value.replaceAll(breakMark, '\n')
-    const isOneLine = !/\n|\S\s+\/pve\s/.test(typed)
-    setLine(typed, isOneLine)
+    const typed = input.current!.value.replaceAll(lineBreakMarker, '\n')
+    // Only suggest completions for a single command. A line break or a `/pve` after other text means that there are
+    // several.
+    const isSingleCommand = !/\n|\S\s+\/pve\s/.test(typed)
+    setLine(typed, isSingleCommand)
   }
 
   function handlePaste(event: ClipboardEvent): void {
@@ -63,7 +71,7 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
 
     event.preventDefault()
     const element = input.current!
-    element.setRangeText(rows.join(breakMark), element.selectionStart!, element.selectionEnd!, 'end')
+    element.setRangeText(rows.join(lineBreakMarker), element.selectionStart!, element.selectionEnd!, 'end')
     readInput()
   }
 
@@ -84,11 +92,11 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
     input.current?.focus()
   }
 
-  function recall(lines: number): void {
-    const line = lines === 0 ? '' : history.at(-lines)
+  function recallFromHistory(offset: number): void {
+    const line = offset === 0 ? '' : history.at(-offset)
     if (line === undefined) return
     setLine(line)
-    setHistoryOffset(lines)
+    setHistoryOffset(offset)
   }
 
   function handleKeyDown(event: KeyboardEvent): void {
@@ -102,30 +110,30 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
     const count = items.length
     if (count > 0) {
       return {
-        ArrowDown: () => setActive((active + 1) % count),
-        ArrowUp: () => setActive(active <= 0 ? count - 1 : active - 1),
-        Tab: () => accept(Math.max(active, 0)),
-        Enter: active >= 0 ? () => accept(active) : undefined,
+        ArrowDown: () => setActiveIndex((activeIndex + 1) % count),
+        ArrowUp: () => setActiveIndex(activeIndex <= 0 ? count - 1 : activeIndex - 1),
+        Tab: () => accept(Math.max(activeIndex, 0)),
+        Enter: activeIndex >= 0 ? () => accept(activeIndex) : undefined,
         Escape: () => setQuery(undefined),
       }
     }
     const isBrowsingHistory = text === '' || historyOffset > 0
     return {
-      ArrowUp: isBrowsingHistory ? () => recall(historyOffset + 1) : undefined,
-      ArrowDown: historyOffset > 0 ? () => recall(historyOffset - 1) : undefined,
+      ArrowUp: isBrowsingHistory ? () => recallFromHistory(historyOffset + 1) : undefined,
+      ArrowDown: historyOffset > 0 ? () => recallFromHistory(historyOffset - 1) : undefined,
       Escape: text === '' ? undefined : () => setLine(''),
     }
   }
 
   return html`<form class="composer" onSubmit=${send}>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
-    <${Suggestions} items=${items} active=${active} onPick=${accept} />
+    <${Suggestions} items=${items} active=${activeIndex} onPick=${accept} />
     <div class="line">
       <input
-        ref=${input} class="entry" type="text" value=${text.replaceAll('\n', breakMark)} autocomplete="off" autocapitalize="none" spellcheck=${false}
+        ref=${input} class="entry" type="text" value=${text.replaceAll('\n', lineBreakMarker)} autocomplete="off" autocapitalize="none" spellcheck=${false}
         enterkeyhint="send" placeholder=${strings.placeholder} role="combobox" aria-label=${strings.type}
         aria-autocomplete="list" aria-expanded=${items.length > 0} aria-controls="suggestions"
-        aria-activedescendant=${items[active] ? `suggestion-${active}` : undefined}
+        aria-activedescendant=${items[activeIndex] ? `suggestion-${activeIndex}` : undefined}
         onInput=${readInput} onPaste=${handlePaste}
         onKeyDown=${handleKeyDown} onBlur=${() => setQuery(undefined)}
       />
@@ -144,7 +152,7 @@ function Suggestions({ items, active, onPick }: SuggestionsProps): VNode {
   const { strings } = usePage()
   const list = useRef<HTMLUListElement>(null)
   useEffect(() => list.current?.children[active]?.scrollIntoView({ block: 'nearest' }), [active])
-  // The default of mousedown is prevented, because it would move the focus and close the list before the click.
+  // Prevent the default of `mousedown`, which would blur the input and close the list before the click fires.
   const renderOption = ({ label, note }: Completion, index: number) =>
     html`<li id=${`suggestion-${index}`} role="option" aria-selected=${index === active}
       onMouseDown=${(event: Event) => event.preventDefault()} onClick=${() => onPick(index)}>
@@ -155,7 +163,7 @@ function Suggestions({ items, active, onPick }: SuggestionsProps): VNode {
   </ul>`
 }
 
-/** Ctrl+K, and / outside of fields, move the focus to the input line. */
+/** Focuses the input on Ctrl+K or Cmd+K, or on `/` if the focus isn't in a form field. */
 function useFocusKeys(input: { current: HTMLInputElement | null }): void {
   useEffect(() => {
     const handleShortcut = (event: KeyboardEvent) => {

@@ -1,10 +1,14 @@
+/** Renders an error in the web chat, whether it is part of a card or comes from a failed request. */
 import type { VNode } from 'preact'
 import { html } from './html.ts'
 import { usePage } from './page-context.ts'
 import { Hint, RichText } from './rich-text.ts'
 import type { ApiError } from './wire.ts'
 
-/** What went wrong and the next step, with Proxmox's own message to unfold. `alert`: screen readers read it at once. */
+/**
+ * Shows the error's description and hint, with Proxmox's original message in a collapsed section. The description is
+ * skipped if it equals `title`. `alert` makes screen readers announce the error immediately.
+ */
 export function ErrorPart({ error, title, alert }: { error: ApiError; title?: string; alert?: boolean }): VNode {
   const { strings } = usePage()
   const unreachable = error.code === 'unreachable'

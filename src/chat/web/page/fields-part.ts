@@ -1,3 +1,4 @@
+/** Renders the name/value fields of a card in the web chat. */
 import type { VNode } from 'preact'
 import type { Field } from '../../../core/message.ts'
 import { html } from './html.ts'
@@ -5,9 +6,9 @@ import { MarkedValue } from './marked-value.ts'
 import { RichText } from './rich-text.ts'
 import { hrefOf } from './route.ts'
 
-const longestInRow = 50
+const maxInlineValueLength = 50
 
-/** Short values are side by side, and sentences have a line of their own. */
+/** Renders the fields. Short values appear side by side, and long or multi-line values get their own row. */
 export function FieldsPart({
   fields,
   kind = 'fields',
@@ -21,13 +22,14 @@ export function FieldsPart({
 
 function FieldRow({ field }: { field: Field }): VNode {
   const { name, value, short = value } = field
-  const isLong = short.length > longestInRow || short.includes('\n')
+  const isLong = short.length > maxInlineValueLength || short.includes('\n')
   const body = FieldValue(field)
   return html`<div class=${isLong ? 'long' : ''}>
     <dt>${name}</dt><dd><${MarkedValue} mark=${field} name=${name} text=${value}>${body}<//></dd>
   </div>`
 }
 
+/** Renders the value as an external link, a link to a thread of the web chat, or plain rich text. */
 function FieldValue({ value, url, link }: Field): ReturnType<typeof RichText> {
   if (url?.startsWith('https://')) return html`<a href=${url} target="_blank">${value}</a>`
   if (!link?.target.startsWith('web:')) return RichText({ text: value })

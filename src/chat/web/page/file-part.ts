@@ -1,15 +1,16 @@
+/** Renders a file that is attached to a card in the web chat. */
 import type { VNode } from 'preact'
 import type { AttachedFile } from '../../../core/message.ts'
 import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 
-/** An attached file: its name and size, a preview that unfolds, and the download. */
+/** Shows the file's name and size, a collapsible preview and a download button. */
 export function FilePart({ file: { name, text, base64 } }: { file: AttachedFile }): VNode {
   const { strings, language } = usePage()
   const content = new Blob([base64 ? Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0)) : text])
-  const size = content.size / 1024
-  const sizeText = size.toLocaleString(language, { style: 'unit', unit: 'kilobyte', maximumFractionDigits: 1 })
+  const sizeKb = content.size / 1024
+  const sizeText = sizeKb.toLocaleString(language, { style: 'unit', unit: 'kilobyte', maximumFractionDigits: 1 })
   return html`<div class="file">
     <details>
       <summary><${Icon} name="chevron" /><span class="file-name">${name}</span><span class="file-size">${sizeText}</span></summary>

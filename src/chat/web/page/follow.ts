@@ -1,9 +1,9 @@
 /**
  * Keeps the page's copy of a channel up to date over an unreliable connection.
  *
- * The server numbers every new message and edit in a channel (`seq`) and pushes them as server-sent events. For
- * example, a phone that has seen number 40 and wakes up an hour later opens a new stream, fetches everything from 40
- * on, and only then passes on the events that arrived meanwhile.
+ * The server gives every new message and edit in a channel a sequence number (`seq`) and pushes it as a server-sent
+ * event. For example, a phone that last saw number 40 and wakes up an hour later opens a new stream, fetches everything
+ * from 40 on, and only then delivers the events that arrived in the meantime.
  */
 import { listMessages, streamUrl, toApiError } from './api.ts'
 import type { ApiError, ChatMessage } from './wire.ts'
@@ -11,30 +11,33 @@ import type { ApiError, ChatMessage } from './wire.ts'
 export type ConnectionState = 'connecting' | 'live' | 'reconnecting'
 
 interface Listener {
-  /** New messages and new revisions, oldest first. `isFirst`: they were in the channel before. */
+  /** Receives new and edited messages, oldest first. `isFirst` is set for the initial load of existing messages. */
   onMessages(messages: ChatMessage[], isFirst: boolean): void
-  /** The server no longer has the messages so far, as after a restart of the lab. Those that it has follow. */
+  /** Called if the server has lost our messages, e.g. after a lab restart. Its current messages are delivered next. */
   onHistoryReplaced(): void
+  /** Called with the current state of the connection. */
   onLink(link: ConnectionState): void
-  /** Why the channel cannot be read; undefined once it can. */
+  /** Called with the reason why the channel can't be read, and with `undefined` once it can. */
   onFault(error: ApiError | undefined): void
 }
 
 const retryMs = { first: 500, max: 8000 }
-/** The server sends a heartbeat every 15 seconds. */
+/** How long a stream may be silent before we reconnect. The server sends a heartbeat every 15 seconds. */
 const maxSilenceMs = 40_000
 
 /**
- * Follows a channel by its event stream, without missing anything: whenever the stream opens, what has changed since the last
- * message is fetched, and events wait until it is there. The browser itself resumes a broken stream; one that the server has
- * refused is opened again here. A hidden page has no stream, since a browser opens only six connections to a server.
+ * Subscribes to a channel's event stream without missing any change. Whenever the stream opens, we fetch what has
+ * changed since the last known message, and buffer events until that fetch completes.
+ *
+ * The browser resumes a broken stream automatically, but not one that the server rejected, so we reopen those
+ * ourselves. We close the stream while the page is hidden, because browsers only allow six connections per server.
  */
 export function follow(channel: string, listener: Listener): { stop(): void; reconnect(): void } {
   let isStopped = false
-  /** The latest change that has arrived. */
+  /** The message with the highest `seq` so far. */
   let newest: ChatMessage | undefined
   let isFirst = true
-  /** Events that wait for the messages before them. */
+  /** The events that arrived while we were catching up, or `undefined` once we have caught up. */
   let bufferedEvents: ChatMessage[] | undefined = []
   let retryDelayMs = retryMs.first
   let retryTimer: ReturnType<typeof setTimeout> | undefined
@@ -56,7 +59,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     return eventSource
   }
 
-  /** A connection can die without an error, for example when a phone changes its network. */
+  /** Restarts the silence timer. A connection can die without an error, for example when a phone switches networks. */
   function expectHeartbeat(): void {
     clearTimeout(silenceTimer)
     silenceTimer = setTimeout(() => {
@@ -72,10 +75,11 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     if (document.visibilityState === 'visible') source = open()
   }
 
+  /** Fetches the messages that we missed, then delivers them along with the buffered events. */
   async function catchUp(eventSource: EventSource): Promise<void> {
     bufferedEvents ??= []
     try {
-      // The newest known message is read again: a server that lacks it has another history, with other numbers.
+      // Fetch the last known message again too. If it is missing, the server's history and numbering have been reset.
       const lastKnown = newest
       const { messages } = await listMessages(channel, lastKnown ? lastKnown.seq - 1 : 0)
       if (isStopped || source !== eventSource) return
@@ -110,7 +114,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
   function handleError(eventSource: EventSource): void {
     listener.onLink('reconnecting')
     if (eventSource.readyState !== EventSource.CLOSED) return
-    void catchUp(eventSource) // to learn the reason, which EventSource does not give
+    void catchUp(eventSource) // find out the reason, which EventSource doesn't expose
     retry(reconnect)
   }
 

@@ -1,7 +1,8 @@
 /**
- * The form with which a message of the web chat asks for the missing arguments of a command. The server describes the
- * fields and validates the values; its faults come back with the next revision of the message and are shown at their
- * fields.
+ * Renders the form with which a card in the web chat asks for a command's missing arguments.
+ *
+ * The server defines the fields and validates the values. Validation errors come back with the next revision of the
+ * message, and are shown next to their fields.
  */
 import type { VNode } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
@@ -11,20 +12,20 @@ import { html } from './html.ts'
 import { usePage } from './page-context.ts'
 
 type Values = Record<string, string>
-/** What is wrong with each field, by its name. */
-type Faults = Readonly<Record<string, string>>
+/** Validation errors, keyed by field name. */
+type FieldErrors = Readonly<Record<string, string>>
 
 interface FormPartProps {
   form: Form
   actions: readonly Action[]
-  faults: Faults | undefined
+  faults: FieldErrors | undefined
   clicks: Clicks
   getButtonClass(action: Pick<Action, 'id' | 'style'>): string
 }
 
 /**
- * A form of a message. What was typed stays through revisions of the message. Values go out as strings (`true` and
- * `false` for a box), an empty field that nobody touched does not go out, and a secret is forgotten once sent.
+ * Renders the form, keeping the user's input when the message is edited. Values are submitted as strings (`true` or
+ * `false` for a checkbox). Untouched empty fields are left out, and secrets are cleared once they have been sent.
  */
 export function FormPart({ form, actions, faults = {}, clicks, getButtonClass }: FormPartProps): VNode {
   const { strings } = usePage()
@@ -45,15 +46,15 @@ export function FormPart({ form, actions, faults = {}, clicks, getButtonClass }:
   const renderField = (field: FormField) =>
     html`<${Field} key=${field.name} field=${field} value=${getValue(field, edits) ?? ''} fault=${faults[field.name]}
       onChange=${(value: string) => setEdits((before) => ({ ...before, [field.name]: value }))} />`
-  // A required field is never folded: a browser cannot point at a hidden field that is empty.
-  const folded = form.fields.filter(({ isAdvanced, required }) => isAdvanced && !required)
+  // Collapse the advanced fields unless they are required, because the browser can't focus a hidden invalid field.
+  const collapsedFields = form.fields.filter(({ isAdvanced, required }) => isAdvanced && !required)
   return html`<form class="form" ref=${element} onSubmit=${submit} autocomplete="off">
     <fieldset disabled=${isSent}>
-      ${form.fields.filter((field) => !folded.includes(field)).map(renderField)}
+      ${form.fields.filter((field) => !collapsedFields.includes(field)).map(renderField)}
       ${
-        folded.length > 0 &&
-        html`<details class="more" open=${folded.some(({ name }) => faults[name])}>
-          <summary>${strings.moreFields(folded.length)}</summary><div class="more-fields">${folded.map(renderField)}</div>
+        collapsedFields.length > 0 &&
+        html`<details class="more" open=${collapsedFields.some(({ name }) => faults[name])}>
+          <summary>${strings.moreFields(collapsedFields.length)}</summary><div class="more-fields">${collapsedFields.map(renderField)}</div>
         </details>`
       }
       <div class="actions">
@@ -75,12 +76,12 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
   const { strings } = usePage()
   const id = useId()
   const label = html`<label for=${id}>${field.label}${field.required && field.type !== 'boolean' && html`<span class="required">${strings.required}</span>`}</label>`
-  // A fault states the rule itself, so it takes the place of the hint.
+  // Show the error in place of the hint, since the error already explains what is allowed.
   const noteText = fault ?? field.hint
   const note = noteText && html`<p class=${fault ? 'fault' : 'help'} id="${id}-note">${noteText}</p>`
   const aria = { 'aria-invalid': fault && 'true', 'aria-describedby': noteText && `${id}-note` }
   if (field.isMultiple) {
-    return html`<div class="field" role="group" aria-label=${field.label} ...${aria}>${label}<${Boxes} field=${field} value=${value} onChange=${onChange} />${note}</div>`
+    return html`<div class="field" role="group" aria-label=${field.label} ...${aria}>${label}<${CheckboxGroup} field=${field} value=${value} onChange=${onChange} />${note}</div>`
   }
   if (isCheckbox(field)) {
     const toggle = (event: Event) => onChange(String((event.currentTarget as HTMLInputElement).checked))
@@ -89,7 +90,7 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
   return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${note}</div>`
 }
 
-function Boxes({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
+function CheckboxGroup({ field, value, onChange }: Omit<FieldProps, 'fault'>): VNode {
   const chosen = listChosen({ ...field, value })
   const toggle = (option: string) =>
     onChange((chosen.includes(option) ? chosen.filter((other) => other !== option) : [...chosen, option]).join())
@@ -110,8 +111,8 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
   const commonProps = { ...aria, name: field.name, required: field.required, value }
   if (field.type !== 'select' && field.type !== 'boolean') {
     const type = field.type === 'secret' ? 'password' : field.type
-    const secret = field.type === 'secret' ? { autocomplete: 'new-password' } : { autocomplete: 'off' }
-    return html`<input ...${commonProps} ...${secret} type=${type} step=${type === 'number' ? 'any' : undefined} onInput=${change} />`
+    const autocompleteProps = field.type === 'secret' ? { autocomplete: 'new-password' } : { autocomplete: 'off' }
+    return html`<input ...${commonProps} ...${autocompleteProps} type=${type} step=${type === 'number' ? 'any' : undefined} onInput=${change} />`
   }
   const yesOrNo = [
     { value: 'true', label: strings.yes },
@@ -124,14 +125,17 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
   </select>`
 }
 
-/** A box cannot be left empty, so an optional choice without a value is a list: default, yes or no. */
+/**
+ * Returns whether to use a checkbox. A checkbox can't be left unset, so an optional boolean without a value is a
+ * dropdown instead, with the options default, yes and no.
+ */
 const isCheckbox = ({ type, required, value }: FormField): boolean =>
   type === 'boolean' && (required || value !== undefined)
 
 const getValue = (field: FormField, edits: Values): string | undefined =>
   edits[field.name] ?? field.value ?? (isCheckbox(field) ? 'false' : undefined)
 
-/** A field that was emptied goes out, or the server would keep its value. */
+/** Returns the values to submit. A field that the user cleared is included, or the server would keep its old value. */
 function getFilledValues(form: Form, edits: Values): Values {
   const values: Values = {}
   for (const field of form.fields) {

@@ -1,9 +1,10 @@
+/** The web chat's inline SVG icons. */
 import type { VNode } from 'preact'
 import { html } from './html.ts'
 
 const ring = 'M8 1.7a6.3 6.3 0 1 0 0 12.6A6.3 6.3 0 0 0 8 1.7z'
 
-/** Lines on a square of 16 units. The icons differ in shape, not only in colour. */
+/** SVG paths on a 16×16 grid. The icons differ in shape, so that users don't have to rely on colour. */
 const paths = {
   info: `${ring}M8 7.3v4M8 4.7v.3`,
   queued: `${ring}M8 4.5V8l2.4 1.6`,

@@ -1,7 +1,8 @@
 /**
- * Shows the times in messages in the browser's time zone. The server writes each time as text in a named zone, and
- * lists these texts with their instants in `times`. They can be anywhere in a message, so they are replaced in its
- * JSON.
+ * Converts the times in messages to the browser's time zone.
+ *
+ * The server writes each time as text with a zone name, and lists those texts with their ISO timestamps in `times`.
+ * They can appear anywhere in a message, so we replace them in its JSON.
  */
 import type { Timeline } from './timeline.ts'
 import type { ChatMessage } from './wire.ts'
@@ -20,6 +21,7 @@ function localizeMessage(listed: ChatMessage, language: string): ChatMessage {
   if (!times) return listed
   const postedOn = new Date(listed.at ?? '').toDateString()
 
+  /** Localizes the times in `part`. With `otherDays`, a `minute` time omits its date if that is the day of the post. */
   function convert(part: object, dates: 'all' | 'otherDays'): object {
     let json = JSON.stringify(part)
     for (const { text, at, style } of times!) {
@@ -29,7 +31,8 @@ function localizeMessage(listed: ChatMessage, language: string): ChatMessage {
     }
     return JSON.parse(json)
   }
-  // The channel shows the day of a card above it. Tables and files are read by themselves, so they keep their dates.
+  // The message list already shows the day above a card, so its text and fields can omit that date. Tables and files
+  // are read on their own, so they keep it.
   const { text, fields, ...rest } = message
   return { ...listed, message: { ...message, ...convert(rest, 'all'), ...convert({ text, fields }, 'otherDays') } }
 }

@@ -1,11 +1,11 @@
 /**
- * The root of the web chat's page, a Preact app with htm templates in place of JSX.
+ * The entry point of the web chat's page, a Preact app that uses htm templates instead of JSX.
  *
- * `App` connects the parts: the sidebar of channels, the messages of the open channel with the input line, a panel with
- * the cluster, and in the course a panel with the lesson or the class (a "room"). The channel and thread are in the
- * URL's hash, the preferences in localStorage, and the messages come from the server's event stream.
+ * `App` puts together the channel sidebar, the open channel's messages and input, and the cluster panel. In the
+ * built-in course, some channels ("rooms") also have a panel with the lesson or the class. The channel and thread are
+ * stored in the URL hash, preferences in localStorage, and messages come from the server's event stream.
  *
- * The page has no logic of commands. It posts lines and clicks, and draws the messages that the bot answers with.
+ * The page knows nothing about how commands work. It posts messages and clicks, and renders the bot's replies.
  */
 import { render, type VNode } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
@@ -35,7 +35,7 @@ const usesSignIn = document.documentElement.dataset.signIn === 'link'
 const sessionParts = usesSignIn ? await import('./session-parts.ts') : undefined
 
 function App(): VNode {
-  const [settings, change] = useSettings()
+  const [settings, updateSettings] = useSettings()
   const { user, language, theme, history } = settings
   const route = useRoute(settings.channel)
   const { channel } = route
@@ -45,8 +45,9 @@ function App(): VNode {
   const course = useCourse(speaker)
   const rooms = useMemo(() => course?.parts.roomsOf(course, language) ?? [], [course, language])
   const room = rooms.find((other) => other.channel === channel)
+  // Each student has a private practice channel.
   const isPractice = channel === course?.channel
-  const channels = useUnread(channel, chat.timeline, settings, change).filter(
+  const channels = useUnread(channel, chat.timeline, settings, updateSettings).filter(
     ({ name }) => !rooms.some((other) => other.channel === name),
   )
   const roomKind = isPractice ? 'practice' : 'class'
@@ -62,7 +63,7 @@ function App(): VNode {
 
   const [draft, setDraft] = useState<{ text: string }>()
   const [sentLineCount, setSentLineCount] = useState(0)
-  useDocument(language, theme, room?.title ?? `#${channel}`)
+  useDocumentAttributes(language, theme, room?.title ?? `#${channel}`)
 
   const page = useMemo<Page>(
     () => ({
@@ -74,7 +75,7 @@ function App(): VNode {
         const approver = readApprover(click.actionId)
         if (approver === undefined) return postAction(speaker, click).then(() => undefined, toApiError)
 
-        change({ user: approver })
+        updateSettings({ user: approver })
         return undefined
       },
       suggest: (text) => {
@@ -87,6 +88,7 @@ function App(): VNode {
   )
   const { strings } = page
 
+  // The tour is only offered in the shared lab (the simulated cluster), where users can switch identities.
   const isSharedLab = panel.Tour !== undefined
   const allThreads = useMemo(() => {
     const timeline = withLocalTimes(withoutPicturesOfOthers(chat.timeline, speaker.user), language)
@@ -95,23 +97,24 @@ function App(): VNode {
   }, [chat.timeline, speaker.user, language, isSharedLab])
   const thread = route.thread === undefined ? undefined : findThread(allThreads, route.thread)
 
+  /** Switches to the channel `to` and posts the message there. */
   const postAndShow = (text: string, to = channel) => {
     location.hash = hrefOf(to)
     page.scrollToNewest()
     return postMessage(speaker, to, text).then(() => undefined, toApiError)
   }
   const send = (text: string) => {
-    change({ history: remember(history, text) })
+    updateSettings({ history: remember(history, text) })
     if (isPractice || (course?.mayStudy && course.parts.isLearnLine(text))) return postAndShow(text, course.channel)
     page.scrollToNewest()
-    // Without a role a channel can be read once something was typed there.
-    const reconnectIfRefused = () => chat.fault && chat.reconnect()
-    return postMessage(speaker, channel, text, thread?.card.id).then(reconnectIfRefused, toApiError)
+    // A user without a role can read a channel once they have posted in it, so reconnect if reading had failed.
+    const reconnectIfFailed = () => chat.fault && chat.reconnect()
+    return postMessage(speaker, channel, text, thread?.card.id).then(reconnectIfFailed, toApiError)
   }
 
   const starters = room?.starters ?? panel.starters ?? strings.starters
   const { summary } = panel
-  // The lab is rendered every second; the messages only when they change.
+  // The lab's panel re-renders the app every second, so memoize the message list.
   const messages = useMemo(() => {
     let shown = allThreads
     if (route.thread !== undefined) shown = thread ? [thread] : []
@@ -135,7 +138,7 @@ function App(): VNode {
 
   return html`<${PageContext.Provider} value=${page}>
     <div class=${[...classes, isDrawerOpen && 'drawer'].filter(Boolean).join(' ')}>
-      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} session=${sessionParts && html`<${sessionParts.SignedIn} studentName=${course?.name} />`} open=${isDrawerOpen} onClose=${closeDrawer} />
+      <${Sidebar} settings=${settings} change=${updateSettings} channel=${channel} channels=${channels} course=${course} session=${sessionParts && html`<${sessionParts.SignedIn} studentName=${course?.name} />`} open=${isDrawerOpen} onClose=${closeDrawer} />
       <div class="veil" onClick=${closeDrawer}></div>
       <header class="top">
         <button type="button" class="icon-button menu" ref=${menuButton} aria-label=${strings.menu} aria-expanded=${isDrawerOpen} aria-controls="sidebar" onClick=${() => setDrawerOpen(!isDrawerOpen)}>
@@ -146,15 +149,15 @@ function App(): VNode {
         ${(hasCluster || room) && html`<${Tabs} channel=${channel} names=${tabs} open=${tab} />`}
         ${
           hasCluster &&
-          html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${strings.cluster}</button>`
+          html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => updateSettings({ cluster: !settings.cluster })}><${Icon} name="nodes" />${strings.cluster}</button>`
         }
       </header>
       <${OpenIncidents} threads=${allThreads} />
       ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${allThreads} post=${postAndShow} />`}
       <main class="chat" aria-label=${strings.chat}>
         ${messages}
-        ${panel.Tour && html`<${panel.Tour} lab=${panel.lab} threads=${allThreads} settings=${settings} change=${change} />`}
-        <${LinkLine} chat=${chat} strings=${strings} />
+        ${panel.Tour && html`<${panel.Tour} lab=${panel.lab} threads=${allThreads} settings=${settings} change=${updateSettings} />`}
+        <${ConnectionStatus} chat=${chat} strings=${strings} />
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />
       </main>
@@ -164,7 +167,7 @@ function App(): VNode {
   <//>`
 }
 
-/** The name of the channel, which in a thread is a link back to it. */
+/** Shows the channel name. In a thread, the name links back to the channel. */
 function Heading({
   route: { channel, thread },
   room,
@@ -180,7 +183,7 @@ function Heading({
   return html`<h1><a href=${hrefOf(channel)}><${Icon} name="back" />${name}</a><span class="where">${strings.thread}</span></h1>`
 }
 
-/** On a phone: the lesson, the chat or the cluster. A tab without a name is left out. */
+/** The tabs that switch between the lesson, the chat and the cluster on a phone. Tabs without a name are skipped. */
 function Tabs({ channel, names, open }: { channel: string; names: object; open: string }): VNode {
   const links = Object.entries(names).map(([tab, name]) => {
     const href = tab === 'chat' ? hrefOf(channel) : hrefOf(channel, tab)
@@ -189,23 +192,23 @@ function Tabs({ channel, names, open }: { channel: string; names: object; open: 
   return html`<nav class="tabs">${links}</nav>`
 }
 
-function LinkLine({ chat, strings }: { chat: Channel; strings: Strings }): VNode | null {
+function ConnectionStatus({ chat, strings }: { chat: Channel; strings: Strings }): VNode | null {
   const note = (icon: string, text: string): VNode =>
     html`<p class="line-note" role="status"><${Icon} name=${icon} />${text}</p>`
   if (chat.link === 'live') return chat.isHistoryReplaced ? note('info', strings.historyReplaced) : null
-  // A server that does not answer is tried again, which the warning below says.
+  // Don't show `unreachable` as an error, because we keep retrying and the notice below says so.
   if (chat.fault && chat.fault.code !== 'unreachable') return html`<${ErrorPart} error=${chat.fault} alert=${true} />`
   if (chat.link === 'connecting') return note('running', strings.connecting)
   return html`<p class="line-note is-warning" role="alert"><${Icon} name="running" />${strings.reconnecting}</p>`
 }
 
-/** For screen readers: the newest message or change of state, not every percent. */
+/** Announces the latest new message or state change to screen readers. Progress updates aren't announced. */
 function Announcement({ chat, strings }: { chat: Channel; strings: Strings }): VNode {
   const message = chat.news?.message
   return html`<div class="unseen" role="status" aria-live="polite" id="aloud">${message && `${message.title}: ${strings.states[message.state]}`}</div>`
 }
 
-function useDocument(language: string, theme: string, title: string): void {
+function useDocumentAttributes(language: string, theme: string, title: string): void {
   useEffect(() => {
     document.documentElement.lang = language
   }, [language])

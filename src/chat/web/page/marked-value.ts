@@ -1,3 +1,6 @@
+/**
+ * Renders the value of a field or table cell with its decorations (`Mark`): a status icon, a usage bar or a short form.
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Mark } from '../../../core/message.ts'
@@ -8,14 +11,14 @@ import { usePage } from './page-context.ts'
 
 interface MarkedValueProps {
   mark: Mark
-  /** The heading of the value, which names its bar for screen readers. */
+  /** The value's heading, which labels the usage bar for screen readers. */
   name: string
   text: string
-  /** The full value as it is shown. */
+  /** The rendered full value. */
   children: ComponentChildren
 }
 
-/** A value with its tone and its bar. A shortened one shows its full text when it is clicked. */
+/** Renders the value with its status icon and usage bar. A shortened value expands when it is clicked. */
 export function MarkedValue({ mark: { tone, percent, short }, name, text, children }: MarkedValueProps): VNode {
   const { strings } = usePage()
   const [isExpanded, setExpanded] = useState(false)

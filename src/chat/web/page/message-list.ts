@@ -1,10 +1,13 @@
 /**
- * The scrolling list of messages in the web chat.
+ * The web chat's scrolling message list, and its auto-scroll behaviour.
  *
- * Quorum edits its messages while their jobs run, so the list changes height without any new message. It therefore
- * follows size changes with a ResizeObserver. A new message that is taller than the window is shown from its beginning,
- * and following stops only when the person scrolls up, not when the browser does because a message shrank. After a click
- * it follows the answer instead, wherever that is, until the person scrolls. Sending a line always returns to the end.
+ * Quorum edits its messages while their jobs run, so the list can change height without a new message. We therefore
+ * auto-scroll on size changes, using a ResizeObserver:
+ *
+ * - A new message that is taller than the viewport is shown from its top.
+ * - Auto-scroll stops when the user scrolls up, but not when the browser does so because a message shrank.
+ * - After a button click we follow the response instead, wherever it appears, until the user scrolls.
+ * - Sending a message always returns to the bottom.
  */
 import type { RefObject, VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -24,47 +27,47 @@ const nearEndPx = 60
 
 interface MessageListProps {
   threads: readonly ThreadOf[]
-  /** One thread alone, with all its replies. */
+  /** Whether a single thread is open, with all of its replies. */
   isThread: boolean
-  /** All messages of the server are loaded. */
+  /** Whether all messages have been loaded from the server. */
   loaded: boolean
   firstUnread: string | undefined
-  /** Commands that an empty channel offers. */
+  /** Commands to suggest if the channel is empty. */
   starters: readonly string[]
-  /** What an empty channel says about its cluster. */
+  /** A summary of the cluster to show if the channel is empty. */
   summary: string
-  /** How many lines the person has sent from this page. The list scrolls to its end whenever this grows. */
+  /** How many messages the user has sent from this page. The list scrolls to the bottom whenever this changes. */
   sentLineCount: number
 }
 
-/** The messages, newest at the bottom. It follows new ones as long as the person has not scrolled away. */
+/** Renders the messages with the newest at the bottom, and follows new ones unless the user has scrolled away. */
 export function MessageList(props: MessageListProps): VNode {
   const { threads, isThread, loaded, firstUnread, starters, summary, sentLineCount } = props
   const { strings } = usePage()
   const [shownCount, setShownCount] = useState(pageSize)
-  const { box, content, pinned, resume, followAnew, followClick, reveal } = useFollowing(isThread, useAnswers(threads))
+  const { box, content, pinned, resume, followAnew, followClick, reveal } = useAutoScroll(isThread, useAnswers(threads))
   useLayoutEffect(resume, [sentLineCount])
-  const noteClick = useReplacements(threads, followAnew)
+  const recordClick = useReplacements(threads, followAnew)
   const visible = threads.slice(-shownCount)
   const question = useQuestionAbove(visible, box)
   return html`<div class="messages-box">
     ${question && html`<button type="button" class="to-question" onClick=${() => reveal(question)}>↑ ${strings.questionAbove}</button>`}
     <div class="messages" ref=${box} onClick=${followClick} tabindex="0" role="region" aria-label=${strings.messages}>
-      <ol ref=${content} onClick=${noteClick}>
+      <ol ref=${content} onClick=${recordClick}>
         ${threads.length > shownCount && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShownCount(shownCount + pageSize)}>${strings.earlier}</button></li>`}
         <${NewestStepContext.Provider} value=${findNewestStep(visible)}>${visible.flatMap((thread, index) => [
-          html`<${Day} key=${`day ${thread.card.id}`} at=${thread.card.at} before=${visible[index - 1]?.card.at} />`,
+          html`<${DateSeparator} key=${`day ${thread.card.id}`} at=${thread.card.at} before=${visible[index - 1]?.card.at} />`,
           thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${strings.newSince}</span></li>`,
           html`<${Thread} key=${thread.card.id} ...${thread} isOpen=${isThread} />`,
         ])}<//>
-        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${strings.noThread}</p></li>` : html`<${Empty} strings=${strings} starters=${starters} summary=${summary} />`)}
+        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${strings.noThread}</p></li>` : html`<${EmptyChannel} strings=${strings} starters=${starters} summary=${summary} />`)}
       </ol>
     </div>
     ${!pinned && html`<button type="button" class="to-end" aria-label=${strings.newest} title=${strings.newest} onClick=${resume}><${Icon} name="down" /></button>`}
   </div>`
 }
 
-function Empty({
+function EmptyChannel({
   strings,
   starters,
   summary,
@@ -76,8 +79,8 @@ function Empty({
   return html`<li class="empty">${summary && html`<p class="summary">${summary}</p>`}<p>${strings.empty}</p>${starters.map((text) => html`<${Command} text=${text} />`)}</li>`
 }
 
-/** The date above the first message of a day. */
-function Day({ at, before }: { at: string | undefined; before: string | undefined }): VNode | null {
+/** Renders a date separator, unless the previous message (`before`) is from the same day. */
+function DateSeparator({ at, before }: { at: string | undefined; before: string | undefined }): VNode | null {
   const { language } = usePage()
   const formatDay = (iso: string) =>
     new Date(iso).toLocaleDateString(language, { weekday: 'long', day: 'numeric', month: 'long' })
@@ -92,18 +95,18 @@ const findNewestItem = (box: HTMLElement, isThread: boolean): HTMLElement | null
   box.querySelector<HTMLElement>(isThread ? '.replies > :last-child' : '.thread:last-child')
 
 /**
- * How far to scroll for the newest message: to its end, or to its beginning where it is taller than the window, with
- * the line that it answers.
+ * Returns the scroll position for the newest message. That is the bottom of the list, unless it would push the top of
+ * the message out of view. If a user's message comes directly before it, we keep that in view too.
  */
 function getFollowPosition(box: HTMLElement, isThread: boolean): number {
   const last = findNewestItem(box, isThread)
   const before = last?.previousElementSibling as HTMLElement | null
-  const first = before?.querySelector('.said') ? before : last
+  const firstToShow = before?.querySelector('.said') ? before : last
   const end = getScrollRange(box)
-  return first ? Math.min(end, first.offsetTop) : end
+  return firstToShow ? Math.min(end, firstToShow.offsetTop) : end
 }
 
-/** Passes the focus from a clicked card to the one that replaces it. Returns the handler for clicks in the list. */
+/** Moves the focus from a clicked card to the card that replaces it. Returns the list's click handler. */
 function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): (event: Event) => void {
   const clickedId = useRef('')
   const messages = threads.flatMap(listMessages)
@@ -124,7 +127,10 @@ function useReplacements(threads: readonly ThreadOf[], onReplaced: () => void): 
   }
 }
 
-/** The newest question whose buttons are above the window. A line that has waited asks on its old card, above later ones. */
+/**
+ * Returns the newest card that is waiting for a decision, if its buttons are above the viewport. This happens when a
+ * command that had to wait asks for confirmation on its original card, above later messages.
+ */
 function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLElement | null>): HTMLElement | undefined {
   const [question, setQuestion] = useState<HTMLElement>()
   const newest = threads
@@ -136,7 +142,7 @@ function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLEleme
     const buttons = card?.querySelector('.actions')
     if (!card || !buttons) return setQuestion(undefined)
 
-    // The margin makes all that is below the window count as seen.
+    // The huge bottom margin makes everything below the viewport count as visible.
     const observer = new IntersectionObserver(
       (changes) => setQuestion(changes.at(-1)!.isIntersecting ? undefined : card),
       { root: box.current, rootMargin: '0px 0px 1000000px' },
@@ -148,63 +154,72 @@ function useQuestionAbove(threads: readonly ThreadOf[], box: RefObject<HTMLEleme
   return question
 }
 
-/** Scrolls no further than needed. If not all fit, the newest answer that has buttons or waits for the person wins, from its beginning. */
+/**
+ * Scrolls just far enough to show the responses to a click. If they don't all fit, the newest one that has buttons or
+ * is waiting for the user takes priority. A card that is too tall is shown from its top.
+ */
 function scrollToAnswers(box: HTMLElement, answers: readonly ChatMessage[]): void {
-  // A phone's keyboard makes the list smaller, and the browser then keeps the field in view.
+  // Don't scroll while a field has the focus. A phone's keyboard shrinks the list, and the browser keeps the field in
+  // view.
   if (box.querySelector(':is(input, select):enabled:focus')) return
 
-  const asking = answers.findLast(({ message }) => message.actions?.length || message.state === 'waiting')
-  for (const answer of [answers.at(-1), asking]) {
+  const awaitingUser = answers.findLast(({ message }) => message.actions?.length || message.state === 'waiting')
+  for (const answer of [answers.at(-1), awaitingUser]) {
     const card = answer && box.querySelector<HTMLElement>(`[data-id="${answer.id}"]`)
     card?.scrollIntoView({ block: card.offsetHeight > box.clientHeight ? 'start' : 'nearest' })
   }
 }
 
-function useFollowing(isThread: boolean, answers: Answers) {
+/**
+ * Implements the auto-scroll rules in the file header. `box` is the scroll container and `content` the list inside it.
+ * `pinned` is true while we are following the newest message. `answers` tracks the responses to the last click.
+ */
+function useAutoScroll(isThread: boolean, answers: Answers) {
   const box = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLOListElement>(null)
   const [pinned, setPinned] = useState(true)
   const isFollowing = useRef(true)
   const lastTopPx = useRef(0)
   const lastRangePx = useRef(0)
-  /** The newest thread, once it has been in view to its end. From then on its end is followed, however tall it grows. */
+  /** The newest thread, once its end has been visible. From then on we follow its end, however tall it grows. */
   const fullySeenThread = useRef<Element | null>(null)
   const rememberPosition = (element: HTMLElement) => {
     lastTopPx.current = element.scrollTop
     lastRangePx.current = getScrollRange(element)
   }
 
-  const toEnd = () => {
+  const scrollToNewest = () => {
     const element = box.current
     if (!element) return
     answers.forget()
     const last = findNewestItem(element, isThread)
     const rangePx = getScrollRange(element)
     const endPx = last === fullySeenThread.current ? rangePx : getFollowPosition(element, isThread)
-    // Does not scroll back up if the person has read on in a tall message.
+    // Never scroll back up, since the user may have read further into a tall message.
     element.scrollTop = Math.max(element.scrollTop, endPx)
     rememberPosition(element)
 
-    // What replaces a card in progress, or a form, is read from its beginning.
+    // A running or queued card, or a form, doesn't count as seen, so that its replacement is shown from the top.
     const isProvisional = last?.querySelector('.state-running, .state-queued, form')
     fullySeenThread.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
   }
 
-  /** Returns to the newest message and follows it again, wherever the person has scrolled or clicked before. */
+  /** Scrolls to the newest message and turns auto-scroll back on, regardless of earlier scrolling or clicks. */
   const resume = () => {
     isFollowing.current = true
     setPinned(true)
-    toEnd()
+    scrollToNewest()
   }
 
   const follow = () => {
-    const found = answers.list()
-    if (found && box.current) {
-      scrollToAnswers(box.current, found)
+    const clickResponses = answers.list()
+    if (clickResponses && box.current) {
+      scrollToAnswers(box.current, clickResponses)
       rememberPosition(box.current)
-    } else if (isFollowing.current) toEnd()
+    } else if (isFollowing.current) scrollToNewest()
   }
 
+  /** Starts following the response if the user clicked one of a card's buttons. */
   const followClick = ({ target }: Event) => {
     const cardId = (target as Element).closest('.actions button')?.closest('article')?.dataset.id
     if (cardId === undefined) return
@@ -215,13 +230,13 @@ function useFollowing(isThread: boolean, answers: Answers) {
   useEffect(() => {
     const element = box.current
     const handleScroll = () => {
-      if (!element || element.clientHeight === 0) return // hidden on a phone: no position to judge by
-      // The event of our own scrolling can come after the next message, so only another position ends the following.
-      // The browser itself moves upwards when a card shrinks for a moment while it is edited.
-      const isMovedByPerson = element.scrollTop !== lastTopPx.current && getScrollRange(element) === lastRangePx.current
-      if (isMovedByPerson) answers.forget()
+      if (!element || element.clientHeight === 0) return // the list is hidden on a phone, so it has no position
+      // Our own scroll event can fire after the next message has arrived, so require that the position has changed.
+      // Also require an unchanged height, because the browser scrolls up when a card briefly shrinks during an edit.
+      const isMovedByUser = element.scrollTop !== lastTopPx.current && getScrollRange(element) === lastRangePx.current
+      if (isMovedByUser) answers.forget()
       if (element.scrollTop > getFollowPosition(element, isThread) - nearEndPx) isFollowing.current = true
-      else if (isMovedByPerson) isFollowing.current = false
+      else if (isMovedByUser) isFollowing.current = false
       rememberPosition(element)
       setPinned(isFollowing.current)
     }
@@ -236,14 +251,17 @@ function useFollowing(isThread: boolean, answers: Answers) {
     return () => resizeObserver.disconnect()
   }, [])
 
-  /** When a card above it goes, the beginning of a tall message would move out of view. */
+  /**
+   * Recomputes the position after a card is replaced, which could otherwise push the top of a tall message out of view.
+   */
   const followAnew = () => {
     if (answers.list()) return follow()
     if (!isFollowing.current || !box.current) return
     box.current.scrollTop = 0
-    toEnd()
+    scrollToNewest()
   }
 
+  /** Scrolls to a card and focuses it, which turns auto-scroll off. */
   const reveal = (card: HTMLElement) => {
     isFollowing.current = false
     answers.forget()

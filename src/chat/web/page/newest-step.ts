@@ -1,8 +1,8 @@
 /**
- * Chooses the one button that the web chat highlights, and removes the buttons of steps that have been taken.
+ * Chooses the one button that the web chat highlights as the next step, and hides buttons for steps that are done.
  *
- * Many cards have a main button, and they stay in the list. If all of them were highlighted, a newcomer could not tell
- * which one to press next.
+ * Many cards have a main button, and old cards stay in the list. If we highlighted all of them, a new user couldn't
+ * tell which one to press next.
  */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -14,13 +14,13 @@ import type { ChatMessage } from './wire.ts'
 export interface NewestStep {
   messageId: string
   actionId: string
-  /** A `question` waits for an answer. An `offer` only suggests a command. */
+  /** A `question` is waiting for the user's answer, while an `offer` only suggests a command. */
   kind: 'question' | 'offer'
 }
 
 export const NewestStepContext = createContext<NewestStep | undefined>(undefined)
 
-/** Returns a function that gives the CSS classes for a button of this message. */
+/** Returns a function that computes the CSS classes for a button of this message. */
 export function useButtonClass(messageId: string): (action: Pick<Action, 'id' | 'style'>) => string {
   const step = useContext(NewestStepContext)
 
@@ -32,36 +32,34 @@ export function useButtonClass(messageId: string): (action: Pick<Action, 'id' | 
   }
 }
 
-/**
- * The buttons that agree to a question. They are listed because a dangerous one has the style `danger`, not `primary`.
- */
-const agreeingActions: ReadonlySet<string> = new Set(['confirm', 'approve', 'form.submit'])
+/** The buttons that accept a question. We list their IDs because a dangerous one is styled `danger`, not `primary`. */
+const acceptActionIds: ReadonlySet<string> = new Set(['confirm', 'approve', 'form.submit'])
 
-const isMainButton = ({ id, style }: Action): boolean => style === 'primary' || agreeingActions.has(id)
+const isMainButton = ({ id, style }: Action): boolean => style === 'primary' || acceptActionIds.has(id)
 
-/** Returns the main button of the newest card that has one. An offer no longer counts once a later change has begun. */
+/** Returns the main button of the newest card that has one, skipping offers that are older than a requested job. */
 export function findNewestStep(threads: readonly Thread[]): NewestStep | undefined {
-  let hasLaterChange = false
+  let hasLaterJob = false
 
   for (const { id: messageId, message } of listNewestFirst(threads)) {
     const button = forPeople(message).actions?.find(isMainButton)
     if (button) {
       const isOffer = button.id === 'retry' || lineOfAction(button.id) !== undefined
       if (!isOffer) return { messageId, actionId: button.id, kind: 'question' }
-      if (!hasLaterChange) return { messageId, actionId: button.id, kind: 'offer' }
+      if (!hasLaterJob) return { messageId, actionId: button.id, kind: 'offer' }
     }
 
-    if (message.request && message.job) hasLaterChange = true
+    if (message.request && message.job) hasLaterJob = true
   }
   return undefined
 }
 
-/** A job in one of these states has done its step or is still going to. */
-const takingStates: ReadonlySet<State> = new Set(['queued', 'running', 'ok', 'warning'])
+/** The states of a job that has done its work or is still going to. */
+const activeOrDoneStates: ReadonlySet<State> = new Set(['queued', 'running', 'ok', 'warning'])
 
 /**
- * Removes a card's next step if a later job runs that command and has not failed. The server removes only a button that
- * was pressed, but the step can also be typed, or taken on another card.
+ * Hides a card's next-step button if a later job runs that command and hasn't failed. The server only removes a button
+ * when it is pressed, but the user may also have typed the command or clicked it on another card.
  */
 export function withoutTakenSteps(threads: Thread[]): Thread[] {
   const laterCommands = new Set<string>()
@@ -69,7 +67,7 @@ export function withoutTakenSteps(threads: Thread[]): Thread[] {
   for (const listed of listNewestFirst(threads)) {
     const { nextStep, command, state } = listed.message
     if (nextStep !== undefined && laterCommands.has(nextStep)) outdated.add(listed)
-    if (command !== undefined && takingStates.has(state)) laterCommands.add(command)
+    if (command !== undefined && activeOrDoneStates.has(state)) laterCommands.add(command)
   }
 
   return mapMessages(threads, (listed) => {
@@ -78,7 +76,7 @@ export function withoutTakenSteps(threads: Thread[]): Thread[] {
   })
 }
 
-/** Sorts by time, because a reply in an old thread can be newer than the last card of the channel. */
+/** Lists all messages by time, because a reply in an old thread can be newer than the channel's last card. */
 function listNewestFirst(threads: readonly Thread[]): ChatMessage[] {
   return threads
     .flatMap(listMessages)

@@ -1,7 +1,7 @@
 /**
- * The bar above the web chat that lists the channel's open incidents, which would otherwise scroll out of view. It is
- * derived from their cards. During a power cut it also shows the countdown to the cluster's shutdown, with the button
- * that aborts it.
+ * The bar above the web chat that lists the channel's open incidents, whose cards would otherwise scroll out of view.
+ *
+ * During a power cut it also shows the countdown to the cluster's shutdown, with a button to abort it.
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -16,22 +16,25 @@ import type { Thread } from './timeline.ts'
 
 const tickMs = 250
 
-/** Only an incident's own card and its page are kept up to date; an answer to `incident show` is not. */
+/**
+ * Returns whether the thread is an unresolved incident. We only use the incident's own cards, whose IDs start with
+ * `i-`, because a reply to `incident show` isn't kept up to date.
+ */
 function isOpen({ card: { id, message } }: Thread): boolean {
   if (!id.startsWith('i-')) return false
 
-  // Cards of earlier releases have no `incidentState`.
+  // Cards from earlier releases have no `incidentState`, so check for the `note` button instead.
   if (message.incidentState === undefined) return message.actions?.some((action) => action.id === 'note') ?? false
   return message.incidentState !== 'resolved'
 }
 
-/** A countdown comes first, and then any other power cut. */
+/** Ranks an incident with a countdown highest, followed by any other power cut. */
 function rankUrgency({ card: { message } }: Thread): number {
   if (message.countdownEndsAt) return 2
   return message.event?.kind === 'ups.on-battery' ? 1 : 0
 }
 
-/** Links to the open incidents of the channel, which stay in view however many messages follow. */
+/** Renders a link for each open incident, most urgent first. */
 export function OpenIncidents({ threads }: { threads: readonly Thread[] }): VNode | null {
   const { strings } = usePage()
   const newestByIncident = new Map(threads.filter(isOpen).map((thread) => [thread.card.message.incident, thread]))
@@ -47,7 +50,7 @@ function OpenIncident({ card, replies }: Thread): VNode {
   const clicks = useClicks(card, replies.length)
   const { title, actions, countdownEndsAt } = card.message
   const abort = actions?.find(({ id }) => id === 'cancel')
-  // The card may be out of view, and somebody whose Abort was refused must not take it for done.
+  // If Abort is rejected, show the error here too. The card may be out of view, and the user must not assume it worked.
   const [replyCountAtClick, setReplyCountAtClick] = useState(Infinity)
   const fault = clicks.fault ?? replies.slice(replyCountAtClick).find(({ message }) => message.error)?.message.error
 
@@ -64,7 +67,7 @@ function OpenIncident({ card, replies }: Thread): VNode {
   ${abort && fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
 }
 
-/** Counts by the browser's clock, so it is wrong by as much as that clock is. */
+/** Shows a countdown. It uses the browser's clock, so it is off by as much as that clock is. */
 function SecondsLeft({ endsAt }: { endsAt: string }): VNode {
   const [nowMs, setNowMs] = useState(Date.now)
   useEffect(() => {

@@ -1,3 +1,4 @@
+/** The Preact context through which components get the page's language, open channel and actions. */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
@@ -10,17 +11,15 @@ export interface Page {
   language: Language
   /** The open channel. */
   channel: string
-  /** In a student's private channel: their name, which their account does not show. */
+  /** The student's name, which their account ID doesn't show. Only set in a student's private channel. */
   studentName?: string | undefined
-  /** The messages are those of another person's chat, so their commands and times cannot be clicked. */
+  /** Set when viewing another user's chat, in which commands and timestamps aren't clickable. */
   isReadOnly?: boolean
-  /** Sends a click or a form. Returns what went wrong, or undefined. */
+  /** Sends a button click or form submission. Returns the error, or `undefined` on success. */
   act(click: Click): Promise<ApiError | undefined>
-  /** Puts a command into the input line without sending it. */
+  /** Puts a command into the input without sending it. */
   suggest(text: string): void
-  /**
-   * Scrolls to the end of the messages. Call it when a line is sent, so that the line and its answer come into view.
-   */
+  /** Scrolls to the bottom of the list. Call it after sending a message, so that it and the reply come into view. */
   scrollToNewest(): void
 }
 

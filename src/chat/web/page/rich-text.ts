@@ -1,6 +1,8 @@
 /**
- * Draws the little markup that Quorum's texts have: inline code and fenced blocks. Everything else stays plain text. A
- * suggested command becomes a button that puts it into the input line, so the person still decides to send it.
+ * Renders the small amount of markup in Quorum's texts: inline code and fenced code blocks. The rest is plain text.
+ *
+ * A suggested command becomes a button that only copies it into the input, so the user still decides whether to send
+ * it.
  */
 import type { VNode } from 'preact'
 import { html } from './html.ts'
@@ -11,7 +13,7 @@ interface Piece {
   value: string
 }
 
-/** Splits a text at `code` and at fenced blocks. */
+/** Splits a text into plain text, inline code and fenced code blocks. */
 function splitAtCode(text: string): Piece[] {
   const matches = text.matchAll(/```(?:\w*\n)?([\s\S]*?)\n?```\n?|`([^`\n]+)`|[^`]+|`/g)
   return [...matches].map(([match, block, code]) => {
@@ -20,22 +22,22 @@ function splitAtCode(text: string): Piece[] {
   })
 }
 
-/** Plain text with its newlines; a command in backticks that begins with /pve can be clicked. */
+/** Renders a text, preserving its line breaks. Inline code that starts with `/pve ` becomes a clickable command. */
 export function RichText({ text }: { text: string }): VNode {
   return html`<div class="text">${splitAtCode(text).map(Span)}</div>`
 }
 
-/** The SHA-256 of a certificate. People compare it by eye, so it is set in two equal rows. */
-const fingerprint = /^(?:\w\w:){31}\w\w$/
+/** Matches a certificate's SHA-256 fingerprint. Users compare these by eye, so we show them in two equal rows. */
+const fingerprintPattern = /^(?:\w\w:){31}\w\w$/
 
 function Span({ kind, value }: Piece): VNode | string {
-  if (fingerprint.test(value)) return html`<span class="fingerprint">${value}</span>`
+  if (fingerprintPattern.test(value)) return html`<span class="fingerprint">${value}</span>`
   if (kind === 'text') return value
   if (kind === 'block') return html`<pre class="block">${value}</pre>`
   return value.startsWith('/pve ') ? html`<${Command} text=${value} />` : html`<code>${value}</code>`
 }
 
-/** A command that goes into the input line when clicked. */
+/** Renders a command as a button that copies it into the input, or as plain code in a read-only chat. */
 export function Command({ text, label = text }: { text: string; label?: string }): VNode {
   const { strings, suggest, isReadOnly } = usePage()
   if (isReadOnly) return html`<code>${label}</code>`
@@ -43,8 +45,8 @@ export function Command({ text, label = text }: { text: string; label?: string }
 }
 
 /**
- * The next step after a failure, in which `commands` can be clicked. Where nobody says which they are: what stands in
- * backticks, else all of it unless it is a sentence, which nobody would want to send.
+ * Renders an error's hint, making each of `commands` clickable. If `commands` is undefined, anything in backticks is
+ * treated as a command. If there are no backticks either, the whole hint is one, unless it ends like a sentence.
  */
 export function Hint({ text, commands }: { text: string; commands: readonly string[] | undefined }): VNode | null {
   if (text.trim() === '') return null
@@ -55,11 +57,12 @@ export function Hint({ text, commands }: { text: string; commands: readonly stri
   return html`<p class="hint">${parts.map(({ kind, value }) => (kind === 'text' ? splitAtCode(value).map(Span) : html`<${Command} text=${value} />`))}</p>`
 }
 
-/** Splits a text at the commands, with or without backticks around them. */
+/** Splits a text into plain text and the given commands, dropping any backticks around them. */
 function splitAtCommands(text: string, commands: readonly string[]): Piece[] {
   if (commands.length === 0) return [{ kind: 'text', value: text }]
   const longestFirst = [...commands].sort((a, b) => b.length - a.length)
   const alternatives = longestFirst.map((command) => command.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('|')
   const parts = text.split(new RegExp(`\`?(${alternatives})\`?`))
+  // `split` puts the captured commands at the odd indexes.
   return parts.map((value, index) => ({ kind: index % 2 ? 'code' : 'text', value }))
 }

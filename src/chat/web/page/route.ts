@@ -1,20 +1,23 @@
+/** Hash-based routing for the web chat. The current view is kept in the URL, so that links and the Back button work. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 
-/** What the address names after its `#`, so that links and the browser's Back work. */
+/** The view that the URL hash selects. */
 export interface Route {
   channel: string
-  /** `#general/THREAD`: the id of the first message of a thread, or of the incident that it is about. */
+  /** Set by `#general/THREAD`. The ID of the thread's first message, or of the incident that it is about. */
   thread?: string
-  /** `#general/cluster`: a phone shows the simulated cluster, or the panel of the course, instead of the chat. */
+  /**
+   * Set by a hash such as `#general/cluster`. A phone then shows the cluster or the course panel instead of the chat.
+   */
   tab?: 'cluster' | 'panel'
 }
 
-/** The address of a channel or of one of its threads, for a link. */
+/** Returns the link to a channel, or to one of its threads. */
 export function hrefOf(channel: string, thread?: string): string {
   return `#${encodeURIComponent(channel)}${thread === undefined ? '' : `/${encodeURIComponent(thread)}`}`
 }
 
-/** Where the page is. An address without a channel is completed with `channel`, so that Back can return to it. */
+/** Returns the current route. If the initial URL has no channel, we add `channel` so that Back can return to it. */
 export function useRoute(channel: string): Route {
   const [hash, setHash] = useState(() => {
     if (!parseHash(location.hash)) history.replaceState(null, '', hrefOf(channel))
@@ -35,6 +38,6 @@ function parseHash(hash: string): Route | undefined {
     if (thread === 'cluster' || thread === 'panel') return { channel, tab: thread }
     return thread ? { channel, thread } : { channel }
   } catch {
-    return undefined // the address was typed with an invalid escape
+    return undefined // the hash contains an invalid percent escape
   }
 }

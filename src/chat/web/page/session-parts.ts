@@ -1,4 +1,4 @@
-/** The parts of the page for a web chat with sign-in. They are loaded only there, so their texts are in this file. */
+/** The components for a web chat with sign-in. The module is only loaded in that mode, so it contains its own texts. */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
@@ -33,12 +33,12 @@ const es: typeof en = {
 
 const stringsByLanguage = { en, es }
 
-/** Who is signed in, and the button to sign out. */
+/** Shows who is signed in, and the sign-out button. */
 export function SignedIn({ studentName }: { studentName: string | undefined }): VNode {
   const { language } = usePage()
   const strings = stringsByLanguage[language]
   const [name, setName] = useState<string>()
-  // If nobody is signed in, the chat says so.
+  // Ignore errors here, because the chat itself reports a missing session.
   useEffect(() => {
     getAs<{ identity?: string }>({ language }, '/api/me').then(
       ({ identity }) => setName(identity?.replace(/^web:/, '')),
@@ -54,7 +54,7 @@ export function SignedIn({ studentName }: { studentName: string | undefined }): 
     ${name !== undefined && html`<button type="button" class="button" onClick=${signOut}>${strings.signOut}</button>`}`
 }
 
-/** The whole page for somebody without a session. Most such people have no shell, so the command comes last. */
+/** The full-page notice for users without a session. Most of them have no shell access, so the command comes last. */
 export function SignedOut({ language }: { language: Language }): VNode {
   const strings = stringsByLanguage[language]
   const help =

@@ -1,36 +1,35 @@
 /**
- * Keeps the preferences of the web chat in localStorage. Every value has a default, so the page also works where
- * storage is blocked or empty.
+ * Stores the web chat's preferences in localStorage. Every setting has a default, so the page also works if storage is
+ * blocked or empty.
  */
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
 
 export type Theme = 'system' | 'light' | 'dark'
 
-/** What this browser remembers. */
 export interface Settings {
   user: string
-  /** The channel that was open last. */
+  /** The channel that was last open. */
   channel: string
-  /** For each channel that was ever open, when the newest message seen there was posted, ISO 8601. */
+  /** For each channel that has been opened, the post time (ISO 8601) of the newest message that the user saw. */
   read: Record<string, string>
-  /** When the page was first opened in this browser: older messages do not count as unread. */
+  /** Set when the page is first used in this browser. Messages up to this time never count as unread. */
   since?: string | undefined
-  /** Whether the lab's cluster is shown beside the chat. */
+  /** Whether the cluster panel is shown next to the chat. */
   cluster: boolean
   language: Language
   theme: Theme
-  /** What was typed, oldest first. */
+  /** The messages that the user has sent, oldest first. */
   history: string[]
-  /** The `startedAt` of the lab in which the person ended the tour. A new lab offers it again. */
+  /** The `startedAt` of the lab run in which the user ended the tour. A new run offers the tour again. */
   tourEndedIn?: number | undefined
 }
 
-/** The people whom "Speak as" offers. The lab gives each of them a role. */
+/** The users in the "Speak as" selector. The lab (Quorum with a simulated cluster) gives each of them a role. */
 export const labPeople: readonly string[] = ['viewer', 'operator', 'admin', 'student']
 
 const storageKey = 'quorum'
-const historyLength = 100
+const maxHistoryLength = 100
 
 export function useSettings(): [Settings, (change: Partial<Settings>) => void] {
   const [settings, setSettings] = useState(loadSettings)
@@ -38,9 +37,9 @@ export function useSettings(): [Settings, (change: Partial<Settings>) => void] {
   return [settings, (change) => setSettings((previous) => ({ ...previous, ...change }))]
 }
 
-/** The history with one more line: the newest last, no line twice in a row. */
+/** Returns the history with `line` appended, unless it repeats the last entry. */
 export function remember(history: string[], line: string): string[] {
-  return history.at(-1) === line ? history : [...history, line].slice(-historyLength)
+  return history.at(-1) === line ? history : [...history, line].slice(-maxHistoryLength)
 }
 
 function loadSettings(): Settings {
@@ -58,7 +57,7 @@ function loadSettings(): Settings {
   }
 }
 
-/** Empty if the browser forbids storage, or another program wrote there. */
+/** Returns the stored settings, or an empty object if storage is blocked or doesn't contain a JSON object. */
 function parseStored(): Partial<Settings> {
   try {
     const stored: unknown = JSON.parse(localStorage.getItem(storageKey) ?? '{}')
@@ -72,11 +71,11 @@ function saveSettings(settings: Settings): void {
   try {
     localStorage.setItem(storageKey, JSON.stringify(settings))
   } catch {
-    // The storage is forbidden or full. The page works without it.
+    // Storage is blocked or full. The page works without it.
   }
 }
 
-/** The page for joining a class hands over its language once. */
+/** Returns the `?language=` parameter that the class's join page passes, and removes it from the URL. */
 function takeLanguageFromUrl(): Language | undefined {
   const language = new URLSearchParams(location.search).get('language')
   if (language !== 'en' && language !== 'es') return undefined
@@ -84,6 +83,7 @@ function takeLanguageFromUrl(): Language | undefined {
   return language
 }
 
+/** Returns whichever of English and Spanish comes first in the browser's preferences. Defaults to English. */
 function browserLanguage(): Language {
   return navigator.languages
     .find((tag) => /^(es|en)\b/i.test(tag))
