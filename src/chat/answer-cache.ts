@@ -1,23 +1,23 @@
 /**
- * Caches what Slack or Discord says about a person, such as their groups, which decide their role in Quorum.
+ * Caches what Slack or Discord reports about a user, such as the groups that determine their role in Quorum.
  *
- * Asking for every command would be slow and use up rate limits. The cache also bridges an outage of the platform's
- * API: the last answer is used until it is ten minutes old. After that the result is undefined, so a role that somebody
- * has lost cannot outlive a long outage.
+ * Querying the platform for every command would be slow and use up rate limits. The cache also covers outages of the
+ * platform's API, by returning the last value until it is ten minutes old. After that it returns `undefined`, so that a
+ * user can't keep a revoked role throughout a long outage.
  */
 
 interface Options {
-  /** An answer is used for this long without asking again. */
+  /** How long a cached value is used without fetching it again. */
   freshMs: number
   now: () => number
   onError: (error: Error) => void
 }
 
-/** While the platform does not answer, answers up to this age are used. */
+/** The maximum age of a value that we fall back to when a request fails. */
 const maxStaleMs = 10 * 60_000
 const forgetAfterMs = 60 * 60_000
 
-/** What a chat platform says about its members, remembered for a while. Several callers at once share one request. */
+/** A cache of a chat platform's responses. Concurrent callers for the same key share one request. */
 export class AnswerCache<T> {
   readonly #options: Options
   readonly #answers = new Map<string, { value: T; at: number }>()
@@ -33,7 +33,10 @@ export class AnswerCache<T> {
     this.#answers.set(key, { value, at: now })
   }
 
-  /** If the platform does not answer, an earlier answer is used as long as it is recent enough. */
+  /**
+   * Returns the cached value if it is fresh, and otherwise fetches it. If fetching fails, returns the old value if it
+   * is recent enough, or else `undefined`.
+   */
   async get(key: string, fetchValue: () => Promise<T>, freshMs = this.#options.freshMs): Promise<T | undefined> {
     const cached = this.#answers.get(key)
     const ageMs = cached === undefined ? Number.POSITIVE_INFINITY : this.#options.now() - cached.at

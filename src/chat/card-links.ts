@@ -1,19 +1,23 @@
-/** Turns a field's link to another card into the address of that card's message in Slack or Discord. */
+/** Resolves links from one chat card to another into the URL of the linked card's message in Slack or Discord. */
 import type { Field, Message } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import { pause } from '../core/pause.ts'
 
 interface LinkSource {
   platform: string
-  /** Returns the platform's id of a card's message, once the card is posted. */
+  /** Returns the platform's ID for a card's message, or `undefined` if the card hasn't been posted yet. */
   findPosted(card: string): Promise<string | undefined>
   linkTo(posted: string): Promise<string | undefined>
 }
 
-/** Lines that are typed ahead are posted at almost the same moment, so the linked card gets a short time to appear. */
+/**
+ * How long we wait for the linked card to be posted. If a user sends several commands without waiting, their cards are
+ * posted at almost the same moment.
+ */
 const maxPostWaitMs = 600
 const checkIntervalMs = 100
 
+/** Sets `url` on each field that links to a card on this platform, if we can find that card's message. */
 export async function withCardUrls(message: Message, source: LinkSource): Promise<Message> {
   if (!message.fields?.some(({ link }) => link)) return message
 

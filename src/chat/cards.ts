@@ -1,8 +1,8 @@
 /**
- * What Slack and Discord share in showing a card. For example, `vm start web1` has one card that goes from queued
- * through running to done.
+ * Helpers that Slack and Discord share for displaying a card, a chat message that we edit as things change. For
+ * example, `vm start web1` has one card that goes from queued to running to done.
  *
- * Both platforms limit the length of a message and read markup in its text. The helpers here shorten logs by whole
+ * Both platforms limit the length of a message and interpret markup in it. So these helpers shorten logs by whole
  * lines, and keep values such as MAC addresses from turning into emoji.
  */
 
@@ -18,26 +18,26 @@ import { translate } from './texts.ts'
 
 const progressBarLength = 20
 
-/** A card as the chat platforms get it. */
+/** A card as it is passed to a chat platform. */
 export interface ShownCard extends Omit<Card, 'order'> {
-  /** An earlier message of the card, which could not be edited any more. */
+  /** The card's previous message, which could no longer be edited. */
   replaced?: { posted: string } | undefined
 }
 
 export interface PostAttempt {
-  /** An earlier attempt may have posted the card, although its response was lost. */
+  /** True if an earlier attempt may have posted the card, although we never got the response. */
   isRetry: boolean
-  /** The place of the card that heads this card's thread. */
+  /** The platform's ID for the message that starts this card's thread. */
   rootPosted?: string | undefined
 }
 
-/** Finds the identity of the person who ordered a job, as long as the job is stored. */
+/** Returns the identity of the user who requested a job, or `undefined` once the job is no longer stored. */
 export type FindRequester = (job: string) => Promise<string | undefined>
 
 export interface CardStyle {
-  /** The language of the few words that the platform adds. */
+  /** The language for the few texts that the platform adapter adds to the card. */
   language: Language
-  /** The word that marks cards of the simulated cluster. */
+  /** The label that marks cards from the simulated cluster. */
   simulated?: string
 }
 
@@ -48,7 +48,7 @@ const strings = defineTexts({
   es: { earlier: (count: number) => `(${count} líneas anteriores)` },
 })
 
-/** The last lines that fit into `maxLength` characters, and how many came before them. */
+/** Returns the last lines that fit into `maxLength` characters, after a note on how many were omitted. */
 function takeNewestLines(lines: readonly string[], maxLength: number, language: Language): string {
   const fullText = lines.join('\n')
   if (fullText.length <= maxLength) return fullText
@@ -60,12 +60,12 @@ function takeNewestLines(lines: readonly string[], maxLength: number, language: 
     if (length > room) break
   }
 
-  // A last line that is too long by itself is cut by the caller.
+  // Not even the last line fits. Return it anyway, and let the caller truncate it.
   if (firstIndex === lines.length) return lines.at(-1) ?? ''
   return [strings[language].earlier(firstIndex), ...lines.slice(firstIndex)].join('\n')
 }
 
-/** The first whole lines that fit into `maxLength` characters, and how many follow. */
+/** Returns the first whole lines that fit into `maxLength` characters, followed by a note on how many remain. */
 export function firstLines(lines: readonly string[], maxLength: number, language: Language): string {
   const fullText = lines.join('\n')
   if (fullText.length <= maxLength) return fullText
@@ -78,7 +78,10 @@ export function firstLines(lines: readonly string[], maxLength: number, language
   return [...lines.slice(0, count), andMore(lines.length - count, language)].join('\n')
 }
 
-/** Which lines a card shows of a long log: the end of a task's log, but the beginning of an export, whose file has the rest. */
+/**
+ * Returns the function that shortens this message's log. We normally keep the end, as for a task's log. For an export,
+ * where an attached file has the full text, we keep the beginning.
+ */
 export function chooseLogExcerpt({ log = [], files = [] }: Message): typeof firstLines {
   const isExport = files.some(({ text }) => text === `${log.join('\n')}\n`)
   return isExport ? firstLines : takeNewestLines
@@ -87,32 +90,45 @@ export function chooseLogExcerpt({ log = [], files = [] }: Message): typeof firs
 export const readFileBytes = ({ text, base64 }: AttachedFile): Buffer =>
   base64 === undefined ? Buffer.from(text) : Buffer.from(base64, 'base64')
 
-/** Lines to paste are shown as code, where a chat changes no character, and never in part. */
+/**
+ * Returns whether a field holds shell commands for the user to paste. These are never truncated, and are shown as code
+ * so that the platform doesn't alter any characters.
+ */
 export const isShellField = ({ name, value }: Field): boolean =>
   name === en.common.byShell || name === es.common.byShell || isShellLine(value)
 
-/** Both chats draw `:ab:` and `:100:` as emoji. No emoji is named like the minutes of a time. */
+/**
+ * Returns whether the text has something like `:ab:` or `:100:`, which both platforms render as an emoji. Ignores two
+ * digits, as in `14:05:00`, because no emoji has such a name.
+ */
 export const hasEmojiCode = (text: string): boolean => /:(?!\d\d:)[\w+-]+:/.test(text)
 
-/** Shows words such as MAC addresses, IPv6 addresses and task ids as code, where no part becomes an emoji. */
+/**
+ * Wraps words such as MAC addresses, IPv6 addresses and task IDs in backticks, so that no part of them becomes an
+ * emoji. Leaves URLs and existing inline code unchanged.
+ */
 export const protectFromEmoji = (text: string): string =>
   text.replace(/`[^`\n]+`|https?:\/\/\S+|[\w:](?:[\w:.@!=/+-]*[\w:])?/g, (word) =>
     hasEmojiCode(word) && !/^(?:`|https?:)/.test(word) ? `\`${word}\`` : word,
   )
 
 /**
- * The key under which a chat keeps the URL or token of a click on this card, which can change the card's own message.
- * The one under the card's key belongs to the event that the card answers, and may point to another message.
+ * Returns the key for storing the response URL or token of a click on this card, which lets us edit the card's own
+ * message. The card's plain key holds the URL or token of the event that the card responds to, and that may point to a
+ * different message.
  */
 export const clickOn = (card: string): string => `${card}~click`
 
-/** What is left of a replaced card whose message has to stay. */
+/** Reduces a card to its title. Used for a replaced message that we can't or shouldn't delete. */
 export const toStub = (card: ShownCard): ShownCard => ({
   ...card,
   message: { title: card.message.title, state: 'info' },
 })
 
-/** The id on this platform of the person who waits for the card of a job, if they have ordered it there. */
+/**
+ * Returns the platform user ID of whoever requested the card's job. Returns `undefined` if the card isn't a direct
+ * response about a job, or if the requester is unknown or on another platform.
+ */
 export async function findWaitingPerson(
   card: ShownCard,
   platform: 'slack' | 'discord',
@@ -122,24 +138,25 @@ export async function findWaitingPerson(
   return job !== undefined && isAnswer(card) ? userIdOn(platform, await findRequester?.(job)) : undefined
 }
 
-/** `C1` for `slack:C1`. */
+/** Strips the platform prefix, so `slack:C1` becomes `C1`. */
 export const idOf = (target: string): string => target.slice(target.indexOf(':') + 1)
 
 export const userIdOn = (platform: 'slack' | 'discord', identity: string | undefined): string | undefined =>
   identity?.startsWith(`${platform}:`) ? idOf(identity) : undefined
 
-/** Makes links of the channels that Quorum itself names in a refusal. In any other text they stay text. */
+/** Turns the channels in Quorum's `wrong-channel` error into links. In any other message they stay plain text. */
 export function linkChannels(escapedText: string, error: Message['error']): string {
   if (error?.code !== 'wrong-channel') return escapedText
   return escapedText.replace(/\b(?:slack:([CDG][A-Z0-9]+)|discord:(\d+))/g, '<#$1$2>')
 }
 
-/** Puts a sentence before the text of a message, where it is never cut off. */
+/** Adds a note before the message's text, where it won't be truncated. */
 export const withNote = (message: Message, note: string): Message => ({
   ...message,
   text: [note, message.text].filter(Boolean).join('\n'),
 })
 
+/** Adds a note that the card continues here because Quorum can no longer post in the original place. */
 export function withMovedNote(card: ShownCard, getStyle: GetCardStyle): ShownCard {
   return { ...card, message: withNote(card.message, translate('movedHere', [getStyle(card).language])) }
 }
@@ -147,19 +164,22 @@ export function withMovedNote(card: ShownCard, getStyle: GetCardStyle): ShownCar
 export const listOptions = ({ type, options }: FormField): readonly { value: string; label: string }[] =>
   options ?? (type === 'boolean' ? ['true', 'false'].map((value) => ({ value, label: value })) : [])
 
-/** A dialog can mark only a field that was just sent. In one that is drawn again, the fault takes the place of the hint. */
+/**
+ * Replaces a field's hint with its validation error, if it has one. We need this when redrawing a dialog, because a
+ * dialog can only mark errors on fields that were just submitted.
+ */
 export function withFaultAsHint(field: FormField, faults: Readonly<Record<string, string>>): FormField {
   const fault = faults[field.name]
   return fault === undefined ? field : { ...field, hint: `⚠️ ${fault}` }
 }
 
-/** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
+/** Formats progress like `████░░░░ 42 % · 3/6`. The bar is inline code, so its characters are equally wide. */
 export function progressText({ percent = 0, step, of }: Progress): string {
   const shownPercent = Math.max(0, Math.min(100, Math.round(percent)))
   const filledCount = Math.round(shownPercent / (100 / progressBarLength))
   return `\`${'█'.repeat(filledCount)}${'░'.repeat(progressBarLength - filledCount)}\` ${shownPercent} % · ${step}/${of}`
 }
 
-/** Whether the URL of a field is https and has no character that ends a link in Slack or Discord. */
+/** Returns whether a URL uses HTTPS and contains no character that would end a link in Slack or Discord. */
 export const isLinkable = (url: string | undefined): url is string =>
   /^https:\/\/[\w.~:/?#[\]&+,;=%-]{1,300}$/.test(url ?? '')

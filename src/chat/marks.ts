@@ -1,9 +1,9 @@
 /**
- * Writes values as text in the same way for Slack and Discord. The results are not escaped; each platform does that.
+ * Formats values as text in the same way for Slack and Discord. Escaping the result is up to each platform.
  *
- * A value can have a "mark": a tone (good, bad, …), which becomes a coloured dot, and a percentage, which becomes a
- * bar. For example, memory at 60 % gets the bar `▰▰▰▱▱` before its text. There are also helpers for tables where there
- * is no room for columns, and for when a platform refuses the layout of a card.
+ * A value can have a "mark": a tone (good, bad, …) that becomes a colored dot, and a percentage that becomes a bar. For
+ * example, memory at 60 % is prefixed with `▰▰▰▱▱`. There are also helpers for tables that have no room for columns,
+ * and for cards whose layout a platform rejects.
  */
 
 import { andMore } from '../core/cards/name-list.ts'
@@ -19,7 +19,7 @@ function drawBar(percent: number): string {
   return '▰'.repeat(filledCount) + '▱'.repeat(barLength - filledCount)
 }
 
-/** The dot and the bar before a value, each followed by a space. */
+/** Returns the dot and the bar that go before a value, each followed by a space. */
 export function markPrefix({ tone, percent }: Mark): string {
   const dot = tone === undefined ? '' : `${toneIcons[tone]} `
   const hasBar = percent !== undefined && Number.isFinite(percent)
@@ -30,10 +30,10 @@ export const cellText = (cell: Cell): string => (markPrefix(cell) + (cell.short 
 
 export const fieldText = (field: Field): string => cellText({ ...field, text: field.value })
 
-/** Lines to paste keep their code block, whatever their weight. */
+/** Returns whether a field is a minor detail. Shell commands never are, so that they keep their code block. */
 export const isDetail = (field: Field): boolean => field.weight === 'detail' && !isShellField(field)
 
-/** The cells of a row, each after its heading. Empty cells are left out. */
+/** Formats a row's cells as `heading: value`, skipping empty cells. */
 export function labelledCells(columns: readonly string[], row: readonly Cell[]): string[] {
   return row.flatMap((cell, index) => {
     const text = cellText(cell)
@@ -47,7 +47,10 @@ export interface Excerpt {
   isWhole: boolean
 }
 
-/** A line for each of the first items that fit into `maxLength` characters, and how many follow. The others are never written. */
+/**
+ * Formats one line per item until `maxLength` characters are used up, and then adds a note on how many items remain.
+ * Stops calling `write` at the first item that doesn't fit.
+ */
 export function writeFirst<Item>(
   items: readonly Item[],
   write: (item: Item) => string,
@@ -66,10 +69,10 @@ export function writeFirst<Item>(
   return { text: lines.join('\n'), isWhole: true }
 }
 
-/** More rows than these never fit into a plain message. */
+/** An upper bound on the table rows that can fit into a plain-text message. */
 const maxPlainRows = 100
 
-/** The fields and rows of a card as lines, for when a platform refuses its layout. */
+/** Formats a card's fields and table as plain lines, as a fallback for when a platform rejects its layout. */
 export function plainValues({ fields = [], table }: Message): string[] {
   const values = fields.filter((field) => !isShellField(field))
   const ordered = [...values.filter((field) => !isDetail(field)), ...values.filter(isDetail)]
@@ -82,5 +85,5 @@ export function plainValues({ fields = [], table }: Message): string[] {
   return lines
 }
 
-/** A text that stays between two backticks: neither chat can escape a backtick or a line break there. */
+/** Makes text safe for inline code, in which neither platform can escape a backtick or a line break. */
 export const forInlineCode = (text: string): string => text.replaceAll('`', "'").replace(/\s+/g, ' ').trim()

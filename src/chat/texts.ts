@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts that the Slack and Discord adapters show themselves, such as delivery errors and the
+ * labels of forms and of Slack's Home tab.
+ */
 import { defineTexts, interpolate, type Language, pickLanguage } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 
@@ -104,20 +108,23 @@ const strings = defineTexts({
   },
 })
 
-/** Texts that a platform adapter shows itself, since no card can be stored. */
+/** Returns one of these texts in the language that matches `locales`, or in English. */
 export const translate = <Key extends keyof typeof en>(
   key: Key,
   locales: readonly string[],
 ): (typeof strings.en)[Key] => strings[pickLanguage(...locales) ?? 'en'][key]
 
-/** Stands in for a private answer that cannot reach its reader. It says nothing of that answer, since others may see it. */
+/** Builds the notice that replaces an undeliverable private reply. Others may see it, so it reveals no content. */
 export const describeUnsentAnswer = (language: Language): Message => ({
   title: strings[language].privateNotSent,
   state: 'warning',
   text: strings[language].allowDirectMessages,
 })
 
-/** Stands in for an answer that the chat refuses in every form. It repeats none of its words, which may be the reason. */
+/**
+ * Builds the notice that replaces a reply that the platform rejects in every format. It repeats none of the reply's
+ * text, because that may be what was rejected.
+ */
 export const describeRefusedAnswer = (reason: string, language: Language): Message => ({
   title: strings[language].privateNotSent,
   state: 'warning',

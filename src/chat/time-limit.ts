@@ -1,10 +1,14 @@
+/** A timeout for promises that doesn't fire early just because this process was briefly blocked. */
+
 const maxStepMs = 250
 
 class TimeLimitExceeded extends Error {}
 
 /**
- * Rejects if `work` takes longer than `ms`. What comes of it afterwards is ignored. The time is counted in steps, and a stall of
- * this process counts as one: timers run before the answers that have arrived meanwhile are read.
+ * Rejects if `work` takes longer than `ms`, and ignores its later result.
+ *
+ * We count the time in short steps, so that a stall of this process only counts as one step. After a stall, Node runs
+ * timers before it reads the responses that arrived in the meantime, so a single timer would time out wrongly.
  */
 export async function withTimeLimit<T>(ms: number, work: Promise<T>): Promise<T> {
   let remainingSteps = Math.ceil(ms / maxStepMs)

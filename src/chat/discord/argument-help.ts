@@ -1,9 +1,9 @@
 /**
- * Suggests values while somebody fills in a slash command in Discord, and lists the fields of a form for missing ones.
+ * Provides autocomplete for Discord slash commands, and the form fields for arguments that are still missing.
  *
- * Discord asks for suggestions as the person types, before any command is sent and so before Quorum's usual check of
- * roles. Suggestions reveal names of guests, nodes and jobs, so the check is made here too. For example, somebody whose
- * role is limited to the pool `web` is offered only the guests of that pool.
+ * Discord requests suggestions while the user is typing, before any command is sent and so before Quorum's usual role
+ * check. Suggestions reveal the names of guests, nodes and jobs, so we check the role here too. For example, a user
+ * whose role is limited to the pool `web` is only offered the guests in that pool.
  */
 import type { Choice } from '../../core/cards/choices.ts'
 import type { Language } from '../../core/language.ts'
@@ -21,7 +21,7 @@ import { titleAct } from '../../syntax/labels/act-titles.ts'
 
 interface Options extends Addressing, OwnLists {
   catalogue: Catalogue
-  /** Lists may be a few seconds old. */
+  /** Returns a client for the cluster. Its lists may be a few seconds old. */
   proxmox(cluster: string): ProxmoxPort | undefined
   languageOf(identity: Identity, locales: readonly string[]): Promise<Language>
 }
@@ -29,7 +29,7 @@ interface Options extends Addressing, OwnLists {
 interface AllowedCommand {
   entry: Entry
   cluster: string | undefined
-  /** The pools to which the asker's role is limited. */
+  /** The pools that the user's role is limited to. If omitted, there is no limit. */
   pools?: string[] | undefined
 }
 
@@ -37,7 +37,7 @@ interface HelpRequest {
   identity: Identity
   target: Target
   path: string
-  /** The options that are filled in. */
+  /** The options that the user has already filled in. */
   values: Readonly<Record<string, string>>
   locales: readonly string[]
 }
@@ -47,11 +47,14 @@ interface TypedArgument {
   typed: string
 }
 
-/** Helps people to fill in the options of a command, with names from the cluster. */
+/** Helps users fill in a command's options with names from the cluster. */
 export interface ArgumentHelp {
-  /** The values of `argument` that contain what is typed so far; none for people who may not run the command there. */
+  /** Suggests values for `argument` that match the text typed so far. Empty if the user may not run the command. */
   complete(request: HelpRequest & TypedArgument & { limit: number }): Promise<Choice[]>
-  /** The fields of a form for the other arguments. A command that would be refused has no form: its answer says why. */
+  /**
+   * Returns the form fields for the remaining arguments. Returns `undefined` if the command would be rejected anyway,
+   * in which case the command's reply explains why.
+   */
   missingFields(request: HelpRequest): Promise<{ title: string; fields: FormField[] } | undefined>
 }
 
@@ -61,7 +64,7 @@ const filterNames = (typed: string, names: readonly string[]): Choice[] =>
     .map((value) => ({ value, label: value }))
 
 export function argumentHelp(ports: Options): ArgumentHelp {
-  /** Finds the command and its cluster, if the asker may run it there. */
+  /** Resolves the command and its cluster. Returns `undefined` if the user may not run the command there. */
   async function checkAllowed({ identity, target, path, values }: HelpRequest): Promise<AllowedCommand | undefined> {
     const entry = ports.catalogue.get(path)
     if (!entry || !takesCommands({ identity, target }, ports)) return undefined
@@ -78,7 +81,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return proxmox && limitToPools(proxmox, pools)
   }
 
-  /** A line without a cluster lists the jobs and incidents of all, so those of the asker's clusters are picked. */
+  /** Restricts the job and incident lists to `clusters`. A command without a cluster would otherwise list all. */
   function limitLists(clusters: readonly string[]): OwnLists {
     const isVisible = ({ cluster }: { cluster: string }): boolean => clusters.includes(cluster)
     return {

@@ -1,10 +1,10 @@
 /**
- * The building blocks of all schemas for Proxmox's answers.
+ * The building blocks for all schemas that parse Proxmox's responses.
  *
- * Proxmox is written in Perl, and its JSON is loosely typed: one key can be `3` in one call and `"3"` in the next,
- * booleans are 0 and 1, a list can be one text, and a missing value is either absent or null. `Flag`, `Num`, `Text` and
- * `ListText` accept these forms and give one type each. For example, `{ "template": "1", "tags": "a;b" }` is read as
- * `true` and `['a', 'b']`.
+ * Proxmox is written in Perl, and its JSON is loosely typed: the same key can be `3` in one response and `"3"` in the
+ * next, booleans are 0 and 1, a list can be a single string, and a missing value is either omitted or `null`. `Flag`,
+ * `Num`, `Text` and `ListText` accept all these forms and each produce a single type. For example,
+ * `{ "template": "1", "tags": "a;b" }` parses to `true` and `['a', 'b']`.
  */
 import { z } from 'zod'
 import { BadReply } from '../errors/errors.ts'
@@ -12,8 +12,9 @@ import type { ApiReply } from './reply.ts'
 import { inStableOrder } from './stable-order.ts'
 
 /**
- * Parses the data of an answer in a stable order. Unknown keys are ignored, and null means the same as a missing key.
- * @throws BadReply with the path of the wrong field, and nothing of its content
+ * Sorts a response's data into a stable order and parses it with `schema`. Unknown keys are ignored, and `null` is
+ * treated as a missing key.
+ * @throws BadReply with the path of the invalid field, but none of its content
  */
 export function parseReply<T>(schema: z.ZodType<T>, reply: ApiReply, data: unknown = reply.data): T {
   const parsed = schema.safeParse(removeNulls(inStableOrder(reply, data)))
@@ -23,8 +24,8 @@ export function parseReply<T>(schema: z.ZodType<T>, reply: ApiReply, data: unkno
 }
 
 /**
- * Proxmox leaves out a key that has no value, or sends null for it, and the same key may do either in two calls. Here
- * null keys are removed from the reply itself, so that no schema has to allow for them.
+ * Recursively deletes keys whose value is `null`, in place. Proxmox may omit an empty key in one response and send
+ * `null` in the next, and this way no schema has to allow for both.
  */
 function removeNulls(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
@@ -41,7 +42,7 @@ function removeNulls(value: unknown): unknown {
   return value
 }
 
-// If none of several forms fits, the one that fits furthest shows best what is wrong.
+// Returns the most informative issue. If no branch of a union matches, that is the one with the longest path.
 function findDeepestIssue(
   issue: z.core.$ZodIssue,
   parentPath: PropertyKey[] = [],
@@ -54,13 +55,13 @@ function findDeepestIssue(
 
 const RawFlag = z.union([z.literal([0, 1, '0', '1', '']), z.boolean()]).optional()
 
-/** Proxmox's booleans: 0 and 1 as numbers or texts, Perl's empty text, and left out for false. */
+/** A Proxmox boolean: 0 or 1, as a number or string. An empty string (Perl's false) or a missing key is false. */
 export const Flag = RawFlag.transform((value) => value === true || Number(value ?? 0) === 1)
 
-/** The same for a setting whose default is true. */
+/** Like `Flag`, but a missing key is true. */
 export const FlagOn = RawFlag.transform((value) => value === undefined || value === true || Number(value) === 1)
 
-/** A number, or one in quotes: the same key may be sent as either in two calls. */
+/** A number or a numeric string. Proxmox may send either for the same key. */
 export const Num = z.union([
   z.number(),
   z
@@ -69,23 +70,23 @@ export const Num = z.union([
     .transform(Number),
 ])
 
-/** A text, or a number where Perl lost the quotes. */
+/** A string. Also accepts a number, because Perl sometimes drops the quotes. */
 export const Text = z.union([z.string(), z.number().transform(String)])
 
-/** The parts of a list that Proxmox writes as one text. */
+/** A list that Proxmox sends as one string, separated by commas, semicolons or spaces. */
 export const ListText = z
   .string()
   .default('')
   .transform((text) => text.split(/[,; ]+/).filter((part) => part !== ''))
 
 /**
- * The rows of some types in a list. Rows of other types, such as those of a later version, are skipped; a row of a wanted
- * type must be right.
+ * Builds a schema that picks the rows of the given `types` from a mixed list. Rows of other types, such as those added
+ * by a later Proxmox version, are skipped. An invalid row of a wanted type fails the whole list.
  */
 export function rowsOf<T>(types: readonly string[], row: z.ZodType<T>): z.ZodType<T[]> {
   return z.array(z.unknown()).transform((rows, context) =>
     rows.flatMap((value, index) => {
-      // A schema would be slow here: a list can have 10,000 rows, and is read once for each type.
+      // Check the type without a schema, for speed: a list can have 10,000 rows and is scanned once per row schema.
       const type = (value as { type?: unknown } | null)?.type
       if (typeof type !== 'string') {
         context.addIssue({ code: 'custom', message: 'expected a row with a type', path: [index, 'type'] })
@@ -102,7 +103,7 @@ export function rowsOf<T>(types: readonly string[], row: z.ZodType<T>): z.ZodTyp
   )
 }
 
-/** Reads one list with several schemas, each of which takes the rows of its types. */
+/** Builds a schema that splits one mixed list into named lists, by running each of `schemas` on all the rows. */
 export function listsOf<T extends object>(schemas: { [K in keyof T]: z.ZodType<T[K]> }): z.ZodType<T> {
   return z.unknown().transform((rows, context) => {
     const lists = Object.entries<z.ZodType>(schemas).map(([name, schema]) => {
@@ -114,13 +115,14 @@ export function listsOf<T extends object>(schemas: { [K in keyof T]: z.ZodType<T
   })
 }
 
-/** Leaves out the keys that are undefined. */
+/** Returns a copy of the object without the keys whose value is `undefined`. */
 export function omitUndefined<T extends object>(row: T): Present<T> {
   const defined: Record<string, unknown> = {}
   for (const key in row) if (row[key] !== undefined) defined[key] = row[key]
   return defined as Present<T>
 }
 
+/** `T`, with every key that may be `undefined` turned into an optional key. */
 type Present<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
   [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>
 }

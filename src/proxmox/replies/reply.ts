@@ -1,16 +1,20 @@
+/** The type of a successful Proxmox response before it is parsed, and a length limit for text from Proxmox. */
 import type { Call } from '../errors/errors.ts'
 
-/** A successful answer. `data` must still be parsed with a schema of replies/. */
+/** A successful response. `data` still has to be parsed with one of the schemas in this directory. */
 export interface ApiReply extends Call {
   endpoint: string
   data: unknown
-  /** Beside `data` in lists that come in pages. */
+  /** The total number of rows, which paginated lists send next to `data`. */
   total: unknown
-  /** Beside `data` in the list of interfaces, while changes wait. */
+  /** The pending network changes, which the list of interfaces sends next to `data`. */
   changes?: unknown
 }
 
-/** Far more than in any refusal or log line of Proxmox. Patterns would take seconds to search what a hostile node sends. */
+/**
+ * Far longer than any real Proxmox error or log line. Without a limit, our regular expressions could spend seconds on
+ * text from a hostile node.
+ */
 const maxCharacters = 4_000
 
 export const limitLength = (text: string): string => text.slice(0, maxCharacters)

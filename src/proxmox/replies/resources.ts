@@ -1,10 +1,10 @@
 /**
- * The schema for `/cluster/resources`, Proxmox's single list of all guests, nodes and storages, which is split here by
- * the `type` of each row.
+ * The schema for `/cluster/resources`, Proxmox's combined list of all guests, nodes and storages. We split it by each
+ * row's `type`.
  *
- * The list is cheap, but it is a cache of what each node reports about every 10 s. A new guest has no name at first,
- * and the guests of a failed node can stay `running` for a while. The `…StatisticsReply` schemas read the same figures
- * from a node directly, for when the list lacks them. "CRM" is the manager of Proxmox's high availability (HA).
+ * The list is cheap to fetch, but it's only a cache of what each node reports about every 10 s. A new guest has no name
+ * at first, and the guests of a failed node can stay `running` for a while. If the list is missing statistics, the
+ * `…StatisticsReply` schemas parse the same values from a direct request to the node.
  */
 import { z } from 'zod'
 import type { RunningBackup } from '../../core/evidence/guest-condition.ts'
@@ -13,49 +13,49 @@ import { GuestStatus } from './guest.ts'
 import { Flag, ListText, listsOf, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 import { compareNames } from './stable-order.ts'
 
-/** `GET /cluster/resources`. Guests are sorted by VMID, nodes and storages by name. */
+/** The result of `GET /cluster/resources`. Guests are sorted by VMID, nodes and storages by name. */
 export interface Resources {
   guests: Guest[]
   nodes: Node[]
   storages: StorageOnNode[]
-  /** In a plan: the lists of which the token may not see everything. */
+  /** Set while planning a command: the lists that may be incomplete because the API token can't see everything. */
   hidden?: HiddenList[]
 }
 
-/** For some seconds after its creation Proxmox knows neither name, sizes nor status of a guest. */
+/** A VM or container. For a few seconds after its creation, Proxmox doesn't know its name, sizes or status. */
 export interface Guest extends GuestRef {
   name: string
   status: GuestStatus
-  /** Set by `markOpenStarts` if its newest start task has not succeeded. */
+  /** Set by `markOpenStarts` if the guest's latest start task is still running or has failed. */
   openStart?: 'running' | 'failed'
-  /** Set by `markBackups` if a running backup explains its lock. */
+  /** Set by `markBackups` if the guest is locked because a backup is running. */
   backup?: RunningBackup | undefined
   template: boolean
-  /** Bytes. */
+  /** In bytes. */
   maxMemory: number
   cpus: number
-  /** 0..1 of its cores, up to 10 s ago. Absent while Proxmox has no statistics of it. */
+  /** CPU usage from 0 to 1 across all its cores, up to 10 s old. Omitted while Proxmox has no statistics. */
   cpu?: number
-  /** Bytes in use, as old as `cpu`. */
+  /** The memory in use, in bytes. As old as `cpu`. */
   memory?: number
-  /** Bytes that a VM takes from its node. Proxmox VE 9 measures it; absent where it reports 0, as for containers. */
+  /** The bytes of node memory that a VM uses (Proxmox VE 9). Omitted if reported as 0, as it is for containers. */
   hostMemory?: number
-  /** Bytes in use on a container's root file system. Absent for VMs, for which Proxmox reports 0. */
+  /** The bytes in use on a container's root file system. Omitted for VMs, for which Proxmox reports 0. */
   disk?: number
-  /** Bytes of the boot disk or the root file system. */
+  /** The size of the boot disk or root file system, in bytes. */
   maxDisk?: number
-  /** Only while it runs. As old as `cpu`, and read at the same moment as `uptime`. */
+  /** Only set while the guest is running. As old as `cpu`, and sampled at the same moment as `uptime`. */
   counters?: TrafficCounters
-  /** Seconds; 0 when stopped. */
+  /** In seconds, or 0 if the guest is stopped. */
   uptime: number
   tags: string[]
   pool?: string
   lock?: string
-  /** Proxmox's raw CRM state, only for guests managed by HA. */
+  /** The raw state from Proxmox's HA manager. Only set for guests that HA manages. */
   haState?: string
 }
 
-/** Bytes since the guest's process started. They start again after a migration too. */
+/** The bytes transferred since the guest's process started. A migration also resets the counters. */
 export interface TrafficCounters {
   diskread: number
   diskwrite: number
@@ -63,33 +63,36 @@ export interface TrafficCounters {
   netout: number
 }
 
-/** Sizes are 0 while they are unknown: for some seconds after the start of the node. */
+/** A cluster node. Its sizes are 0 for a few seconds after it boots, while they are still unknown. */
 export interface Node {
   name: string
   status: 'online' | 'offline' | 'unknown'
   cpus: number
-  /** 0..1. */
+  /** CPU usage from 0 to 1. */
   cpu: number
-  /** Bytes. */
+  /** The memory in use, in bytes. */
   memory: number
   maxMemory: number
-  /** Seconds. */
+  /** In seconds. */
   uptime: number
-  /** As the HA manager sees the node: `online`, `maintenance`, `unknown`, `fence` or `gone`. Absent while HA was never used. */
+  /**
+   * The node's state according to the HA manager: `online`, `maintenance`, `unknown`, `fence` or `gone`. Omitted if HA
+   * has never been used.
+   */
   haState?: string
 }
 
-/** One storage as one node sees it. */
+/** A storage's state on one particular node. */
 export interface StorageOnNode {
   storage: string
   node: string
   type: string
   status: 'available' | 'unknown'
-  /** Not from the list: what came of asking the node, where that has corrected `status`. */
+  /** Set by Quorum, not Proxmox: the result of querying the node directly, if that overrode `status`. */
   probe?: 'inactive' | 'unanswered'
   shared: boolean
   content: string[]
-  /** Bytes; absent while the storage cannot be read. */
+  /** In bytes. Omitted while the storage can't be read. */
   used?: number
   total?: number
 }
@@ -119,13 +122,13 @@ const GuestFields = z.object({
   hastate: z.string().optional(),
 })
 
-/** This runs for every guest in every poll, so it copies no object. */
+/** Converts a row to a `Guest`. Avoids copying objects, because it runs for every guest in every poll. */
 function toGuest(row: z.output<typeof GuestFields>): Guest {
   const guest: Guest = {
     kind: row.type,
     vmid: row.vmid,
     node: row.node,
-    // Proxmox's own name for a guest without one.
+    // Use the same fallback name as Proxmox.
     name: row.name ?? `${row.type === 'qemu' ? 'VM' : 'CT'} ${row.vmid}`,
     status: row.status,
     template: row.template,
@@ -141,7 +144,7 @@ function toGuest(row: z.output<typeof GuestFields>): Guest {
   if (row.cpu !== undefined) guest.cpu = row.cpu
   if (row.mem !== undefined) guest.memory = row.mem
 
-  // Proxmox sends 0 for a size that it has not measured.
+  // Skip sizes of 0, which Proxmox sends when it hasn't measured them.
   if (row.memhost) guest.hostMemory = row.memhost
   if (row.disk) guest.disk = row.disk
   if (row.maxdisk) guest.maxDisk = row.maxdisk
@@ -195,7 +198,7 @@ export const ResourcesReply: z.ZodType<Resources> = listsOf({
   storages: storages.sort((a, b) => compareNames(a.storage, b.storage) || a.node.localeCompare(b.node)),
 }))
 
-/** `GET /nodes/{node}/status`, in the terms of `Node`. */
+/** Parses `GET /nodes/{node}/status` into the fields of `Node`. */
 export const NodeStatisticsReply: z.ZodType<Omit<Node, 'name' | 'status'>> = z
   .object({
     cpu: Num.default(0),
@@ -211,7 +214,7 @@ export const NodeStatisticsReply: z.ZodType<Omit<Node, 'name' | 'status'>> = z
     maxMemory: memory.total,
   }))
 
-/** `GET /nodes/{node}/qemu` and `/lxc`, in the terms of `Guest`. */
+/** Parses `GET /nodes/{node}/qemu` or `/lxc` into the fields of `Guest`. */
 export const GuestStatisticsReply: z.ZodType<(Pick<Guest, 'vmid'> & Partial<Guest>)[]> = z.array(
   z
     .object({
@@ -226,7 +229,7 @@ export const GuestStatisticsReply: z.ZodType<(Pick<Guest, 'vmid'> & Partial<Gues
     .transform(({ maxmem, ...row }) => omitUndefined({ ...row, maxMemory: maxmem })),
 )
 
-/** The active storages of `GET /nodes/{node}/storage`, in the terms of `StorageOnNode`. */
+/** Parses the active storages in `GET /nodes/{node}/storage` into the fields of `StorageOnNode`. */
 export const StorageStatisticsReply: z.ZodType<Pick<StorageOnNode, 'storage' | 'status' | 'used' | 'total'>[]> = z
   .array(z.object({ storage: z.string(), active: Flag, used: Num.default(0), total: Num.default(0) }))
   .transform((rows) =>
@@ -237,6 +240,7 @@ export const StorageStatisticsReply: z.ZodType<Pick<StorageOnNode, 'storage' | '
 
 export const NextIdReply: z.ZodType<number> = Num
 
+/** Everything needed to address a guest in the API. */
 export interface GuestRef {
   node: string
   kind: 'qemu' | 'lxc'

@@ -1,13 +1,14 @@
+/** The types for taking a screenshot of a VM's display over VNC. */
 import { z } from 'zod'
 import { Text } from './parse.ts'
 
-/** What a VM's display shows. */
+/** A screenshot of a VM's display. */
 export interface Screen {
   width: number
   height: number
-  /** A byte each for the red, green and blue of every pixel, row by row from the top left. */
+  /** Three bytes per pixel (red, green, blue), row by row from the top left. */
   pixels: Buffer
 }
 
-/** The ticket and the password are secrets. */
+/** The connection details for a VM's VNC console. `ticket` and `password` are secrets. */
 export const VncProxyReply = z.object({ port: Text, ticket: z.string(), password: z.string() })

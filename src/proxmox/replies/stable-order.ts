@@ -1,23 +1,26 @@
 /**
- * Proxmox builds most answers from Perl hashes, whose order changes from call to call. They are sorted here before they are
- * parsed, so that no plan, card or choice depends on that order.
+ * Sorts Proxmox's responses before they are parsed. Proxmox builds most of them from Perl hashes, whose order changes
+ * from call to call, and we don't want any plan, chat card or choice to depend on that order.
  */
 
 type Row = Record<string, unknown>
 
-/** Sorts a part of an answer in place. What has another form is left for the schema to refuse. */
+/** Sorts part of a response in place. Leaves data of an unexpected shape alone, for the schema to reject. */
 type Sort = (data: unknown) => void
 
 const collator = new Intl.Collator('en', { numeric: true })
 
-/** `pve2` comes before `pve10`. The collator takes `pve01` and `pve1` for the same, so their characters decide. */
+/**
+ * Compares names in natural order, so `pve2` comes before `pve10`. The collator treats `pve01` and `pve1` as equal, so
+ * we break ties with a plain string comparison.
+ */
 export const compareNames = (a: string, b: string): number => collator.compare(a, b) || Number(a > b) - Number(a < b)
 
 const isRow = (value: unknown): value is Row => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const toText = (value: unknown): string => (typeof value === 'string' || typeof value === 'number' ? String(value) : '')
 
-/** Rows that are equal in all the keys keep their order. */
+/** Sorts rows by the given keys. Rows that are equal in all of them keep their order. */
 const sortRowsBy =
   (...keys: string[]): Sort =>
   (data) => {
@@ -35,7 +38,7 @@ const sortField =
     if (isRow(data)) sort(data[name])
   }
 
-/** A field of each row, such as `pve2,pve1`. */
+/** Sorts the comma-separated list in one field of each row, so that `pve2,pve1` becomes `pve1,pve2`. */
 const sortCommaList =
   (name: string): Sort =>
   (data) => {
@@ -45,7 +48,7 @@ const sortCommaList =
     }
   }
 
-/** The lists that Proxmox does not sort, by path, with `*` for a parameter. Some schemas sort theirs by meaning. */
+/** How to sort each unordered list, by API path (`*` is a parameter). Some schemas sort their own lists instead. */
 const sortsByPath: Record<string, Sort[]> = {
   '/access/acl': [sortRowsBy('path', 'type', 'ugid', 'roleid')],
   '/access/domains': [sortRowsBy('realm')],
@@ -83,10 +86,13 @@ const sortsByPattern = Object.entries(sortsByPath).map(([path, sorts]) => ({
   sorts,
 }))
 
-/** They can have thousands of rows. Their schemas read fixed keys only, so sorting those would only cost time. */
+/** Paths that can return thousands of rows. Their schemas only read fixed keys, so sorting keys would waste time. */
 const longLists = /^\/cluster\/resources$|^\/nodes\/.+\/(?:rrddata|content)$/
 
-/** Sorts the lists of a reply in place, and returns `selected`, which is made of them, with sorted keys. */
+/**
+ * Sorts the lists in the response's `data` in place, and returns a copy of `selected` with its object keys sorted.
+ * `selected` is the value to be parsed: `data` itself, or something built from it.
+ */
 export function inStableOrder({ path, data }: { path: string; data: unknown }, selected: unknown): unknown {
   if (longLists.test(path)) return selected
 

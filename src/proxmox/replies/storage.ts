@@ -1,22 +1,22 @@
 /**
- * Schemas for Proxmox's answers about storages: their definitions in `storage.cfg`, their volumes (disks, backups, ISO
- * images), their state on one node, and what a server or a node offers for a new storage.
+ * Schemas for Proxmox's responses about storages: their definitions in `storage.cfg`, their volumes (disks, backups,
+ * ISO images), their state on a node, and scans for places to create a new storage.
  */
 import { z } from 'zod'
 import { Flag, ListText, Num, omitUndefined, Text } from './parse.ts'
 
-/** A section of `storage.cfg`. */
+/** A storage's section in `storage.cfg`. */
 export interface StorageConfig {
   storage: string
   type: string
   content: string[]
   shared: boolean
-  /** Absent: every node. */
+  /** The nodes that the storage is restricted to. If omitted, it is configured for every node. */
   nodes?: string[]
   disabled: boolean
-  /** Of the whole file. */
+  /** The digest of the whole file, not only of this section. */
   digest?: string
-  /** Further keys of the section, as Proxmox names them: `server`, `export`, `vgname`, `base`. */
+  /** The section's other keys, under their Proxmox names, such as `server`, `export`, `vgname` or `base`. */
   options: Record<string, string>
 }
 
@@ -57,26 +57,26 @@ export const VolumesReply = z.array(
       content: z.string().default(''),
       format: z.string().default(''),
       protected: Flag.optional(),
-      /** Bytes. */
+      /** In bytes. */
       size: Num.default(0),
       vmid: Num.optional(),
-      /** Seconds since the epoch. */
+      /** The creation time, in seconds since the epoch. */
       ctime: Num.optional(),
-      /** Of a backup: the first line of its notes. */
+      /** For a backup, the first line of its notes. */
       notes: Text.optional(),
-      /** Of a backup that a Proxmox Backup Server has verified: `ok` or `failed`. */
+      /** For a backup that a Proxmox Backup Server has verified, the result: `ok` or `failed`. */
       verification: z.object({ state: Text.optional() }).nullish(),
     })
     .transform(omitUndefined),
 )
 
-/** Whether one node can use a storage now, as it finds out by trying. */
+/** Whether a node can use a storage right now, which the node determines by trying it. */
 export interface StorageState {
   active: boolean
-  /** Bytes; absent where it has no figures, as LUNs have none. */
+  /** In bytes. Omitted if the storage reports no size, as with LUNs. */
   total?: number
   free?: number
-  /** Proxmox's message about why the storage is inactive, if it gives one. */
+  /** Proxmox's explanation of why the storage is inactive, if there is one. */
   line?: string
 }
 
@@ -84,12 +84,12 @@ export const StorageActiveReply: z.ZodType<StorageState> = z
   .object({ active: Flag, total: Num.default(0), avail: Num.default(0) })
   .transform(({ active, total, avail }) => (total > 0 ? { active, total, free: avail } : { active }))
 
-/** The storages that are enabled on a node. It lists the others too, as inactive. */
+/** The storages that are enabled on a node. Proxmox also lists the others, as inactive, so we filter them out. */
 export const StorageActivityReply: z.ZodType<{ storage: string; active: boolean }[]> = z
   .array(z.object({ storage: z.string(), enabled: Flag, active: Flag }))
   .transform((rows) => rows.filter(({ enabled }) => enabled).map(({ storage, active }) => ({ storage, active })))
 
-/** A volume group of LVM as one node sees it, with its disks and their bytes. */
+/** An LVM volume group as seen by one node, with its disks and their sizes in bytes. */
 export type VolumeGroup = z.output<typeof VolumeGroupsReply>[number]
 const Leaf = z.object({ name: z.string(), size: Num.default(0) })
 const Group = z.object({ name: z.string(), children: z.array(Leaf).default([]) })
@@ -102,7 +102,7 @@ export const VolumeGroupsReply = z.object({ children: z.array(Group).default([])
 )
 
 export interface ZfsPool {
-  /** `ONLINE`, `DEGRADED`, … */
+  /** The pool's health, such as `ONLINE` or `DEGRADED`. */
   state: string
   /** The virtual devices that hold the data: `mirror-0`, `raidz1-0`, or a single disk. */
   vdevs: { name: string; state: string; isDisk: boolean }[]
@@ -111,12 +111,12 @@ export interface ZfsPool {
 const Vdev = z.object({ name: z.string(), state: z.string().optional(), children: z.array(z.unknown()).default([]) })
 const VdevGroup = Vdev.extend({ children: z.array(Vdev).default([]) })
 
-/** The disks with data are in a group with the name of the pool; logs, caches and spares are in groups next to it. */
+/** A ZFS pool. Its data disks are in the group named after the pool. Logs, caches and spares are in other groups. */
 export const ZfsPoolReply: z.ZodType<ZfsPool> = z
   .object({ name: z.string(), state: z.string().default('UNKNOWN'), children: z.array(VdevGroup).default([]) })
   .transform(({ name, state, children }) => {
-    const data = children.find((child) => child.name === name)?.children ?? children
-    const vdevs = data.map((child) => ({
+    const dataVdevs = children.find((child) => child.name === name)?.children ?? children
+    const vdevs = dataVdevs.map((child) => ({
       name: child.name,
       state: child.state ?? state,
       isDisk: child.children.length === 0,
@@ -136,15 +136,15 @@ const Appliance = z.object({
 
 export const AppliancesReply = z.array(Appliance)
 
-/** Type and bytes of a file that can be downloaded. */
+/** The name, MIME type and size in bytes of the file at a download URL. */
 export const UrlFactsReply = z
   .object({ filename: z.string().optional(), mimetype: z.string().optional(), size: Num.optional() })
   .transform(({ filename, mimetype, size }) => omitUndefined({ filename, mime: mimetype, size }))
 
-/** What a server, an array or a node offers to become a storage. */
+/** The kinds of scan that list what a server, disk array or node has available for a new storage. */
 export type Scan = 'nfs' | 'cifs' | 'iscsi' | 'lvm' | 'lvmthin' | 'zfs'
 
-/** The key that names what was found. */
+/** For each kind of scan, the key that holds a result's name. */
 const nameKeyByScan: Record<Scan, string> = {
   nfs: 'path',
   cifs: 'share',
@@ -154,6 +154,7 @@ const nameKeyByScan: Record<Scan, string> = {
   zfs: 'pool',
 }
 
+/** Builds the schema for a scan's response, which yields the distinct names that were found. */
 export const scanReply = (what: Scan): z.ZodType<string[]> =>
   z
     .array(z.looseObject({ [nameKeyByScan[what]]: z.string() }))
@@ -165,9 +166,9 @@ export interface StorageSample {
   totalBytes: number
 }
 
-/** `rrddata` of a storage, without the rows of times at which nothing was measured. */
+/** A storage's usage history (`rrddata`), without the rows in which nothing was measured. */
 export const StorageHistoryReply: z.ZodType<StorageSample[]> = z
-  // A schema for each row would be slow: `health` reads 1,440 rows for each storage of each node.
+  // Avoid a per-row schema for speed: the `health` command reads 1,440 rows per storage and node.
   .custom<Record<string, unknown>[]>(
     (rows) => Array.isArray(rows) && rows.every((row) => Number.isFinite(Number(row?.time))),
     'expected rows with a time',

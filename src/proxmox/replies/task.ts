@@ -1,9 +1,9 @@
 /**
- * Schemas for tasks, the background operations of Proxmox, each of which has an id called UPID.
+ * Schemas for Proxmox tasks, which are identified by an ID called a UPID.
  *
- * Proxmox describes a task in two ways. In a list, `status` is `RUNNING`, absent, or the result. For a single task it
- * is `running` or `stopped`, with the result in `exitstatus`. Both become a `Task` whose `exit` is set once it has
- * ended. A failed task still has HTTP status 200.
+ * Proxmox describes a task in two ways. In a list, `status` is `RUNNING`, missing, or the result. For a single task, it
+ * is `running` or `stopped`, and the result is in `exitstatus`. We convert both to a `Task`, whose `exit` is set once
+ * the task has finished. The HTTP status is 200 even if the task failed.
  */
 import { z } from 'zod'
 import { Num, omitUndefined, Text } from './parse.ts'
@@ -14,7 +14,7 @@ export type Upid = string
 
 export const UpidReply: z.ZodType<Upid> = z.string().refine(isUpid, 'expected a UPID')
 
-/** A line of a task list. Times are seconds on the clock of the node that ran the task. */
+/** A Proxmox task. Times are in seconds since the epoch, on the clock of the node that ran it. */
 export interface Task {
   upid: Upid
   node: string
@@ -25,17 +25,18 @@ export interface Task {
   tokenid?: string
   starttime: number
   endtime?: number
-  /** Once the task has ended, this is `OK`, `WARNINGS: n`, or the error. */
+  /** The result: `OK`, `WARNINGS: n` or an error message. Omitted while the task is running. */
   exit?: string
 }
 
-// Everything but the end is taken from the UPID: lists and single tasks write the user of a running task differently.
+// Takes everything but the outcome from the UPID, because lists and single tasks format a running task's user
+// differently.
 function toTask(upid: Upid, end: { endtime?: number | undefined; exit?: string | undefined }): Task {
   const { pid: _, pstart: __, ...parsed } = parseUpid(upid)
   return omitUndefined({ upid, ...parsed, ...end })
 }
 
-/** Proxmox's own word for the end of a task without a status. */
+/** The result that Proxmox itself uses for a task that finished without a status. */
 const noStatus = 'unknown'
 const Line = Text.transform(limitLength)
 
@@ -45,6 +46,7 @@ export const TasksReply: z.ZodType<Task[]> = z.array(
     .transform(({ upid, endtime, status }) => toTask(upid, { endtime, exit: readExit(status, endtime) })),
 )
 
+/** Returns the result of a task from a list, or `undefined` if the task is still running. */
 function readExit(status: string | undefined, endtime: number | undefined): string | undefined {
   if (status === 'RUNNING') return undefined
   if (status !== undefined) return status
@@ -61,7 +63,7 @@ export interface TaskLog {
   total: number
 }
 
-/** The only line of a log that is still empty. */
+/** The placeholder line that Proxmox returns for a log that is still empty. */
 const emptyLog = 'no content'
 
 export const TaskLogReply: z.ZodType<TaskLog> = z

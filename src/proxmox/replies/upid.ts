@@ -1,18 +1,19 @@
 /**
- * Parses a UPID, the id that Proxmox returns when it starts a background task. For example,
- * `UPID:pve1:0000107B:0001A2B3:6B2E238D:qmstart:100:quorum@pve!bot:` is the start of VM 100 on pve1 by the token `bot` of the user `quorum@pve`.
+ * Parses a UPID, the ID that Proxmox returns when it starts a background task. For example,
+ * `UPID:pve1:0000107B:0001A2B3:6B2E238D:qmstart:100:quorum@pve!bot:` is the task that starts VM 100 on pve1, created
+ * with the token `bot` of the user `quorum@pve`.
  */
 
 export interface ParsedUpid {
-  /** The node that runs it, which may not be the one that was asked. */
+  /** The node that runs the task, which may differ from the node that received the request. */
   node: string
   pid: number
   /** When the process started, in clock ticks since the node's boot. */
   pstart: number
-  /** Seconds on the node's clock. */
+  /** When the task started, in seconds since the epoch on the node's clock. */
   starttime: number
   type: string
-  /** Mostly a VMID; may be empty. */
+  /** What the task acts on, usually a VMID. May be empty. */
   id: string
   /** `user@realm`, without the token's name. */
   user: string
@@ -24,7 +25,7 @@ const upidPattern =
 
 export const isUpid = (text: string): boolean => upidPattern.test(text)
 
-/** Throws `TypeError` for anything but `UPID:node:pid:pstart:starttime:type:id:user[!token]:` (numbers in hex). */
+/** Parses `UPID:node:pid:pstart:starttime:type:id:user[!token]:` (numbers in hex), or throws a `TypeError`. */
 export function parseUpid(upid: string): ParsedUpid {
   const parts = upidPattern.exec(upid)
   if (!parts) throw new TypeError(`not a UPID: ${JSON.stringify(upid.slice(0, 200))}`)

@@ -1,10 +1,9 @@
 /**
- * What is known about one Proxmox task (a background operation, identified by its UPID) while `TaskPoller` follows it.
+ * Holds what we know about one Proxmox task while `TaskPoller` follows it.
  *
- * The knowledge comes from three sources that can disagree for some seconds: the node's list of tasks, the task's own
- * status, and its log. The log is read in pages. Its last 20 lines are kept, and the progress is parsed from each page.
- * Unless the task is killed, its log ends with a line such as `TASK OK`, which can be the first sign that the task is
- * over.
+ * The information comes from three sources that can disagree for a few seconds: the node's task list, the task's own
+ * status, and its log. We read the log in pages, keep its last 20 lines, and parse the progress from each page. Unless
+ * the task is killed, its log ends with a line such as `TASK OK`, which can be the first sign that it has finished.
  */
 import type { Task, TaskLog, Upid } from '../port.ts'
 import { type ParsedUpid, parseUpid } from '../replies/upid.ts'
@@ -12,34 +11,34 @@ import { parseTaskPercent } from './progress.ts'
 
 export interface TaskState {
   upid: Upid
-  /** A task that does not run and has no `exit` has vanished from its node. */
+  /** If this is false and there is no `exit`, the task has vanished from its node. */
   running: boolean
-  /** `OK`, `WARNINGS: n`, or the error. */
+  /** The result: `OK`, `WARNINGS: n` or an error message. */
   exit?: string
-  /** Seconds on the clock of the node that runs it. */
+  /** In seconds since the epoch, on the clock of the node that runs the task. */
   starttime: number
   endtime?: number
-  /** 0 to 100, from its log; of the current disk or guest if there are several. */
+  /** The progress from the log, 0 to 100. With several disks or guests, it only refers to the current one. */
   percent?: number
-  /** The newest lines, oldest first. */
+  /** The most recent log lines, oldest first. */
   logTail: string[]
   logTotal: number
-  /** Milliseconds on the poller's clock: since then its node does not answer, and everything else may be out of date. */
+  /** Set while the node isn't responding: since when, in ms on the poller's clock. Other fields may be stale. */
   unknownSince?: number
 }
 
 const tailLines = 20
 
-/** Computes the state of one task from the answers of Proxmox. Sends no requests. */
+/** Derives a task's state from the responses that the poller passes in. Sends no requests itself. */
 export class FollowedTask {
   readonly parsed: ParsedUpid
   wantsLog = false
-  /** It is not in the task list of its node, so its own status must be read. */
+  /** True if the task is missing from its node's task list, so its status must be fetched individually. */
   isUnlisted = false
-  /** Its log has its last line, so it should have ended. */
+  /** True if we have seen the final line of the log, so the task has probably finished. */
   hasLastLine = false
   #state: TaskState
-  /** The number of lines up to the end of `logTail`. */
+  /** The index in the full log of the line after `logTail`. */
   #tailEnd = 0
   #nextLine = 0
   #wasLogReadAfterEnd = false
@@ -65,17 +64,17 @@ export class FollowedTask {
     return this.#state.unknownSince !== undefined
   }
 
-  /** The task is running, or its log has not been read since it ended. */
+  /** Whether the log is wanted and may have more lines, because we haven't read it all since the task finished. */
   get hasUnreadLog(): boolean {
     return this.wantsLog && !this.#wasLogReadAfterEnd
   }
 
-  /** Takes over what a task list or the task's own status says. */
+  /** Updates the state from a task list entry or from the task's own status. */
   update(task: Task): void {
     const { unknownSince: _, ...previousState } = this.#state
     this.isUnlisted = false
 
-    // A task that has ended stays so, because a list may be older than its own status.
+    // Never switch a finished task back to running, because a list may be older than the task's own status.
     if (task.exit === undefined) {
       this.#state = previousState
       return
@@ -85,7 +84,7 @@ export class FollowedTask {
     if (task.endtime !== undefined) this.#state.endtime = task.endtime
   }
 
-  /** The node no longer has the task. */
+  /** Records that the node no longer knows the task. */
   markVanished(): void {
     const { unknownSince: _, ...previousState } = this.#state
     this.#state = { ...previousState, running: false }
@@ -96,17 +95,17 @@ export class FollowedTask {
     this.#state = { ...this.#state, unknownSince: this.#state.unknownSince ?? nowMs }
   }
 
-  /** The next line to read, counted from 0. The last line is read again: it may have been incomplete. */
+  /** The zero-based line at which the next page starts. We reread the last line, which may have been incomplete. */
   get nextLogStart(): number {
     return this.#nextLine
   }
 
-  /** Adds a page of the log. `wasRunning`: when the page was requested. */
+  /** Adds a log page that begins at line `start`. `wasRunning` is whether the task was running when we requested it. */
   addLog(page: TaskLog, start: number, wasRunning: boolean): void {
     const end = start + page.lines.length
     const hasReachedEnd = page.total <= end
 
-    // A page that continues the tail begins with its last line again.
+    // A page that continues the tail repeats the tail's last line, so drop our copy of that line.
     const earlierLines = start === this.#tailEnd - 1 ? this.#state.logTail.slice(0, -1) : []
     const logTail = [...earlierLines, ...page.lines].slice(-tailLines)
     this.#tailEnd = end
@@ -115,13 +114,13 @@ export class FollowedTask {
     const percent = parseTaskPercent(this.parsed.type, page.lines)
     if (percent !== undefined) this.#state.percent = percent
 
-    // Of a log that is much longer than a page, only the end is read.
+    // If much of the log is still unread, skip ahead to its last lines.
     this.#nextLine = hasReachedEnd ? Math.max(0, page.total - 1) : Math.max(end, page.total - tailLines)
     this.hasLastLine = hasReachedEnd && (logTail.at(-1)?.startsWith('TASK ') ?? false)
     if (hasReachedEnd && !wasRunning) this.#wasLogReadAfterEnd = true
   }
 
-  /** The log could not be read. If the task has ended, it is not tried again. */
+  /** Records that the log couldn't be read. If the task has finished, we don't try again. */
   skipLog(): void {
     if (!this.#state.running) this.#wasLogReadAfterEnd = true
   }

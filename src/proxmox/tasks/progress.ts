@@ -1,9 +1,9 @@
 /**
- * Reads the progress of a Proxmox task from its log, because the API reports only "running" or "stopped". Each program
- * that a task runs prints its progress in its own way, so there is a pattern for each, with a sample line.
+ * Parses a Proxmox task's progress from its log, because the API only reports "running" or "stopped". Every program
+ * that a task runs prints progress in its own format, so there is one pattern for each, with a sample line.
  */
 
-/** Task types whose logs tell the progress. */
+/** The task types whose logs report progress. */
 const typesWithPercent: ReadonlySet<string> = new Set([
   'download',
   'imgcopy',
@@ -23,9 +23,10 @@ const typesWithPercent: ReadonlySet<string> = new Set([
   'vzrestore',
 ])
 
-/** Lines of qemu-server, pve-storage, pve-container and vzdump, 7.2 to 9.2. */
+/** Progress lines printed by qemu-server, pve-storage, pve-container and vzdump in Proxmox VE 7.2 to 9.2. */
 const percentLines: readonly RegExp[] = [
-  // Copying a disk, with `drive-scsi0: ` in front while the guest is running: transferred 1.2 GiB of 32.0 GiB (3.75%) in 5s
+  // Copying a disk, with `drive-scsi0: ` in front while the guest is running: transferred 1.2 GiB of 32.0 GiB (3.75%)
+  // in 5s
   /\btransferred \S+ \S+ of \S+ \S+ \(([\d.]+)%\)/,
   // The same before 6.4: drive-scsi0: transferred: 123 bytes remaining: 456 bytes total: 579 bytes progression: 21.24 %
   /\btransferred: .* progression: ([\d.]+) %/,
@@ -39,12 +40,12 @@ const percentLines: readonly RegExp[] = [
   /^ *\d+K [ .,]+ ([\d.]+)%/,
 ]
 
-/** Memory of a running guest: migration active, transferred 1.2 GiB of 4.0 GiB VM-state, 112.0 MiB/s */
+/** A live migration's memory copy: `migration active, transferred 1.2 GiB of 4.0 GiB VM-state, 112.0 MiB/s`. */
 const memoryLine = /\bmigration active, transferred (\S+) (\S+) of (\S+) (\S+) VM-state/
 
 /**
- * The progress of a task according to the newest line that has one, 0 to 100. A task with several disks or guests begins again
- * at 0 with each. Undefined if no line has one.
+ * Returns the progress (0 to 100) from the most recent line that reports any, or `undefined` if none does. A task that
+ * handles several disks or guests starts again at 0 for each.
  */
 export function parseTaskPercent(type: string, lines: readonly string[]): number | undefined {
   if (!typesWithPercent.has(type)) return undefined
@@ -62,7 +63,7 @@ function parsePercent(line: string): number | undefined {
   }
   const [, done, doneUnit, total, totalUnit] = memoryLine.exec(line) ?? []
   if (total === undefined) return undefined
-  // Memory that changes meanwhile is sent again, so the sum may exceed the total.
+  // Memory that changes during the migration is sent again, so the transferred amount can exceed the total.
   return clampPercent((100 * toBytes(done, doneUnit)) / toBytes(total, totalUnit))
 }
 

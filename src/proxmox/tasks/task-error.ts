@@ -1,7 +1,7 @@
 /**
- * Finds out why a Proxmox task has failed. Its result is usually the error itself, but a failed backup ends with just
- * `job errors`, a migration with `migration aborted`, and a start with `QEMU exited with code 1`.
- * The cause is then searched for at the end of its log.
+ * Finds out why a Proxmox task failed. Usually the task's result is the error itself, but a failed backup only reports
+ * `job errors`, a migration `migration aborted`, and a start `QEMU exited with code 1`. In those cases, we search the
+ * end of the task's log for the cause.
  */
 import { findFailedStarts } from '../../core/evidence/failed-start.ts'
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
@@ -12,23 +12,26 @@ import type { Proxmox, Task } from '../port.ts'
 
 type LogReader = Pick<Proxmox, 'taskLog'>
 
-/** Results of backups, migrations and restores that do not name the cause. */
+/** Matches the results of backups, migrations and restores that don't state the cause. */
 const vagueResultPattern = /^(?:job errors|migration aborted|migration problems|command '.*' failed: exit code \d+)$/
 const errorLinePattern =
   /\bERROR\b|(?:^| : )error: |^(?:vma|zstd|lzop|gzip|tar): |Decoding error|^restore failed|affinity|not allowed on|[Ii]nsufficient free space|can't migrate/
 
-/** The same for starts. Their cause is whatever QEMU, LXC or a script has printed, so only known noise is left out. */
+/**
+ * Matches such results for guest starts. The cause can be anything that QEMU, LXC or a script printed, so instead of
+ * searching for errors we filter out known noise with `startNoisePattern`.
+ */
 const vagueStartPattern =
   /QEMU exited with code|startup for container '\d+' failed|^(?:start failed|hookscript error).*exit code \d+/
 const startNoisePattern =
   /^\s*(?:OK)?$|^(?:TASK |WARN: |generating cloud-init|trying to acquire lock|stopping swtpm|swtpm_setup: Not overwriting)|: warning: /
-/** LXC names its function and line, as in `run_buffer: 571 Script exited with status 2`. */
+/** Matches LXC errors, which start with a function and line: `run_buffer: 571 Script exited with status 2`. */
 const lxcErrorPattern = /^\w+: \d+ /
 
 const searchedLines = 50
 const maxLines = 3
 
-/** Why a task has failed: its result, and if that does not name the cause, first the errors in its log. */
+/** Returns why a task failed: its result (`exit`), preceded by up to three errors from its log if it is vague. */
 export async function readTaskError(
   proxmox: LogReader,
   upid: string,
@@ -47,22 +50,25 @@ export async function readTaskError(
       : log.lines.filter((line) => errorLinePattern.test(line) && !line.startsWith('TASK ERROR'))
     return [...errors.slice(0, maxLines), exit].join('\n')
   } catch {
-    // The task has failed either way.
+    // The task has failed either way, so fall back to its result.
     return exit
   }
 }
 
-/** QEMU and scripts end with the cause. LXC begins with it, and goes on with each caller that has failed. */
+/**
+ * Picks the log lines that explain a failed start. QEMU and scripts print the cause last. LXC prints it first, followed
+ * by a line for each caller that failed as a result.
+ */
 function findStartErrors(log: readonly string[]): string[] {
   const lines = log.filter((line) => !startNoisePattern.test(line))
   const lxcIndex = lines.findIndex((line) => lxcErrorPattern.test(line))
   return lines.slice(lxcIndex === -1 ? -maxLines : Math.max(0, lxcIndex - 1)).map((line) => shortenMiddle(redact(line)))
 }
 
-/** QEMU quotes a whole option before it says what is wrong with it. */
+/** Cuts out the middle of a long line, because QEMU quotes an entire option before saying what's wrong with it. */
 const shortenMiddle = (line: string): string => line.replace(/^(.{50}).{10,}(.{110})$/, '$1…$2')
 
-/** The error of a task from a list, ready to be shown. It does not wait long for the log. */
+/** Returns the error of a task from a task list, redacted for display. Only waits briefly for the log. */
 export async function readListedError(
   proxmox: LogReader,
   { upid, exit = '' }: Pick<Task, 'upid' | 'exit'>,
@@ -71,7 +77,11 @@ export async function readListedError(
   return redact(await readTaskError(proxmox, upid, withoutQemuArguments(exit), { ...options, wait: 'probe' }))
 }
 
-/** For a job that leaves a start to Proxmox or HA: why it has failed, if that is known. @param since seconds on Proxmox's clock */
+/**
+ * Returns why the guest's start failed, or `undefined` if we find no failed start. For jobs that leave the start to
+ * Proxmox or HA.
+ * @param since the earliest task start time to consider, in seconds on Proxmox's clock
+ */
 export async function readStartError(
   proxmox: LogReader & Pick<Proxmox, 'tasks'>,
   { node, vmid }: { node: string; vmid: number },

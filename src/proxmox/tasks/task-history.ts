@@ -1,9 +1,9 @@
 /**
- * Lists and finds the tasks (background operations) that Proxmox's nodes have run, for the `task` commands.
+ * Lists and finds the tasks that Proxmox's nodes have run, mainly for the `task` commands.
  *
- * A person can name a task in three ways: by Proxmox's own long id, the UPID; by a short id such as
- * `pve1-6b2e238d-107b`; or by the hash that Quorum shows, such as `t-4f2a9c`. The first two contain the node and the
- * start time, so one request finds the task. The hash does not, so the histories of all nodes are searched.
+ * A user can refer to a task in three ways: by Proxmox's long ID (the UPID), by a short ID such as
+ * `pve1-6b2e238d-107b`, or by the hash that Quorum shows, such as `t-4f2a9c`. The first two contain the node and the
+ * start time, so one request finds the task. For a hash, we have to search the history of every node.
  */
 
 import { createHash } from 'node:crypto'
@@ -21,18 +21,21 @@ import { isUpid, parseUpid } from '../replies/upid.ts'
 
 type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 
-/** What Proxmox returns without a `limit`. */
+/** How many tasks Proxmox returns if no `limit` is given. */
 const defaultPageLength = 50
 const shownIdPattern = /^t-[\da-f]{6}$/i
 const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
 
-/** Node, start time and process id, such as `pve1-6b2e238d-107b`. A UPID is too long for a table, and chats take `:100:` for an emoji. */
+/**
+ * Builds a short ID from the node, start time and process ID, such as `pve1-6b2e238d-107b`. A UPID is too long for a
+ * table, and chat platforms would turn the `:100:` in it into an emoji.
+ */
 export function toShortTaskId(upid: string): string {
   const { node, starttime, pid } = parseUpid(upid)
   return `${node}-${starttime.toString(16).padStart(8, '0')}-${pid.toString(16)}`
 }
 
-/** People see a task's id as a short hash, such as `t-4f2a9c`. */
+/** Returns the short hash that users see as a task's ID, such as `t-4f2a9c`. */
 export const shownTaskId = (upid: string): string => `t-${createHash('sha256').update(upid).digest('hex').slice(0, 6)}`
 
 export function taskTone({ exit }: Task): 'busy' | 'good' | 'warning' | 'bad' {
@@ -41,20 +44,23 @@ export function taskTone({ exit }: Task): 'busy' | 'good' | 'warning' | 'bad' {
   return exit.startsWith('WARNINGS') ? 'warning' : 'bad'
 }
 
-/** Names a task by its type and id, such as `qmstart 100`. */
+/** Returns the task's type and ID, such as `qmstart 100`. */
 export const taskTitle = ({ type, id }: Task): string => `${type} ${id}`.trim()
 
 export const taskUser = ({ user, tokenid }: Task): string => (tokenid === undefined ? user : `${user}!${tokenid}`)
 
-/** Proxmox's own words for the end of a task. */
+/** Returns the task's result in Proxmox's own words, or the translation of "running" if it hasn't finished. */
 export const taskResult = ({ exit }: Task, strings: Strings): string =>
   exit === undefined ? strings.jobStates.running : redact(exit)
 
-/** A deleted guest has no name any more, but its tasks are still listed. @throws UserError as `findGuest` */
+/**
+ * Resolves a VMID or guest name. A VMID doesn't have to exist, because a deleted guest's tasks are still listed.
+ * @throws UserError like `findGuest`
+ */
 export const findTaskVmid = ({ guests }: Resources, input: string, cluster: string): number =>
   /^[1-9]\d{2,8}$/.test(input) ? Number(input) : findGuest(guests, input, cluster).vmid
 
-/** The tasks of these nodes, newest first, in one request for each. `unreadNodes` are offline or do not answer. */
+/** Fetches the nodes' tasks, newest first. `unreadNodes` lists the nodes that are offline or whose request failed. */
 export async function readTasks(
   proxmox: Proxmox,
   nodes: readonly Node[],
@@ -73,12 +79,12 @@ export async function readTasks(
   }
 }
 
-/** People open consoles with a login, so one that was opened with an API token is taken for a picture of a screen. */
+/** Returns whether the task is a screenshot: a console opened with an API token. Real users log in instead. */
 const isScreenshot = (task: Task): boolean => isVncProxy(task) && task.tokenid !== undefined
 
 /**
- * Like `readTasks`, but without pictures of screens unless the filter names their type. Proxmox cannot leave out a type, so a node
- * whose page they have helped to fill is asked once more, for its whole history.
+ * Like `readTasks`, but omits screenshots unless the filter selects a task type. Proxmox can't exclude a type, so if a
+ * node returns a full page that contains screenshots, we query it again for its whole history.
  */
 export async function readTasksWithoutScreenshots(
   proxmox: Proxmox,
@@ -101,7 +107,7 @@ export async function readTasksWithoutScreenshots(
   }
 }
 
-/** For the `errors` of each command that calls `findTask`. */
+/** Error texts that every command that calls `findTask` adds to its `errors`. */
 export const taskErrors = defineTexts({
   en: {
     'unknown-task': { says: 'There is no task "{given}".', hint: 'task list' },
@@ -118,7 +124,10 @@ export const taskError = createErrorFactory(taskErrors.en)
 export const isTaskId = (input: string): boolean =>
   /^UPID:/i.test(input) || shortIdPattern.test(input) || shownIdPattern.test(input)
 
-/** The task with this UPID, short id or shown id. @throws UserError `unknown-task`, `ambiguous-id`, and as `findNode` */
+/**
+ * Finds a task by its UPID, short ID or hash.
+ * @throws UserError `unknown-task`, `no-tasks`, `ambiguous-id`, or an error from `findNode`
+ */
 export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: string): Promise<Task> {
   if (shownIdPattern.test(input)) return findByShownId(proxmox, nodes, input)
 

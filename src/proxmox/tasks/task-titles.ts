@@ -1,6 +1,6 @@
 /**
- * Turns Proxmox's task types into titles for people. A task names its guest only by VMID, and VMIDs are used again, so
- * an old task must not get the name of the guest that has the number today.
+ * Turns Proxmox's task types into readable titles. A task only identifies its guest by VMID, and VMIDs are reused, so
+ * we must avoid labeling an old task with the name of the guest that has its VMID today.
  */
 
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
@@ -9,12 +9,12 @@ import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Guest, Task } from '../port.ts'
 
-/** `qmstart` and `vzstart` are both `start`. */
+/** Captures the action in a task type, such as `start` in `qmstart` or `vzstart`. */
 const guestTaskPattern = /^(?:qm|vz|ha)(.+)$/
 
 /**
- * `Start web1 (100)` for `qmstart 100`. A type without words of its own keeps Proxmox's name.
- * @param guests those that the task may be about
+ * Returns a title such as `Start web1 (100)` for `qmstart 100`. A type with no text keeps its Proxmox name.
+ * @param guests the guests that the task may refer to (see `guestsAtTimeOf`)
  */
 export function describeTask({ type, id }: Task, guests: readonly Guest[], { taskTypes }: Strings): string {
   const texts: Record<string, Template<'subject'>> = taskTypes
@@ -24,7 +24,10 @@ export function describeTask({ type, id }: Task, guests: readonly Guest[], { tas
   return (text === undefined ? `${type} ${subject}` : interpolate(text, { subject })).trim()
 }
 
-/** The guests that have had their VMID since before this task, as far as the listed tasks tell. */
+/**
+ * Returns `guests`, or an empty list if `listed` shows that the task's guest has since been deleted, in which case its
+ * VMID may now belong to another guest.
+ */
 export function guestsAtTimeOf(task: Task, listed: readonly Task[], guests: readonly Guest[]): readonly Guest[] {
   const wasDeletedSince = listed.some(
     ({ type, id, starttime, exit }) =>
