@@ -1,6 +1,8 @@
 /**
- * The sidebar of the web chat, which is a drawer on a narrow screen. "Adding" a channel only opens its address, because
- * a channel exists once something is posted in it. Without sign-in, the sidebar also lets one choose whom to speak as.
+ * The web chat's sidebar, which becomes a drawer on narrow screens. If sign-in is disabled, it also lets the user
+ * choose which identity to speak as.
+ *
+ * "Adding" a channel only navigates to it, because a channel exists as soon as something is posted in it.
  */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -18,14 +20,14 @@ interface SidebarProps {
   channel: string
   channels: readonly ChannelMark[]
   course: Course | undefined
-  /** Where people sign in, this says who types, in place of the choice of a person. */
+  /** The element that shows who is signed in. It replaces the user selector, and is `undefined` without sign-in. */
   session: VNode | undefined
-  /** Whether it is visible on a narrow page. */
+  /** Whether the drawer is open on a narrow screen. */
   open: boolean
   onClose: () => void
 }
 
-/** Channels, the person, and settings of the page. */
+/** Renders the channel list, the current user, and the language and theme settings. */
 export function Sidebar({ settings, change, channel, channels, course, session, open, onClose }: SidebarProps): VNode {
   const { strings } = usePage()
   const aside = useRef<HTMLElement>(null)
@@ -41,7 +43,7 @@ export function Sidebar({ settings, change, channel, channels, course, session, 
     ${courseKind !== 'class' && html`<${Channels} open=${channel} channels=${channels} onClose=${onClose} />`}
     ${course && html`<${course.parts.Links} member=${course} onClose=${onClose} />`}
     <div class="preferences">
-      ${session ?? html`<${Person} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
+      ${session ?? html`<${UserSelector} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
       <${Segments} label=${strings.language} value=${settings.language} onChange=${(language: 'en' | 'es') => change({ language })}
         options=${[{ value: 'en', label: 'English' }, { value: 'es', label: 'Español' }]} />
       <${Segments} label=${strings.theme} value=${settings.theme} onChange=${(theme: Theme) => change({ theme })}
@@ -51,6 +53,7 @@ export function Sidebar({ settings, change, channel, channels, course, session, 
 }
 
 interface ChannelsProps {
+  /** The name of the open channel. */
   open: string
   channels: readonly ChannelMark[]
   onClose: () => void
@@ -85,7 +88,8 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
   </nav>`
 }
 
-function Person({ user, onChange }: { user: string; onChange: (user: string) => void }): VNode {
+/** Lets the user speak as one of the lab's predefined users, or under a custom name. */
+function UserSelector({ user, onChange }: { user: string; onChange: (user: string) => void }): VNode {
   const { strings } = usePage()
   const [hasCustomName, setHasCustomName] = useState(!labPeople.includes(user))
   const choose = (event: Event) => {
@@ -114,7 +118,7 @@ interface SegmentsProps {
   onChange: (value: string) => void
 }
 
-/** A choice between a few buttons. */
+/** A segmented control: a row of buttons of which one is selected. */
 export function Segments({ label, value, options, onChange }: SegmentsProps): VNode {
   return html`<div class="segments" role="group" aria-label=${label}>
     <span class="segments-label" aria-hidden="true">${label}</span>

@@ -1,6 +1,8 @@
 /**
- * Draws a table in the web chat without scrolling sideways, on any screen. CSS alone cannot tell which layout fits, so
- * up to three are tried and measured: one line for each row, wrapped cells, and rows stacked as blocks.
+ * Renders a table in the web chat so that it never scrolls horizontally, on any screen size.
+ *
+ * CSS alone can't tell which layout fits, so we try and measure up to three: one line per row, wrapped cells, and rows
+ * stacked as blocks.
  */
 import type { RefObject, VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -10,28 +12,32 @@ import { html } from './html.ts'
 import { MarkedValue } from './marked-value.ts'
 import { usePage } from './page-context.ts'
 
-/** A longer cell is wrapped. */
+/** Cells with more characters than this may wrap. */
 const maxUnwrappedLength = 28
-/** A table with a longer cell is text to read, so all of its rows are shown. */
+/** A cell with more characters than this counts as prose. A table with prose is never collapsed. */
 const maxDataCellLength = 48
 const rowsShownAtFirst = 10
-/** A button is not worth it for fewer rows. */
-const minFoldedRows = 3
+/** Only collapse a table if that hides at least this many rows. */
+const minHiddenRows = 3
 
-/** Columns are easier to compare than stacked rows, so a wrapped table may be this much taller. */
+/**
+ * How much taller than the stacked layout the wrapped one may be. We favour it because columns are easier to compare.
+ */
 const wrappedHeightAllowance = 1.3
 
 const shownText = ({ short, text }: Cell): string => short ?? text
 
-/** A table shows every column. Where they do not fit side by side, each row becomes a block with the headings in it. */
+/**
+ * Renders a table with all of its columns. If they don't fit side by side, each row becomes a block of labelled values.
+ */
 export function TablePart({ table, showsAllRows = false }: { table: Table; showsAllRows?: boolean }): VNode {
   const { strings } = usePage()
   const box = useLayout()
-  const [isUnfolded, setUnfolded] = useState(showsAllRows)
+  const [isExpanded, setExpanded] = useState(showsAllRows)
   const { columns, rows } = arrangeTable(table)
   const columnClasses = columns.map((_, column) => (isNumeric(rows, column) ? 'number' : ''))
   const isProse = rows.some((cells) => cells.some((cell) => shownText(cell).length > maxDataCellLength))
-  const isFolded = !isUnfolded && !isProse && rows.length >= rowsShownAtFirst + minFoldedRows
+  const isCollapsed = !isExpanded && !isProse && rows.length >= rowsShownAtFirst + minHiddenRows
 
   const renderCell = (cell: Cell, column: number): VNode => {
     const { length } = shownText(cell)
@@ -41,7 +47,7 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
       <${MarkedValue} mark=${cell} name=${columns[column]} text=${cell.text}>${cell.text}<//>
     </td>`
   }
-  const shownRows = isFolded ? rows.slice(0, rowsShownAtFirst) : rows
+  const shownRows = isCollapsed ? rows.slice(0, rowsShownAtFirst) : rows
 
   return html`<div class="table-part">
     <div class="table" ref=${box}>
@@ -50,26 +56,26 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
         <tbody>${shownRows.map((cells) => html`<tr>${cells.map(renderCell)}</tr>`)}</tbody>
       </table>
     </div>
-    ${isFolded && html`<button type="button" class="all-rows" onClick=${() => setUnfolded(true)}>${strings.allRows(rows.length)}</button>`}
+    ${isCollapsed && html`<button type="button" class="all-rows" onClick=${() => setExpanded(true)}>${strings.allRows(rows.length)}</button>`}
   </div>`
 }
 
-/** Measures the table, because its room depends on the panels next to the chat and its width on its content. */
+/** Picks the layout again whenever the table or its container is resized, for example when a side panel opens. */
 function useLayout(): RefObject<HTMLDivElement | null> {
   const box = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
     const element = box.current!
-    const arrange = (): void => {
-      // A layout that is only tried may be shorter, which scrolls the messages up as if the reader had done so.
+    const updateLayout = (): void => {
+      // Trying a shorter layout can scroll the message list up as if the user had done it, so restore the position.
       const messages = element.closest('.messages') ?? element
       const { scrollTop } = messages
       chooseLayout(element)
       messages.scrollTop = scrollTop
     }
-    arrange()
+    updateLayout()
 
-    // A change of size inside the observer's callback would be reported as a loop.
-    const resizeObserver = new ResizeObserver(() => requestAnimationFrame(arrange))
+    // Defer to the next frame, because resizing inside the callback would cause a "ResizeObserver loop" error.
+    const resizeObserver = new ResizeObserver(() => requestAnimationFrame(updateLayout))
     resizeObserver.observe(element)
     resizeObserver.observe(element.firstElementChild!)
     return () => resizeObserver.disconnect()
@@ -77,7 +83,7 @@ function useLayout(): RefObject<HTMLDivElement | null> {
   return box
 }
 
-/** Cells on one line each if they fit, else wrapped cells, else stacked rows. */
+/** Sets the first layout that fits: one line per row, wrapped cells, or stacked rows. */
 function chooseLayout(box: HTMLElement): void {
   const fits = (layout: 'plain' | 'wrapped'): boolean => {
     box.dataset.layout = layout
@@ -90,7 +96,7 @@ function chooseLayout(box: HTMLElement): void {
   if (!fits('wrapped') || box.offsetHeight >= maxHeightPx) box.dataset.layout = 'stacked'
 }
 
-/** A value that a narrow column breaks over three lines no longer reads as one. A sentence may take more. */
+/** Returns whether a short value wraps onto three or more lines, which makes it hard to read. Prose is exempt. */
 function hasBrokenValue(box: HTMLElement): boolean {
   const texts = document.createTreeWalker(box.querySelector('tbody')!, NodeFilter.SHOW_TEXT)
   const range = new Range()
@@ -102,7 +108,7 @@ function hasBrokenValue(box: HTMLElement): boolean {
   return false
 }
 
-/** Columns of numbers, with or without a unit, are aligned to the right. Bars stay aligned to the left. */
+/** Returns whether to right-align the column because it only has numbers, such as `42` or `1.5 GiB`, and no bars. */
 function isNumeric(rows: Cell[][], column: number): boolean {
   const cells = rows.map((row) => row[column]!).filter(({ text }) => text !== '' && text !== '-')
   const isNumber = (cell: Cell): boolean =>

@@ -1,7 +1,7 @@
+/** The web chat's UI strings in English and Spanish. The text of the bot's messages comes from the server instead. */
 import type { Language } from '../../../core/language.ts'
 import type { State, Tone } from '../../../core/message.ts'
 
-/** The words of the page itself. */
 export type Strings = typeof en
 
 const states: Record<State, string> = {

@@ -1,38 +1,39 @@
 /**
- * The page's model of a channel: its messages by id, and their grouping into threads.
+ * The page's model of a channel: its messages by ID, and how they are grouped into threads.
  *
- * Quorum edits its cards, so one id arrives many times, from both the event stream and the list, and not always in
- * order. `revision` counts the edits of one message and `seq` all changes in the channel; `merge` uses them to keep the
- * newest copy.
+ * Quorum edits its cards, so the same ID arrives many times, from both the event stream and the list endpoint, and not
+ * always in order. `revision` counts the edits of one message, and `seq` counts all changes in the channel. `merge`
+ * uses both to keep the newest copy.
  */
 import { foldReplies } from '../../../core/cards/replies.ts'
 import type { ChatMessage } from './wire.ts'
 
-/** The messages of a channel in the order in which they were posted, each in its newest revision. Never mutated. */
+/** The latest revision of each message in a channel, in posting order. Never mutated. */
 export type Timeline = ReadonlyMap<string, ChatMessage>
 
-/** `formerIds` are those of the cards that it has replaced. */
+/** A message, plus the IDs of the cards that it has replaced. */
 type ShownMessage = ChatMessage & { formerIds?: string[] }
 
 export interface Thread {
   card: ShownMessage
   replies: ShownMessage[]
-  /** The title of the card repeats the line that a person typed above it. */
+  /** Whether the card's title only repeats a message that a user typed earlier. */
   isEcho: boolean
 }
 
+/** Returns a new timeline that includes `listed`, keeping the newer copy of any message that is already known. */
 export function merge(timeline: Timeline, listed: readonly ChatMessage[]): Timeline {
   const next = new Map(timeline)
   for (const entry of listed) {
     const existing = next.get(entry.id)
-    // Revisions go back when Redis loses data; `seq` does not.
+    // Also compare `seq`, because revisions can go backwards if Redis loses data, but `seq` can't.
     if (!existing || entry.seq > existing.seq || entry.revision >= existing.revision) next.set(entry.id, entry)
   }
-  // The server lists messages by their latest change.
+  // Sort by post time, because the server lists messages in the order of their last change.
   return new Map([...next].sort(([, a], [, b]) => (a.at ?? '').localeCompare(b.at ?? '')))
 }
 
-/** The latest of their times, ISO 8601; empty where there is none. */
+/** Returns the latest `at` timestamp (ISO 8601) of the entries, or an empty string if none has one. */
 export function newestOf(entries: Iterable<{ at?: string }>): string {
   let newest = ''
   for (const { at = '' } of entries) if (at > newest) newest = at
@@ -42,27 +43,31 @@ export function newestOf(entries: Iterable<{ at?: string }>): string {
 const parentOf = ({ threadId, message }: ChatMessage): string | undefined => threadId ?? message.thread
 
 /**
- * Drops each card whose successor has arrived, and gives that its replies. After a click the successor takes the card's
- * place, like an edit. The answer to a typed line stays below that line, unless the card has begun its thread.
+ * Removes each card whose successor (`replacedBy`) has arrived, and moves its replies to the successor.
+ *
+ * After a click, the successor takes over the card's position, so that it looks like an edit. A successor that answers
+ * a typed message stays below that message, unless it is a reply to the card that it replaces.
  */
 function withoutReplaced(timeline: Timeline): Timeline {
   const entries = [...timeline.values()]
+  // Each slot is a message and its position. Once a card is replaced, its ID maps to the slot of its successor.
   const slots = new Map(
     entries.map((entry, index) => [entry.id, { entry, index, parent: parentOf(entry), formerIds: [] as string[] }]),
   )
 
   for (const { id, message } of entries) {
-    const old = slots.get(id)!
-    const next = slots.get(message.replacedBy ?? id)
-    if (!next || next === old) continue
+    const replaced = slots.get(id)!
+    const successor = slots.get(message.replacedBy ?? id)
+    if (!successor || successor === replaced) continue
 
-    const followsClick = next.index > old.index && entries[next.index - 1]!.author === 'quorum'
-    if (followsClick || slots.get(next.parent ?? '') === old) {
-      next.index = old.index
-      next.parent = old.parent
+    // If no user message comes directly before the successor, assume that a click caused it.
+    const followsClick = successor.index > replaced.index && entries[successor.index - 1]!.author === 'quorum'
+    if (followsClick || slots.get(successor.parent ?? '') === replaced) {
+      successor.index = replaced.index
+      successor.parent = replaced.parent
     }
-    next.formerIds.push(id, ...old.formerIds)
-    for (const formerId of next.formerIds) slots.set(formerId, next)
+    successor.formerIds.push(id, ...replaced.formerIds)
+    for (const formerId of successor.formerIds) slots.set(formerId, successor)
   }
 
   const shown = new Map<string, ShownMessage>()
@@ -73,31 +78,35 @@ function withoutReplaced(timeline: Timeline): Timeline {
   return shown
 }
 
-/** Cards with their replies. A reply to a card that is not loaded is a thread of its own. */
+/** Groups the messages into threads. A reply whose parent isn't loaded becomes a thread of its own. */
 export function groupIntoThreads(allMessages: Timeline): Thread[] {
   const timeline = withoutReplaced(allMessages)
   const shown = foldReplies([...timeline.values()])
-  const byCard = new Map<string, Thread>()
-  const typedLines = new Set<string>()
+  const threadsByRootId = new Map<string, Thread>()
+  const userMessageTexts = new Set<string>()
   for (const entry of shown) {
     const { author, message } = entry
-    if (author !== 'quorum') typedLines.add(message.title)
+    if (author !== 'quorum') userMessageTexts.add(message.title)
     if (findRootCard(entry, timeline) === entry)
-      byCard.set(entry.id, { card: entry, replies: [], isEcho: author === 'quorum' && typedLines.has(message.title) })
+      threadsByRootId.set(entry.id, {
+        card: entry,
+        replies: [],
+        isEcho: author === 'quorum' && userMessageTexts.has(message.title),
+      })
   }
   for (const entry of shown) {
     const card = findRootCard(entry, timeline)
-    if (card !== entry) byCard.get(card.id)?.replies.push(entry)
+    if (card !== entry) threadsByRootId.get(card.id)?.replies.push(entry)
   }
-  return [...byCard.values()]
+  return [...threadsByRootId.values()]
 }
 
-/** The thread whose first message has or has replaced this id, or the first that is about this incident. */
+/** Finds a thread by the ID of its first message, the ID of a card which that message replaced, or an incident ID. */
 export const findThread = (allThreads: readonly Thread[], id: string): Thread | undefined =>
   allThreads.find(({ card }) => card.id === id || card.formerIds?.includes(id)) ??
   allThreads.find(({ card }) => card.message.incident === id)
 
-/** The first card of a thread: a reply can be to a reply. A message that replies to itself, directly or not, is its own card. */
+/** Follows a chain of replies up to the thread's first message. If the chain has a cycle, returns `entry` itself. */
 function findRootCard(entry: ChatMessage, timeline: Timeline): ChatMessage {
   let card = entry
   const visited = new Set<ChatMessage>()
@@ -110,7 +119,10 @@ function findRootCard(entry: ChatMessage, timeline: Timeline): ChatMessage {
   return entry
 }
 
-/** @param user the name that was chosen on a page without sign-in. With sign-in, the server has left those pictures out. */
+/**
+ * Removes the messages with private images that are meant for other users.
+ * @param user The selected user, or `undefined` with sign-in, in which case the server has already removed them.
+ */
 export function withoutPicturesOfOthers(timeline: Timeline, user: string | undefined): Timeline {
   if (user === undefined) return timeline
 
@@ -118,7 +130,7 @@ export function withoutPicturesOfOthers(timeline: Timeline, user: string | undef
   return new Map([...timeline].filter(([, { onlyTo = identity }]) => onlyTo === identity))
 }
 
-/** Applies a change to the first message and the replies of each thread. */
+/** Applies `change` to every message in the threads, including replies. */
 export function mapMessages(threads: readonly Thread[], change: (listed: ChatMessage) => ChatMessage): Thread[] {
   return threads.map((thread) => ({ ...thread, card: change(thread.card), replies: thread.replies.map(change) }))
 }

@@ -1,15 +1,15 @@
-/** The JSON that the web chat's server and its page exchange. "Lab" is the simulated Proxmox cluster. */
+/** Types for the JSON that the web chat's server and page exchange. "Lab" means the simulated Proxmox cluster. */
 import type { ListedMessage, MessageError, Table } from '../../../core/message.ts'
 import type { TextNode } from '../../../core/text-node.ts'
 
-/** An entry of GET /api/messages and of the stream. */
+/** A message from `GET /api/messages` or the event stream. */
 export type ChatMessage = Omit<ListedMessage, 'at'> & {
   at?: string
-  /** The author's name in the configuration, if it has one. */
+  /** The author's display name from the configuration, if there is one. */
   authorName?: string
 }
 
-/** `at`: when the newest message for everybody was posted, ISO 8601; absent in a channel without one. */
+/** A channel. `at` is the post time (ISO 8601) of its newest non-private message, if it has one. */
 export interface ListedChannel {
   name: string
   at?: string
@@ -17,29 +17,29 @@ export interface ListedChannel {
 
 export type ApiError = MessageError
 
-/** `value` is the whole new text of the input line. */
+/** An autocomplete suggestion. `value` replaces the entire text of the input. */
 export interface Completion {
   value: string
   label: string
   note?: string
 }
 
-/** The answer of GET /api/lab. */
+/** The response of `GET /api/lab`. */
 export interface Lab {
   scenario: string
-  /** When the scenario was loaded, at the start or by a reset, in seconds of the simulated clock. */
+  /** When the scenario was loaded, at startup or by a reset, in seconds on the simulated clock. */
   startedAt: number
   clock: { now: string | number; speed: number }
-  /** null if the nodes are not in a cluster. */
+  /** `null` if the nodes haven't formed a cluster. */
   quorate: boolean | null
   nodes: LabNode[]
   qdevice?: { votes: number; isVoting: boolean } | undefined
   guests: LabGuest[]
   storages: LabStorage[]
   tasks: LabTask[]
-  /** A student's cluster has none. */
+  /** Omitted for a student's cluster, which has no UPS. */
   ups?: LabUps
-  /** Only a student's cluster has it: GET /api/classroom/lab. */
+  /** Only set for a student's cluster, which comes from `GET /api/classroom/lab`. */
   course?: CourseState
 }
 
@@ -54,7 +54,7 @@ export interface LabNode {
   network: 'up' | 'cut'
   online: boolean
   votes: number
-  /** What the node itself reports. */
+  /** Whether the node itself reports that it has quorum. */
   quorate?: boolean
 }
 
@@ -73,7 +73,7 @@ interface LabStorage {
   storage: string
   type: string
   shared: boolean
-  /** Absent: on every node. */
+  /** The nodes that have this storage. If omitted, all nodes have it. */
   nodes?: string[]
 }
 
@@ -83,7 +83,10 @@ export interface LabTask {
   percent?: number
 }
 
-/** An entry of GET /api/clusters: a real cluster, as far as the person may see it. */
+/**
+ * An entry of `GET /api/clusters`: the part of a real cluster that the user may see. A user whose role is limited to
+ * pools only gets the guests in those pools.
+ */
 export type ClusterOverview =
   | { kind: 'whole'; name: string; quorum: PanelQuorum; nodes: PanelNode[]; tasks: LabTask[] | undefined }
   | { kind: 'pools'; name: string; pools: string[]; guests: PanelGuests }
@@ -96,7 +99,7 @@ export interface PanelQuorum {
 
 export interface PanelNode {
   name: string
-  /** Only a simulation knows why a node is offline. */
+  /** `poweredOff` and `networkCut` only occur in a simulation, since we can't tell why a real node is offline. */
   condition: 'online' | 'offline' | 'unknown' | 'poweredOff' | 'networkCut'
   isOffOnPurpose?: true
   votes?: { count: number; isQuorate: boolean }
@@ -111,18 +114,18 @@ export interface PanelGuests {
 }
 
 export interface PanelGuest extends Omit<LabGuest, 'type' | 'ha'> {
-  /** The state in the HA manager; undefined if HA does not manage the guest. */
+  /** The guest's state in the HA manager, or `undefined` if HA doesn't manage it. */
   ha: string | undefined
 }
 
 export interface PanelStorage extends LabStorage {
-  /** Its node does not report it as available. */
+  /** Set if the node doesn't report the storage as available. */
   isUnknown?: boolean
 }
 
-/** The answer of GET /api/classroom: what the person who asks is in the course. */
+/** The response of `GET /api/classroom`, which describes the current user's role in the course. */
 export interface Member {
-  /** The person's private channel. */
+  /** The user's private channel. */
   channel: string
   mayStudy: boolean
   isTeacher: boolean
@@ -143,36 +146,36 @@ export interface Lesson {
   task: string
   formatted?: { explanation?: TextNode[]; task?: TextNode[] }
   isPassed: boolean
-  /** The challenge or the exam has a grade below the pass mark. */
+  /** Set if the grade for the lesson's challenge, or for the exam, is below the pass mark. */
   isFailed?: boolean
-  /** What it costs to cut the power or the network of a node. Only a running exam has it. */
+  /** A warning about the penalty for cutting a node's power or network. Only set during an exam. */
   cutWarning?: string
   buttons: { label: string; line: string }[]
 }
 
-/** The answer of GET /api/classroom/students. */
+/** The response of `GET /api/classroom/students`. */
 export interface Roster {
   size: number
   table: Table
-  /** The account of the student in each row of the table. */
+  /** The identity of the student in each row of `table`. */
   identities: string[]
-  /** The accounts of those on the class list who have not joined yet. */
+  /** The identities of the students on the class list who haven't joined yet. */
   notJoined: string[]
-  /** Rows of a name and its PIN. */
+  /** One `[name, PIN]` row per student. */
   personalPins: string[][]
-  /** `automatic`: each student's first exam counts, whenever they take it. */
+  /** With `automatic`, each student's first exam attempt counts, whenever they take it. */
   exam: 'automatic' | 'open' | 'closed'
   examText: string
   invitation?: Invitation
 }
 
-/** The answer of GET /api/classroom/grades. */
+/** The response of `GET /api/classroom/grades`. */
 export interface Gradebook {
-  /** The numbered titles of the lessons. */
+  /** The lesson titles, with their numbers. */
   titles: string[]
-  /** Each sign that stands in place of a grade, with its meaning. */
+  /** The legend: each symbol that can appear in place of a grade, with its meaning. */
   signs: string[]
-  /** The lowest grade that passes, out of 10. */
+  /** The lowest passing grade, out of 10. */
   passMark: number
   students: GradedStudent[]
 }
@@ -189,12 +192,12 @@ export interface GradedStudent {
 export interface GradebookEntry {
   stage: 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded' | 'passed'
   stageText: string
-  /** The grade, or the sign of the stage. */
+  /** The grade, or a symbol for the stage. */
   sign: string
   grade: number | undefined
-  /** Undefined without a grade. */
+  /** Whether the grade is a pass, or `undefined` if there is no grade. */
   isPassed: boolean | undefined
-  /** Whether the grade passes, and for a challenge how it came about. */
+  /** Says whether the grade is a pass and, for a challenge, how it was calculated. */
   resultText: string | undefined
   hintCount: number
   wrongAnswerCount: number

@@ -1,7 +1,8 @@
+/** Extends the page's icon set with the icons that only the cluster panel needs. */
 import type { VNode } from 'preact'
 import { drawIcon, Icon, type IconName } from '../icons.ts'
 
-/** The icons that only the cluster panel needs. */
+/** SVG paths on a 16×16 grid. */
 const paths = {
   play: 'M4.5 3v10l8-5z',
   stop: 'M4 4h8v8H4z',
@@ -16,8 +17,8 @@ const paths = {
 
 export type ClusterIconName = keyof typeof paths | IconName
 
-const isOwn = (name: ClusterIconName): name is keyof typeof paths => name in paths
+const isClusterOnlyIcon = (name: ClusterIconName): name is keyof typeof paths => name in paths
 
 export function ClusterIcon({ name }: { name: ClusterIconName }): VNode {
-  return isOwn(name) ? drawIcon(name, paths[name]) : Icon({ name })
+  return isClusterOnlyIcon(name) ? drawIcon(name, paths[name]) : Icon({ name })
 }

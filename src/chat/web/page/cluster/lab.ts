@@ -1,7 +1,8 @@
 /**
- * The parts of the cluster panel that only a simulated cluster, the "lab", has: switches for the power and network of
- * each node, the mains, the speed of the clock, and a reset. It also converts the simulator's state into the form in
- * which real clusters are drawn. A cluster is "quorate" while a majority of its nodes' votes is present.
+ * The controls that the cluster panel only has for the lab (a simulated cluster): switches for each node's power and
+ * network and for the mains power, the clock speed, and a reset.
+ *
+ * This module also converts the simulator's state to the types that the panel uses for real clusters.
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -12,10 +13,10 @@ import type { Lab, LabNode, LabUps, PanelNode, PanelQuorum } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
 import { useClusterStrings } from './texts.ts'
 
-/** As seconds this is the year 5138, and as milliseconds 1973, so a smaller time is in seconds. */
+/** Smaller timestamps are taken to be in seconds. This value is the year 5138 in seconds, but 1973 in milliseconds. */
 const minEpochMs = 1e11
 
-/** Changes the lab. `path`: below the lab's address. */
+/** Posts a change to the simulator. `path` is relative to the lab's API URL, such as `clock`. */
 type ChangeLab = (path: string, body: object) => void
 
 export function describeLabQuorum({ nodes, quorate, qdevice }: Lab): PanelQuorum {
@@ -49,45 +50,45 @@ function getCondition({ power, network, online }: LabNode): PanelNode['condition
 
 interface SwitchesProps {
   node: LabNode
-  /** With it, a cut shows this price and asks first. */
+  /** If set, the user sees this warning and must confirm before the power or network is cut. */
   cutWarning: string | undefined
   changeLab: ChangeLab
 }
 
-/** Cuts and restores the power and the network of a simulated node. */
+/** The buttons that cut and restore a simulated node's power and network. */
 export function Switches({ node, cutWarning, changeLab }: SwitchesProps): VNode {
   const strings = useClusterStrings()
   const { cancel } = usePage().strings
-  const [askedCut, setAskedCut] = useState<{ label: string; change: object }>()
+  const [pendingCut, setPendingCut] = useState<{ label: string; change: object }>()
 
-  // A question must not come back with the next exam.
-  useEffect(() => setAskedCut(undefined), [cutWarning === undefined])
+  // Clear a pending confirmation when an exam ends, so that it doesn't reappear in the next one.
+  useEffect(() => setPendingCut(undefined), [cutWarning === undefined])
 
   const apply = (change: object): void => {
-    setAskedCut(undefined)
+    setPendingCut(undefined)
     changeLab(`nodes/${encodeURIComponent(node.name)}`, change)
   }
   const button = (icon: ClusterIconName, label: string, onClick: () => void): VNode =>
     html`<button type="button" class="button small" aria-label="${node.name}: ${label}"
       onClick=${onClick}><${ClusterIcon} name=${icon} />${label}</button>`
   const cutButton = (icon: ClusterIconName, label: string, change: object): VNode =>
-    button(icon, label, () => (cutWarning ? setAskedCut({ label, change }) : apply(change)))
+    button(icon, label, () => (cutWarning ? setPendingCut({ label, change }) : apply(change)))
 
   return html`<div class="switches">
     ${node.power === 'on' ? cutButton('power', strings.cutPower, { power: 'off' }) : button('power', strings.powerOn, () => apply({ power: 'on' }))}
     ${node.network === 'up' ? cutButton('network', strings.cutNetwork, { network: 'cut' }) : button('network', strings.mendNetwork, () => apply({ network: 'up' }))}
   </div>
   ${
-    askedCut &&
-    html`<div class="cut-question" role="group" aria-label="${node.name}: ${askedCut.label}">
+    pendingCut &&
+    html`<div class="cut-question" role="group" aria-label="${node.name}: ${pendingCut.label}">
       <p role="alert">${cutWarning}</p>
-      <button type="button" class="button small danger" onClick=${() => apply(askedCut.change)}>${strings.anyway(askedCut.label)}</button>
-      <button type="button" class="button small" onClick=${() => setAskedCut(undefined)}>${cancel}</button>
+      <button type="button" class="button small danger" onClick=${() => apply(pendingCut.change)}>${strings.anyway(pendingCut.label)}</button>
+      <button type="button" class="button small" onClick=${() => setPendingCut(undefined)}>${cancel}</button>
     </div>`
   }`
 }
 
-/** Cuts and restores the mains that feed the UPS of all nodes. */
+/** The button that cuts and restores the mains power to the UPS that supplies all nodes. */
 function Mains({ ups, changeLab }: { ups: LabUps; changeLab: ChangeLab }): VNode {
   const { state, action } = useClusterStrings().mains[ups.mains]
   const toggle = () => changeLab('ups', { mains: ups.mains === 'on' ? 'off' : 'on' })
@@ -96,7 +97,10 @@ function Mains({ ups, changeLab }: { ups: LabUps; changeLab: ChangeLab }): VNode
 }
 
 const speeds = [1, 10, 50]
-/** A reset keeps the lab's servers, so `single` and `pair` can only start again as themselves. */
+/**
+ * The scenarios that can be reset to one another. A reset keeps the lab's servers, so `single` and `pair`, which have
+ * fewer, can only be reset to themselves.
+ */
 const threeHostScenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
 
 export function Controls({ lab, changeLab }: { lab: Lab; changeLab: ChangeLab }): VNode {
@@ -118,7 +122,7 @@ const clockFormat = {
   second: '2-digit',
 } as const
 
-/** Milliseconds, seconds or ISO 8601. */
+/** Shows the simulated time. `now` can be epoch milliseconds, epoch seconds or an ISO 8601 string. */
 function Clock({ now }: { now: string | number }): VNode {
   const { language } = usePage()
   const date = new Date(typeof now === 'number' && now < minEpochMs ? now * 1000 : now)

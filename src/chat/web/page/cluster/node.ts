@@ -1,8 +1,8 @@
 /**
- * Draws one Proxmox node in the cluster panel, with its votes, load, guests (VMs and containers) and storages.
+ * Renders one Proxmox node in the cluster panel, with its votes, load, guests and storages.
  *
- * Proxmox keeps listing the last known state of the guests of a failed node. So such a guest has its state written out,
- * and the state `started` of high availability (HA) is not shown for it, because it would read as "running".
+ * Proxmox keeps reporting the last known state for the guests of a failed node. So for those guests we spell out the
+ * status, and don't show the HA state `started`, which users would read as "running".
  */
 import type { ComponentChildren, VNode } from 'preact'
 import { Meter, percentText } from '../bar.ts'
@@ -22,10 +22,10 @@ const conditionIcons: Record<PanelNode['condition'] | 'spare', ClusterIconName> 
   networkCut: 'failed',
 }
 
-/** With it, guests are buttons. */
+/** Called when a guest is clicked. If it is `undefined`, guests aren't clickable. */
 type OnShow = ((guest: PanelGuest) => void) | undefined
 
-/** `children`: the switches of a simulated node. */
+/** Renders the node. For a simulated node, `children` are its power and network switches. */
 export function NodeCard({
   node,
   onShow,
@@ -39,7 +39,7 @@ export function NodeCard({
   const { name, votes, load, guests, storages } = node
   const condition = node.isOffOnPurpose ? 'spare' : node.condition
   const icon = conditionIcons[condition]
-  // A host outside a cluster has no vote, and Proxmox calls it quorate.
+  // Check the vote count first, because Proxmox reports a standalone host, which has no votes, as quorate.
   const describeVotes = ({ count, isQuorate }: NonNullable<PanelNode['votes']>): string =>
     count === 0 ? strings.notInCluster : `${strings.votes(count)} · ${isQuorate ? strings.quorate : strings.notQuorate}`
   return html`<article class="node state-${icon}" data-node=${name} aria-label=${name}>
@@ -89,15 +89,15 @@ function Guest({ guest, isNodeOnline, onShow }: { guest: PanelGuest; isNodeOnlin
   const { sid, vmid, name, node, ha } = guest
   const status = guest.template ? 'template' : guest.status
   const statusText = strings.guestStates[status] ?? status
-  const isInDoubt = status === 'unknown' || (!isNodeOnline && status !== 'template')
+  const isStatusUncertain = status === 'unknown' || (!isNodeOnline && status !== 'template')
   // HA keeps the state `started` for the guests of a failed node until it fences the node.
-  const haText = isInDoubt && ha === 'started' ? strings.managedByHa : ha && `HA ${ha}`
-  const notes = [isInDoubt && statusText, haText].filter(Boolean)
+  const haText = isStatusUncertain && ha === 'started' ? strings.managedByHa : ha && `HA ${ha}`
+  const notes = [isStatusUncertain && statusText, haText].filter(Boolean)
   const button = onShow && { type: 'button', onClick: () => onShow(guest) }
 
   return html`<li><${button ? 'button' : 'div'} ...${button} class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${statusText}">
     <${ClusterIcon} name=${guestIcons[status] ?? 'stop'} /><span class="vmid">${vmid}</span><span class="guest-name">${name}</span>
-    ${!isInDoubt && html`<span class="unseen">${statusText}</span>`}
+    ${!isStatusUncertain && html`<span class="unseen">${statusText}</span>`}
     ${notes.length > 0 && html`<span class="ha ha-${ha}">${notes.join(' · ')}</span>`}
   <//></li>`
 }

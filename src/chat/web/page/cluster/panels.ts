@@ -1,7 +1,9 @@
 /**
- * The cluster panel next to the chat, in its two forms: a simulated cluster (the "lab") with switches that cause
- * failures, and real clusters, which can only be viewed. When polling fails, the last state stays and is marked as old.
- * The page loads this module only when it has a cluster to draw.
+ * The cluster panel next to the chat. `LabPanel` shows a simulated cluster (the "lab") with switches that cause
+ * failures, and `RealPanel` is a read-only view of real clusters.
+ *
+ * If polling fails, we keep showing the last state and mark it as outdated. The page only loads this module if there is
+ * a cluster to show.
  */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
@@ -28,7 +30,7 @@ interface LabPanelProps {
   address: string
 }
 
-/** A simulated cluster, with switches for its power and network. */
+/** Renders a simulated cluster, with switches for its power and network. */
 export function LabPanel({ polled: { value: lab, link, refresh }, speaker, address }: LabPanelProps): VNode {
   const page = usePage()
   const strings = useClusterStrings()
@@ -38,11 +40,12 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
     refresh()
   }
   const showGuest = async ({ sid }: PanelGuest): Promise<void> => {
+    // For example, `vm:100` becomes the command `vm show 100`.
     const line = sid.replace(':', ' show ')
     page.scrollToNewest()
     const error = await postMessage(speaker, page.channel, line).then(() => undefined, toApiError)
     setFault(error)
-    // The card comes in the channel, which a thread or the cluster's tab on a phone would hide.
+    // Go to the channel, since the reply wouldn't be visible from an open thread or a phone's cluster tab.
     if (!error) location.hash = hrefOf(page.channel)
   }
 
@@ -62,7 +65,7 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
   </section>`
 }
 
-/** Real clusters, without any switch. `isOutdated`: Quorum itself does not answer. */
+/** Renders real clusters, read-only. `isOutdated` means that Quorum's server isn't responding. */
 export function RealPanel({ clusters, isOutdated }: { clusters: ClusterOverview[]; isOutdated: boolean }): VNode {
   const page = usePage()
   const strings = useClusterStrings()
@@ -91,7 +94,9 @@ function Outdated({ text }: { text: string }): VNode {
   return html`<p class="line-note is-warning" role="status"><${Icon} name="stale" />${text}</p>`
 }
 
-/** A line for each real cluster, for a channel without messages: on a phone the panel is on another tab. */
+/**
+ * Returns a one-line summary per real cluster to show in an empty channel, since a phone has the panel on another tab.
+ */
 export function summarize(clusters: ClusterOverview[], language: Language): string {
   const lines = clusters.flatMap((cluster) => {
     if (cluster.kind !== 'whole') return []
@@ -102,7 +107,10 @@ export function summarize(clusters: ClusterOverview[], language: Language): stri
   return lines.join('\n')
 }
 
-/** The first commands where the usual ones, on HA and drills, do not fit. A site's blueprint creates its cluster itself. */
+/**
+ * Returns the commands to suggest in an empty channel if the defaults, which are about HA and drills, don't suit the
+ * setup. Otherwise returns `undefined`. The `azuay` scenario suggests its blueprint, which also creates the cluster.
+ */
 export function startersFor(
   lab: Lab | undefined,
   clusters: ClusterOverview[],

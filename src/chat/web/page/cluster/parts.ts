@@ -1,6 +1,5 @@
 /**
- * The parts that the panels of simulated and real clusters share: the quorum (whether a majority of the nodes' votes is
- * present), the grid of nodes, and Proxmox's running tasks.
+ * Components that the simulated and real cluster panels share: the quorum status, the node grid and the running tasks.
  */
 import type { ComponentChildren, VNode } from 'preact'
 import { useRef } from 'preact/hooks'
@@ -23,17 +22,17 @@ export function QuorumLine({ quorum: { state, votes } }: { quorum: PanelQuorum }
 }
 
 export function Nodes({ children }: { children: ComponentChildren }): VNode {
-  const picture = useRef<HTMLDivElement>(null)
-  useGuestMoves(picture)
-  return html`<div class="picture-of-nodes" ref=${picture}>${children}</div>`
+  const container = useRef<HTMLDivElement>(null)
+  useGuestMoves(container)
+  return html`<div class="picture-of-nodes" ref=${container}>${children}</div>`
 }
 
-/** `tasks` is undefined if they could not be read. */
+/** Lists the running tasks. `tasks` is `undefined` if they couldn't be read. */
 export function Tasks({ tasks }: { tasks: LabTask[] | undefined }): VNode {
   const { language } = usePage()
   const strings = useClusterStrings()
   const running = tasks?.filter((task) => task.status === 'running') ?? []
-  const row = ({ upid, percent }: LabTask): VNode => {
+  const renderTask = ({ upid, percent }: LabTask): VNode => {
     const { node, type, id } = parseUpid(upid)
     const name = [type, id].filter(Boolean).join(' ')
     return html`<li key=${upid}>
@@ -43,11 +42,11 @@ export function Tasks({ tasks }: { tasks: LabTask[] | undefined }): VNode {
   }
   return html`<div class="tasks">
     <h2>${strings.tasks}</h2>
-    ${running.length === 0 ? html`<p class="none">${tasks ? strings.noTasks : strings.unknown}</p>` : html`<ul>${running.map(row)}</ul>`}
+    ${running.length === 0 ? html`<p class="none">${tasks ? strings.noTasks : strings.unknown}</p>` : html`<ul>${running.map(renderTask)}</ul>`}
   </div>`
 }
 
-/** `UPID:node:pid:pstart:starttime:type:id:user:`, as Proxmox writes it. */
+/** Parses a Proxmox task ID, which has the format `UPID:node:pid:pstart:starttime:type:id:user:`. */
 function parseUpid(upid: string): { node: string; type: string; id: string } {
   const [, node = '', , , , type = upid, id = ''] = upid.split(':')
   return { node, type, id }

@@ -1,3 +1,4 @@
+/** The cluster panel's UI strings in English and Spanish. */
 import { usePage } from '../page-context.ts'
 
 const en = {

@@ -1,15 +1,18 @@
 /**
- * Works out how far the lab's tour has come, from the channel's messages and the simulated cluster.
+ * Works out the user's progress in the guided tour of the lab (a simulated cluster).
  *
- * No progress is stored. So the tour survives a reload, counts a command that was typed instead of clicked, and begins
- * again after a reset of the lab. For example, the line `/pve ha add web1 group:web` followed by a finished card
- * completes that step.
+ * We don't store any progress, but derive it from the channel's messages and the cluster's state. That way the tour
+ * survives a reload, accepts a command that was typed instead of clicked, and starts over after a lab reset. For
+ * example, the message `/pve ha add web1 group:web` followed by a successful card completes that step.
  */
 import type { Message } from '../../../../core/message.ts'
 import type { ChatMessage, Lab } from '../wire.ts'
 import { stepsByScenario, type TourStep, testedNode } from './tour-steps.ts'
 
-/** `unnoticed`: the node is off, and Quorum has yet to open its incident. `moving`: web1 is not on that node yet. */
+/**
+ * The state of a step. `unnoticed` means that the node is off but Quorum hasn't opened an incident yet. `moving` means
+ * that HA has yet to move web1 to that node.
+ */
 type StepState = 'ready' | 'running' | 'confirmation' | 'approval' | 'unnoticed' | 'moving' | 'failed' | 'done'
 
 export interface OpenStep {
@@ -21,14 +24,17 @@ export interface OpenStep {
 
 type TourProgress = OpenStep | { state: 'finished' } | { state: 'not-offered' }
 
-/** @param allMessages the first message of each thread, oldest first */
+/**
+ * Returns the first step that isn't done, ignoring messages from before the lab was last started or reset.
+ * @param allMessages the first message of each thread, oldest first
+ */
 export function findTourProgress(allMessages: readonly ChatMessage[], lab: Lab): TourProgress {
   const steps = stepsByScenario[lab.scenario]
   if (!steps) return { state: 'not-offered' }
 
   const messages = allMessages.filter(({ at = '' }) => Date.parse(at) >= lab.startedAt * 1000)
   for (const [index, planned] of steps.entries()) {
-    const { state, step } = judgeStep(planned, messages, lab)
+    const { state, step } = evaluateStep(planned, messages, lab)
     if (state !== 'done') return { state, step, number: index + 1, stepCount: steps.length }
   }
   return { state: 'finished' }
@@ -37,31 +43,37 @@ export function findTourProgress(allMessages: readonly ChatMessage[], lab: Lab):
 export const isTestedNodeOff = ({ nodes }: Lab): boolean =>
   nodes.some(({ name, power }) => name === testedNode && power === 'off')
 
-/** A command that is under way or done counts first, because it changes the lab to which its step would adapt. */
-function judgeStep(planned: TourStep, messages: ChatMessage[], lab: Lab): { state: StepState; step: TourStep } {
-  const needsButton = (state: StepState): boolean => state === 'ready' || state === 'failed'
+/**
+ * Returns the state of a step, and the variant of the step to show. We check for a running or finished command before
+ * adapting the step to the lab, because that command itself changes the lab.
+ */
+function evaluateStep(planned: TourStep, messages: ChatMessage[], lab: Lab): { state: StepState; step: TourStep } {
+  const isAwaitingUser = (state: StepState): boolean => state === 'ready' || state === 'failed'
 
-  const plannedState = judges[planned.kind](planned, messages, lab)
-  // "pve2 is already a member" does not quote its line, which then seems to be unanswered.
-  const isUnanswered = plannedState === 'running' && !messages.some(({ message }) => isUnderWay(message))
+  const plannedState = evaluatorsByKind[planned.kind](planned, messages, lab)
+  // A reply such as "pve2 is already a member" doesn't quote its command, so the command appears to be unanswered.
+  const isUnanswered = plannedState === 'running' && !messages.some(({ message }) => isInProgress(message))
   if (isUnanswered && planned.isReached?.(lab)) return { state: 'done', step: planned }
-  if (!needsButton(plannedState)) return { state: plannedState, step: planned }
+  if (!isAwaitingUser(plannedState)) return { state: plannedState, step: planned }
   if (planned.isReached?.(lab)) return { state: 'done', step: planned }
 
   const cards = messages.map(({ message }) => message)
   const step = planned.adapt?.(lab, cards) ?? planned
-  const state = judges[step.kind](step, messages, lab)
+  const state = evaluatorsByKind[step.kind](step, messages, lab)
   return { state: state === 'ready' && planned.awaitsMove?.(lab) ? 'moving' : state, step }
 }
 
-const judges: Record<TourStep['kind'], (step: TourStep, messages: ChatMessage[], lab: Lab) => StepState> = {
+/** For each kind of step, a function that derives the step's state from the messages and the lab. */
+const evaluatorsByKind: Record<TourStep['kind'], (step: TourStep, messages: ChatMessage[], lab: Lab) => StepState> = {
   job(step, messages) {
-    // A line of a pasted block has a card, but no message of its own.
-    const isCard = ({ message }: ChatMessage): boolean => isCommandOf(step, message.request?.line ?? '')
-    const isAnswer = (later: ChatMessage): boolean => isCard(later) || later.message.state === 'refused'
+    // Also look for the cards, because a command in a pasted block has a card but no user message of its own.
+    const isCardForStep = ({ message }: ChatMessage): boolean => isCommandOf(step, message.request?.line ?? '')
+    const isAnswer = (later: ChatMessage): boolean => isCardForStep(later) || later.message.state === 'refused'
 
     const attempts = messages.flatMap((message, index) =>
-      isLineOf(step, message) || isCard(message) ? judgeAnswer(messages.slice(index).find(isAnswer)?.message) : [],
+      isUserMessageFor(step, message) || isCardForStep(message)
+        ? stateFromReply(messages.slice(index).find(isAnswer)?.message)
+        : [],
     )
     return attempts.includes('done') ? 'done' : (attempts.at(-1) ?? 'ready')
   },
@@ -72,35 +84,39 @@ const judges: Record<TourStep['kind'], (step: TourStep, messages: ChatMessage[],
   },
 
   acknowledge(step, messages) {
-    // The answer to the command can come before the edit of the incident's own card.
+    // Check all of the incident's cards, because the reply to the command can arrive before the original is edited.
     const incident = findNodeIncident(messages)?.incident
-    const isTaken = ({ message }: ChatMessage): boolean =>
+    const isAcknowledged = ({ message }: ChatMessage): boolean =>
       message.incident === incident && message.incidentState !== undefined && message.incidentState !== 'open'
-    if (messages.some(isTaken)) return 'done'
-    return isLineOf(step, messages.at(-1)!) ? 'running' : 'ready'
+    if (messages.some(isAcknowledged)) return 'done'
+    return isUserMessageFor(step, messages.at(-1)!) ? 'running' : 'ready'
   },
 }
 
-const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running' || state === 'waiting'
+const isInProgress = ({ state }: Message): boolean => state === 'queued' || state === 'running' || state === 'waiting'
 
-function judgeAnswer(card: Message | undefined): StepState {
+/** Maps the bot's reply to a step state. If there is no reply yet, the command counts as running. */
+function stateFromReply(card: Message | undefined): StepState {
   if (!card) return 'running'
   if (card.error?.code === 'ha-nothing-to-change') return 'done'
 
   const hasButton = (id: string): boolean => card.actions?.some((action) => action.id === id) ?? false
   if (hasButton('approve')) return 'approval'
   if (hasButton('confirm')) return 'confirmation'
-  if (isUnderWay(card)) return 'running'
+  if (isInProgress(card)) return 'running'
 
-  // A cancelled job ends with a warning too, but unlike a finished one it offers its log.
+  // A cancelled job also ends with a warning, but unlike a finished one it has a log button.
   const isFinishedWithWarning = card.state === 'warning' && card.job !== undefined && !hasButton('log')
   return card.state === 'ok' || isFinishedWithWarning ? 'done' : 'failed'
 }
 
-const isLineOf = (step: TourStep, { author, message }: ChatMessage): boolean =>
+const isUserMessageFor = (step: TourStep, { author, message }: ChatMessage): boolean =>
   author !== 'quorum' && isCommandOf(step, message.title)
 
-/** The web chat needs no `/pve`, the person may have changed the language since, and a drill may accept any guests. */
+/**
+ * Returns whether `line` is the step's command. It matches both languages, since the user may have switched, and
+ * ignores the optional `/pve` prefix and a drill's `accept:` argument.
+ */
 function isCommandOf({ en, es }: TourStep, line: string): boolean {
   const normalize = (text: string): string => text.replace(/^\/pve | (?:accept|aceptar):\S+$/g, '')
   return [en.button, es.button].map(normalize).includes(normalize(line))

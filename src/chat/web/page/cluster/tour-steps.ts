@@ -1,11 +1,12 @@
 /**
- * The steps of the lab's tour through the main job, with their texts and commands in both languages.
+ * Defines the steps of the guided tour of the lab (a simulated cluster), with texts and commands in both languages. The
+ * tour creates VMs, puts one under HA and tests failover.
  *
- * The tour breaks pve3, because the clone of the template stays on pve1. HA does not manage that VM, so a drill on its
- * node would be refused until somebody accepts its downtime.
+ * It makes pve3 fail rather than pve1, where the clone of the template runs. HA doesn't manage that clone, so a drill
+ * on pve1 would be rejected until someone accepts its downtime.
  *
- * People also type commands of their own, such as those of the README. So a step says when the lab has its result already,
- * and which other command then leads to it.
+ * Users may also run their own commands, such as those in the README. So a step can detect that its goal has already
+ * been reached, or switch to another command that suits the lab's current state.
  */
 import type { Language } from '../../../../core/language.ts'
 import type { Message } from '../../../../core/message.ts'
@@ -13,13 +14,14 @@ import type { Lab } from '../wire.ts'
 
 export const testedNode = 'pve3'
 
-/** `button` is the command that the step sends, or for `power-cut` the label of the lab's switch. */
+/** A step of the tour. `button` is the command that it sends, or the button's label for a `power-cut` step. */
 export interface TourStep extends Record<Language, { text: string; button: string }> {
   kind: 'job' | 'power-cut' | 'acknowledge'
+  /** Returns whether the lab already has the result of this step. */
   isReached?(lab: Lab): boolean
-  /** The step that replaces this one, if its own command would be refused. */
+  /** Returns a replacement step if this step's command would be rejected in the lab's current state. */
   adapt?(lab: Lab, cards: readonly Message[]): TourStep | undefined
-  /** Whether HA has yet to bring web1 to the tested node. */
+  /** Returns whether HA has yet to move web1 to the tested node. */
   awaitsMove?(lab: Lab): boolean
 }
 
@@ -36,8 +38,11 @@ const hasVote =
   ({ nodes }: Lab): boolean =>
     nodes.some((node) => node.name === name && node.votes > 0)
 
-/** The simulated cluster does not show a group without guests, which only Quorum stores. */
-const showsGroup = ({ state, request, error }: Message): boolean =>
+/**
+ * Returns whether a card shows that the HA group `web` exists. We can't ask the simulated cluster, because a group
+ * without guests is only stored in Quorum.
+ */
+const showsWebGroupExists = ({ state, request, error }: Message): boolean =>
   error?.code === 'ha-group-exists'
     ? error.says.split(/[^\w-]+/).includes('web')
     : state === 'ok' && /^ha (?:group|grupo) (?:create|crear) (?:\w+:)?web /.test(request?.line ?? '')
@@ -94,7 +99,7 @@ const createFromIso: TourStep = {
   },
 }
 
-/** A cloud image would need no installation, but the lab can also be a Proxmox VE 7, which cannot import one. */
+/** Builds the template from an ISO. A cloud image needs no installation, but Proxmox VE 7 labs can't import one. */
 const makeTemplate: TourStep[] = [
   {
     kind: 'job',
@@ -161,6 +166,7 @@ const runDrill: TourStep = {
   },
 }
 
+/** Adds `accept:` to the drill command if the tested node has guests that aren't stopped and that HA doesn't manage. */
 function acceptDowntime({ guests }: Lab): TourStep | undefined {
   const withoutHa = guests.filter(({ node, status, ha }) => node === testedNode && status !== 'stopped' && !ha)
   if (withoutHa.length === 0) return undefined
@@ -177,7 +183,7 @@ function acceptDowntime({ guests }: Lab): TourStep | undefined {
 const testFailover: TourStep[] = [
   {
     kind: 'job',
-    adapt: (_lab, cards) => (cards.some(showsGroup) ? changeGroup : undefined),
+    adapt: (_lab, cards) => (cards.some(showsWebGroupExists) ? changeGroup : undefined),
     en: {
       text: `Create a high availability (HA) group that prefers ${testedNode}, and then pve2.`,
       button: `/pve ha group create web nodes:${testedNode}:2,pve2:1`,
@@ -224,7 +230,7 @@ const testFailover: TourStep[] = [
   },
 ]
 
-/** The other scenarios have guests of their own or are built from a blueprint, so they have no tour. */
+/** The steps for each scenario. The other scenarios have their own guests or use a blueprint, so they have no tour. */
 export const stepsByScenario: Partial<Record<string, TourStep[]>> = {
   cluster: [createFromIso, createFromTemplate, ...testFailover],
   empty: [...buildCluster, createFromIso, ...makeTemplate, createFromTemplate, ...testFailover],

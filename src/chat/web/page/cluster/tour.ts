@@ -1,8 +1,8 @@
 /**
- * The lab's tour: a box above the input line that shows one step of the main job at a time.
+ * The guided tour of the lab (a simulated cluster): a box above the input that shows one step at a time.
  *
- * A step's button sends its command as if it had been typed, and the answer appears in the chat. The tour never confirms
- * or approves. The person does that on the card, as they would in Slack or Discord.
+ * A step's button sends its command as if the user had typed it, and the reply appears in the chat. The tour never
+ * confirms or approves anything. The user does that on the card, as they would in Slack or Discord.
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -19,11 +19,11 @@ import type { ApiError, Lab } from '../wire.ts'
 import { findTourProgress, isTestedNodeOff, type OpenStep } from './tour-progress.ts'
 import { type TourStep, testedNode } from './tour-steps.ts'
 
-/** These are people of the lab. Only an admin may join a node, and nobody may approve their own drill. */
+/** The lab users that the tour needs. Only an admin may join a node, and nobody may approve their own drill. */
 const requester = 'admin'
 const colleague = 'operator'
 
-/** At the speed of real servers, the drill alone takes several minutes. */
+/** How much to speed up the simulated clock. In real time, the drill alone takes several minutes. */
 const tourSpeed = 10
 
 const en = {
@@ -72,7 +72,7 @@ interface TourProps {
   change(settings: Partial<Settings>): void
 }
 
-/** What the tour says, and the button below that. */
+/** The text that the tour shows, and the button below it. */
 interface Prompt {
   text: string
   button?: TourButtonProps
@@ -86,7 +86,7 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
   const progress = findTourProgress(messages, lab)
   const isEnded = settings.tourEndedIn === lab.startedAt
 
-  // On a phone, the buttons that the tour names are at the end of a card that is taller than the screen.
+  // Scroll to the buttons that the tour refers to. On a phone, they are at the end of a card taller than the screen.
   useEffect(() => {
     if (isEnded || (progress.state !== 'confirmation' && progress.state !== 'approval')) return
     document
@@ -100,7 +100,7 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
     postAs(speaker, `/api/lab/nodes/${testedNode}`, { power })
 
   async function takeStep(step: TourStep): Promise<void> {
-    // The answer comes in the channel, which an open thread would hide.
+    // Go to the channel, since the reply wouldn't be visible from an open thread.
     location.hash = hrefOf(channel)
     page.scrollToNewest()
     if (lab.clock.speed < tourSpeed) await postAs(speaker, '/api/lab/clock', { speed: tourSpeed })
@@ -127,13 +127,13 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
   }
 
   const { text, button } = progress.state === 'finished' ? describeEnd() : describeStep(progress)
-  const isOffer = progress.state === 'ready' && progress.number === 1
+  const isNotStarted = progress.state === 'ready' && progress.number === 1
   const cardStep = findNewestStep(threads)
-  // An open question on a card comes before the tour's next step. At an approval, the tour's button leads to the
-  // answer.
+  // An open question on a card takes priority over the tour's button. The exception is an approval, where the tour's
+  // button switches to the user who can approve.
   const isQuestionOpen = cardStep?.kind === 'question' && progress.state !== 'approval'
-  // Somebody who has not begun the tour is following the cards instead.
-  const followsCards = isOffer && cardStep !== undefined
+  // A user who hasn't started the tour is following the cards' buttons instead.
+  const followsCards = isNotStarted && cardStep !== undefined
   const isHighlighted = !isQuestionOpen && !followsCards
 
   return html`<section class="tour" aria-label=${strings.title}>
@@ -143,7 +143,7 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
       <button type="button" class="icon-button" aria-label=${strings.end} title=${strings.end}
         onClick=${() => change({ tourEndedIn: lab.startedAt })}><${Icon} name="close" /></button>
     </header>
-    ${isOffer && html`<p class="introduction">${strings.introduction}</p>`}
+    ${isNotStarted && html`<p class="introduction">${strings.introduction}</p>`}
     <p aria-live="polite">${text}</p>
     ${button && html`<${TourButton} key=${`${button.command ?? button.label} ${messages.length}`} ...${button} isHighlighted=${isHighlighted} />`}
   </section>`
@@ -151,12 +151,15 @@ export function Tour({ lab, threads, settings, change }: TourProps): VNode | nul
 
 interface TourButtonProps {
   label: string
-  /** It stands above the button, so that people learn what to type. */
+  /** The command, which is shown above the button so that users learn what to type. */
   command?: string
   act(): Promise<unknown>
 }
 
-/** A second tap must not create a second VM, so the button stays disabled until a new message changes its key, or the request fails. */
+/**
+ * A button that disables itself when clicked, so that a double tap can't create a second VM. It is enabled again if the
+ * request fails, or when a new message changes its `key`.
+ */
 function TourButton({ label, command, act, isHighlighted }: TourButtonProps & { isHighlighted: boolean }): VNode {
   const [isSent, setSent] = useState(false)
   const [fault, setFault] = useState<ApiError>()

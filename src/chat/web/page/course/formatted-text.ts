@@ -1,9 +1,10 @@
+/** Renders the formatted text of a course lesson. */
 import { h, type VNode } from 'preact'
 import type { TextNode } from '../../../../core/text-node.ts'
 import { html } from '../html.ts'
 import { Command, RichText } from '../rich-text.ts'
 
-/** A text of a lesson. The server has parsed its Markdown, so nothing here is ever read as HTML. */
+/** Renders the Markdown `nodes` that the server has parsed, or `text` if there are none. Nothing is parsed as HTML. */
 export function FormattedText({ text, nodes }: { text: string; nodes: TextNode[] | undefined }): VNode {
   if (!nodes) return html`<${RichText} text=${text} />`
   return html`<div class="formatted">${nodes.map(toElement)}</div>`

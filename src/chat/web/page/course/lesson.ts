@@ -1,6 +1,6 @@
 /**
- * The panel in which a student reads the open lesson of the course, or a welcome before the first one. Its buttons only
- * send commands to the student's chat, where the answers appear.
+ * The panel that shows a student the current lesson of the course, or a welcome screen before the first one. Its
+ * buttons only send commands to the student's chat, where the replies appear.
  */
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -21,7 +21,7 @@ interface LessonProps {
 export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
   const { language } = usePage()
   const strings = courseStrings[language]
-  // The lessons and incidents of a student have a stored language, which follows the switch in the menu.
+  // The server stores a language for each student's lessons and incidents, so update it when the page's changes.
   const shownLanguage = useRef(language)
   useEffect(() => {
     if (course && shownLanguage.current !== language) send(`language ${language}`)
