@@ -1,7 +1,11 @@
+/**
+ * English and Spanish messages about Ceph: explanations of Proxmox's Ceph errors, and the predictions that loss.ts
+ * makes about stopping a node or an OSD.
+ */
 import { defineTexts, defineTranslation } from '../../core/language.ts'
 import type { Placeholders } from '../../core/placeholders.ts'
 
-/** Explanations of what Proxmox refuses about Ceph. */
+/** Explanations of the Ceph errors that Proxmox returns. `says` is the message and `hint` a command to try next. */
 export const cephErrorsEn = {
   'pve-ceph-not-installed': { says: 'Ceph is not installed on that node.', hint: 'ceph plan' },
   'pve-ceph-not-initialized': { says: 'Ceph is installed, but not set up yet.', hint: 'ceph setup' },
@@ -132,7 +136,7 @@ export const cephErrorsEn = {
   },
 } as const
 
-/** Explanations of what Proxmox refuses about Ceph. */
+/** The Spanish translation of `cephErrorsEn`. */
 export const cephErrorsEs = defineTranslation(cephErrorsEn, {
   'pve-ceph-not-installed': { says: 'Ceph no está instalado en ese nodo.', hint: 'ceph plan' },
   'pve-ceph-not-initialized': { says: 'Ceph está instalado, pero aún no está configurado.', hint: 'ceph setup' },
@@ -257,7 +261,7 @@ export const cephErrorsEs = defineTranslation(cephErrorsEn, {
   },
 })
 
-const byHand = {
+const manualCheckAdvice = {
   en: 'If `/usr/bin/ceph osd ok-to-stop` agrees for the OSDs that would stop, do it in Proxmox.',
   es: 'Si `/usr/bin/ceph osd ok-to-stop` lo aprueba para los OSD que se detendrían, hazlo en Proxmox.',
 } as const
@@ -277,11 +281,11 @@ const en = {
     'Without {target}, {left} of {count} Ceph monitors would remain, which is no quorum: all guests with disks on Ceph would hang.',
   unknown:
     'It is unknown whether Ceph keeps enough copies without {target}: Ceph does not answer, or has no current figures.',
-  'unknown-rule': `Quorum does not understand the CRUSH rule {rule} of the Ceph pool {pool}, so it is unknown what remains without {target}. ${byHand.en}`,
+  'unknown-rule': `Quorum does not understand the CRUSH rule {rule} of the Ceph pool {pool}, so it is unknown what remains without {target}. ${manualCheckAdvice.en}`,
   'unknown-machine':
     'It is unknown on which node of the cluster {osd} runs, and so what remains without {target}. Check its hostname with `/usr/bin/ceph osd metadata {osd}`; a restart of the OSD renews it.',
-  'shared-machine': `The CRUSH rule {rule} can put several copies or chunks of the Ceph pool {pool} on {node}, so it is unknown what remains without {target}. Give the pool a rule with one for each node (failure domain host). ${byHand.en}`,
-  'unknown-coding': `The Ceph pool {pool} is erasure-coded, and Proxmox does not report its k and m. Without {target}, {left} of {size} chunks would remain, which may leave no redundancy. ${byHand.en}`,
+  'shared-machine': `The CRUSH rule {rule} can put several copies or chunks of the Ceph pool {pool} on {node}, so it is unknown what remains without {target}. Give the pool a rule with one for each node (failure domain host). ${manualCheckAdvice.en}`,
+  'unknown-coding': `The Ceph pool {pool} is erasure-coded, and Proxmox does not report its k and m. Without {target}, {left} of {size} chunks would remain, which may leave no redundancy. ${manualCheckAdvice.en}`,
 } as const
 
 const es = defineTranslation(en, {
@@ -299,13 +303,14 @@ const es = defineTranslation(en, {
   'no-quorum':
     'Sin {target} quedarían {left} de {count} monitores de Ceph, sin quórum: se bloquearían todos los guests con discos en Ceph.',
   unknown: 'No se sabe si Ceph conserva suficientes copias sin {target}: Ceph no responde o no tiene cifras actuales.',
-  'unknown-rule': `Quorum no entiende la regla CRUSH {rule} del pool {pool} de Ceph, así que no se sabe qué queda sin {target}. ${byHand.es}`,
+  'unknown-rule': `Quorum no entiende la regla CRUSH {rule} del pool {pool} de Ceph, así que no se sabe qué queda sin {target}. ${manualCheckAdvice.es}`,
   'unknown-machine':
     'No se sabe en qué nodo del clúster se ejecuta {osd}, ni por tanto qué queda sin {target}. Revisa su hostname con `/usr/bin/ceph osd metadata {osd}`; se actualiza al reiniciar el OSD.',
-  'shared-machine': `La regla CRUSH {rule} puede poner varias copias o fragmentos del pool {pool} de Ceph en {node}, así que no se sabe qué queda sin {target}. Asigna al pool una regla con uno por nodo (dominio de falla host). ${byHand.es}`,
-  'unknown-coding': `El pool {pool} de Ceph usa erasure coding, y Proxmox no informa sus valores k y m. Sin {target} quedarían {left} de {size} fragmentos, lo que puede dejarlo sin redundancia. ${byHand.es}`,
+  'shared-machine': `La regla CRUSH {rule} puede poner varias copias o fragmentos del pool {pool} de Ceph en {node}, así que no se sabe qué queda sin {target}. Asigna al pool una regla con uno por nodo (dominio de falla host). ${manualCheckAdvice.es}`,
+  'unknown-coding': `El pool {pool} de Ceph usa erasure coding, y Proxmox no informa sus valores k y m. Sin {target} quedarían {left} de {size} fragmentos, lo que puede dejarlo sin redundancia. ${manualCheckAdvice.es}`,
 })
 
+/** The message for each predicted outcome of stopping `{target}`, which is a node or an OSD. */
 export const lossTexts = defineTexts({ en, es })
 
 const erasureEn = {
@@ -330,30 +335,31 @@ const erasureEs = defineTranslation(erasureEn, {
     'Sin {target}, el pool {pool} de Ceph (erasure coding) tendría {left} de {size} fragmentos y ninguna redundancia: si entonces falla un disco, se pierden datos.',
 })
 
-/** They replace the texts of the same verdicts for an erasure-coded pool. */
+/** Messages that override those in `lossTexts` when the pool is erasure-coded. */
 export const erasureTexts = defineTexts({ en: erasureEn, es: erasureEs })
 
 type LossReason = keyof typeof en
 
-/** Whoever words a reason adds `target`. */
+/** The placeholders in a reason's messages, except `target`, which is added by the code that formats the message. */
 type ValueName<Reason extends LossReason> = Exclude<
   Placeholders<(typeof en)[Reason] | (typeof erasureEn)[Reason & keyof typeof erasureEn]>,
   'target'
 >
 
-/** A key of `lossTexts`, with the values that its texts show. */
+/** A key of `lossTexts`, together with the values that its placeholders need. */
 export type LossFinding<Reason extends LossReason = LossReason> = {
   [Key in Reason]: [ValueName<Key>] extends [never]
     ? { reason: Key; values?: never }
     : { reason: Key; values: Record<ValueName<Key>, string | number> }
 }[Reason]
 
-/** For the `errors` of each command and worker that calls `requireSafeLoss`. */
+/** The error of `requireSafeLoss`. Each command or worker that calls it must include this in its `errors`. */
 export const lossErrors = defineTexts({
   en: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Ceph status' } },
   es: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Estado de Ceph' } },
 })
 
+/** The warning added to an HA failure prediction if losing the node would be unsafe for Ceph. */
 export const impactCaveats = defineTexts({
   en: 'Guests with disks on Ceph would be at risk on every node, whatever HA does. See: `ceph status`',
   es: 'Los guests con discos en Ceph correrían riesgo en todos los nodos, haga lo que haga HA. Mira: `ceph status`',

@@ -1,11 +1,12 @@
 /**
- * Plans the replacement of the disk behind an OSD, the Ceph daemon that serves one disk. It only reads the cluster.
+ * Plans `ceph osd replace`, which replaces the disk behind an OSD. Nothing here changes the cluster.
  *
- * The plan names the old disk, the method (see safety.ts) and the new disk. That is the one that the person named, or
- * the smallest suitable empty disk in the node, or else `to-be-inserted`: the job then waits for a new disk to appear.
+ * The plan specifies the old disk, the method (see safety.ts) and the new disk. The new disk is the one that the user
+ * named, or else the smallest suitable empty disk in the node. If there is none, it is `to-be-inserted` and the job
+ * waits for a new disk to appear.
  *
- * The result is the job's payload. It records what cannot be read once the OSD is destroyed, such as its size, its
- * device class and its place in the CRUSH tree, by which Ceph distributes data.
+ * The plan becomes the job's payload. It records the facts that can't be read once the OSD is destroyed, such as its
+ * size, its device class and its position in the CRUSH tree (the hierarchy that Ceph uses to distribute data).
  */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
@@ -24,24 +25,33 @@ export const Replacement = z.object({
   osdId: z.int(),
   node: z.string(),
   method: z.enum(methods),
-  /** It was up and in, so a job that stops early puts it back into service. */
+  /** Whether the OSD was up and in. If so, a job that fails or is cancelled early puts it back into service. */
   wasWorking: z.boolean(),
   oldDisk: z.union([ChosenDisk, z.literal('not-detected')]),
   newDisk: z.union([ChosenDisk, z.literal('to-be-inserted')]),
   minSizeBytes: z.number(),
-  /** None of these counts as newly inserted. The old disk, too, looks empty once its OSD is destroyed. */
+  /**
+   * The node's disks at planning time. None may be mistaken for a newly inserted disk, especially not the old one,
+   * which looks empty once its OSD is destroyed.
+   */
   knownDisks: z.array(ChosenDisk),
-  /** Set if a CRUSH rule chooses by device class: the new OSD gets the class of the old one, and needs a disk of its kind. */
+  /**
+   * Set if a CRUSH rule selects by device class. The new OSD then gets the old one's class and needs a matching disk.
+   */
   deviceClass: z.object({ name: z.string(), diskKind: z.enum(['hdd', 'flash', 'any']) }).optional(),
-  /** Set unless the OSD is directly below the host bucket that is named like its node, the only place that Proxmox handles. */
+  /**
+   * The OSD's CRUSH bucket, unless that is the host bucket named after its node, the only one that Proxmox supports.
+   */
   customBucket: z.object({ type: z.string(), name: z.string() }).optional(),
 })
 export type Replacement = z.output<typeof Replacement>
 
-/** Disks of one class differ a little, such as 960 GB and 1 TB. */
+/** The new disk must be at least this fraction of the old size. Equivalent disks vary, such as 960 GB and 1 TB. */
 const minSizeRatio = 0.9
+/** Ceph flags that would stall the replacement, so we refuse to start while any is set. */
 const pausingFlags = ['nobackfill', 'norecover', 'norebalance', 'noin', 'noup', 'nodown', 'pause']
 
+/** Builds the job's payload for replacing an OSD. Throws a `UserError` if that isn't possible or safe right now. */
 export async function planReplacement(
   proxmox: Proxmox,
   request: { osd: string; disk?: string | undefined },
@@ -67,14 +77,16 @@ export async function planReplacement(
   if (oldDisk && oldDisk.osdIds.length > 1)
     throw new UserError('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })
 
-  const wanted: WantedDisk = { minSizeBytes: Math.floor(osdSizeBytes(osd) * minSizeRatio) }
+  const requirements: DiskRequirements = { minSizeBytes: Math.floor(osdSizeBytes(osd) * minSizeRatio) }
   if (placements.some(({ isBoundToClass }) => isBoundToClass))
-    wanted.deviceClass = { name: osd.deviceClass, diskKind: chooseDiskKind(osd, oldDisk) }
+    requirements.deviceClass = { name: osd.deviceClass, diskKind: chooseDiskKind(osd, oldDisk) }
   const newDisk =
-    request.disk === undefined ? findSpareDisk(disks, wanted) : findNamedDisk(disks, osd, wanted, request.disk)
+    request.disk === undefined
+      ? findSpareDisk(disks, requirements)
+      : findNamedDisk(disks, osd, requirements, request.disk)
 
   const replacement: Replacement = {
-    ...wanted,
+    ...requirements,
     osdId: osd.id,
     node: osd.node,
     method: chooseMethod(facts, osd, { placements, hasNewDisk: newDisk !== 'to-be-inserted' }),
@@ -88,24 +100,25 @@ export async function planReplacement(
   return replacement
 }
 
-type WantedDisk = Pick<Replacement, 'minSizeBytes' | 'deviceClass'>
+type DiskRequirements = Pick<Replacement, 'minSizeBytes' | 'deviceClass'>
 type DiskKind = NonNullable<Replacement['deviceClass']>['diskKind']
 
-/** By the type of a disk in Proxmox, or by a device class that Ceph assigns itself. */
+/** Maps Proxmox's disk types, and the device classes that Ceph assigns automatically, to a kind of disk. */
 const diskKinds: Readonly<Record<string, DiskKind>> = { hdd: 'hdd', ssd: 'flash', nvme: 'flash' }
 
 const chooseDiskKind = ({ deviceClass }: CephOsd, oldDisk: HostDisk | undefined): DiskKind =>
   diskKinds[deviceClass] ?? diskKinds[oldDisk?.type ?? 'unknown'] ?? 'any'
 
-/** Behind a RAID controller Proxmox does not know the type of a disk, which then suits every class. */
-function suitsClass({ type }: HostDisk, { deviceClass }: WantedDisk): boolean {
+/** Returns whether the disk fits the device class. A disk of unknown type, as behind a RAID controller, fits any. */
+function matchesDeviceClass({ type }: HostDisk, { deviceClass }: DiskRequirements): boolean {
   const wantedKind = deviceClass?.diskKind ?? 'any'
   return wantedKind === 'any' || (diskKinds[type] ?? wantedKind) === wantedKind
 }
 
-export const isSuitedSpare = (disk: HostDisk, wanted: WantedDisk): boolean =>
-  disk.state === 'empty' && disk.sizeBytes >= wanted.minSizeBytes && suitsClass(disk, wanted)
+export const isSuitedSpare = (disk: HostDisk, wanted: DiskRequirements): boolean =>
+  disk.state === 'empty' && disk.sizeBytes >= wanted.minSizeBytes && matchesDeviceClass(disk, wanted)
 
+/** Finds the OSD that the user typed as `3`, `osd3` or `osd.3`. */
 function findOsd(osds: readonly CephOsd[], typedOsd: string): LocatedOsd {
   if (osds.length === 0) throw new UserError('ceph-no-osds')
   const osd = osds.find(({ id }) => String(id) === typedOsd.replace(/^osd\.?/i, ''))
@@ -114,13 +127,18 @@ function findOsd(osds: readonly CephOsd[], typedOsd: string): LocatedOsd {
   return osd
 }
 
-function findSpareDisk(disks: HostDisk[], wanted: WantedDisk): Replacement['newDisk'] {
+function findSpareDisk(disks: HostDisk[], wanted: DiskRequirements): Replacement['newDisk'] {
   const spares = disks.filter((disk) => isSuitedSpare(disk, wanted))
   return spares.sort((a, b) => a.sizeBytes - b.sizeBytes)[0] ?? 'to-be-inserted'
 }
 
-/** Naming the old disk means that the new one will take its slot. */
-function findNamedDisk(disks: HostDisk[], osd: CephOsd, wanted: WantedDisk, name: string): Replacement['newDisk'] {
+/** Finds and validates the disk that the user named. Naming the old disk means that the new one will go in its slot. */
+function findNamedDisk(
+  disks: HostDisk[],
+  osd: CephOsd,
+  wanted: DiskRequirements,
+  name: string,
+): Replacement['newDisk'] {
   const disk = findDisks(disks, name)[0]!
   if (disk.osdIds.includes(osd.id)) return 'to-be-inserted'
   requireEmpty(disk)
@@ -128,10 +146,13 @@ function findNamedDisk(disks: HostDisk[], osd: CephOsd, wanted: WantedDisk, name
   const values = { disk: describeDisk(disk), osd: `osd.${osd.id}` }
   if (disk.sizeBytes < wanted.minSizeBytes)
     throw new UserError('ceph-disk-too-small', { ...values, size: formatSize(osdSizeBytes(osd)) })
-  if (!suitsClass(disk, wanted))
+  if (!matchesDeviceClass(disk, wanted))
     throw new UserError('ceph-disk-other-class', { ...values, type: disk.type, deviceClass: osd.deviceClass })
   return disk
 }
 
-/** Ends the key of the card that asks for the new disk. A practice cluster replaces that card's first sentence. */
+/**
+ * The last part of the key of the chat message that asks the user to insert the new disk. On a practice cluster,
+ * student-wording.ts uses it to recognize that message and replace its first sentence.
+ */
 export const swapCardName = 'swap'

@@ -1,12 +1,12 @@
 /**
- * Decides how the disk of an OSD (Ceph's daemon for one disk) can be replaced without losing data. Proxmox itself
- * destroys any OSD that is stopped and marked `out`, even if it holds the last copy.
+ * Decides how an OSD's disk can be replaced without losing data. Proxmox doesn't check this: it destroys any OSD that
+ * is stopped and marked `out`, even one that holds the last copy.
  *
  * Marking an OSD out makes Ceph move its data to other OSDs, but only if the pool has enough failure domains (usually
- * nodes) and space left. For example, three nodes with one OSD each have nowhere to put a third copy. The new disk must
- * then be added first, or the pool runs with two copies until it is filled.
+ * nodes) and space left. For example, three nodes with one OSD each have nowhere else to put the third copy. Then we
+ * must either add the new disk first, or let the pool run with two copies until the new disk is filled.
  *
- * A pool keeps `size` copies and blocks I/O below `minSize`. A placement group (PG) is the unit in which it replicates.
+ * A pool keeps `size` copies and blocks I/O below `minSize`. It replicates data in units called placement groups (PGs).
  */
 import { UserError } from '../../../core/errors.ts'
 import { interpolateUnchecked, type Language } from '../../../core/language.ts'
@@ -33,8 +33,11 @@ import { areAllPgs, readStatus } from '../setup/wait.ts'
 import { lossTexts } from '../texts.ts'
 
 /**
- * `move-first`: the other OSDs take the data. `add-first`: the new disk is added first, to take it.
- * `fewer-copies`: nothing can take it, so one copy is missing until the new disk is filled.
+ * The ways to replace a disk:
+ *
+ * - `move-first`: move the data to the other OSDs, then swap the disk.
+ * - `add-first`: add the new disk first, so that the data can move to it.
+ * - `fewer-copies`: the data has nowhere to go, so one copy is missing until the new disk is filled.
  */
 export const methods = ['move-first', 'add-first', 'fewer-copies'] as const
 export type ReplaceMethod = (typeof methods)[number]
@@ -43,7 +46,7 @@ export interface OsdFacts extends CephLayout {
   status: CephStatus
 }
 
-/** Reads the status and the layout of Ceph. There are no facts while the monitors or the manager do not answer. */
+/** Reads Ceph's status and layout. Returns `undefined` if the monitors don't respond or no manager is active. */
 export async function readOsdFacts(
   proxmox: Proxmox,
   node: string,
@@ -56,11 +59,14 @@ export async function readOsdFacts(
   return { ...(await readLayout(proxmox, node, nodeNames, options)), status }
 }
 
-/** The pools that can have data on the OSD. @throws UserError `ceph-layout-unknown` */
+/**
+ * Returns the pools that may have data on the OSD.
+ * @throws UserError `ceph-layout-unknown` if we can't work out where Ceph places its data
+ */
 export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): PoolPlacement[] {
   const affected = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
   if (!('reason' in affected)) return affected
-  // The type `LayoutUncertainty` has checked the values against the text.
+  // The values were already checked against the message's placeholders by the `LayoutUncertainty` type.
   const reason = interpolateUnchecked(lossTexts[language][affected.reason], {
     ...affected.values,
     target: `osd.${osd.id}`,
@@ -68,9 +74,11 @@ export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language
   throw new UserError('ceph-layout-unknown', { reason })
 }
 
+/** Returns the pool's other OSDs that could take over data from this OSD. */
 const findReceivers = ({ osds }: PoolPlacement, osdId: number): PlacedOsd[] =>
   osds.filter((osd) => osd.id !== osdId && acceptsData(osd))
 
+/** Returns whether an OSD on another node is down but still marked in. */
 const hasFailureElsewhere = ({ osds }: OsdFacts, osdId: number): boolean => {
   const replacedOsd = osds.find(({ id }) => id === osdId)
   return osds.some(({ node, isUp, isIn }) => node !== replacedOsd?.node && isIn && !isUp)
@@ -79,11 +87,11 @@ const hasFailureElsewhere = ({ osds }: OsdFacts, osdId: number): boolean => {
 export const isTooFullToRecover = (status: CephStatus): boolean =>
   hasPgState(status, 'backfill_toofull', 'recovery_toofull') || status.checks.some(({ code }) => code === 'OSD_FULL')
 
-/** A pool that would stop with one copy or chunk less, or that accepts writes without any redundancy. */
+/** Returns whether the pool would block I/O with one copy or chunk fewer, or would accept writes with no redundancy. */
 const isFragile = ({ pool }: PoolPlacement): boolean =>
   pool.size <= pool.minSize || pool.minSize <= countNeededPieces(pool)
 
-/** In these states an OSD that runs may still lack some of its copies. */
+/** PG states in which a running OSD may still be missing some of its copies. */
 const incompleteStates = [
   'recovering',
   'recovery_wait',
@@ -94,7 +102,7 @@ const incompleteStates = [
   'inconsistent',
 ]
 
-/** Whether all data stays available and redundant on the other OSDs that run. */
+/** Returns whether all data would stay available and redundant on the other running OSDs without this one. */
 export function hasOtherCopies(facts: OsdFacts, osd: CephOsd): boolean {
   const { status } = facts
   const placements = findAffectedPools(facts, status, [osd])
@@ -109,7 +117,10 @@ export function hasOtherCopies(facts: OsdFacts, osd: CephOsd): boolean {
   return !placements.some(isFragile) && placements.every(staysActive)
 }
 
-/** The raw space that all pools take on the OSDs of this one, if no copy is missing. A pool spreads by the size of its OSDs. */
+/**
+ * Estimates the raw space that all pools together would use on this pool's OSDs if no copies were missing. Assumes that
+ * each pool's data is spread over its OSDs in proportion to their size.
+ */
 function estimateRawBytesOn(facts: OsdFacts, { osds }: PoolPlacement): number {
   const ids = new Set(osds.map(({ id }) => id))
   const shares = facts.pools.map((pool) => {
@@ -120,6 +131,7 @@ function estimateRawBytesOn(facts: OsdFacts, { osds }: PoolPlacement): number {
   return sum(shares) / (1 - facts.status.degradedRatio)
 }
 
+/** Returns whether the pool's other OSDs could hold all copies of the data without becoming nearly full. */
 function hasRoomWithout(facts: OsdFacts, placement: PoolPlacement, osdId: number): boolean {
   const { size } = placement.pool
   const receivers = findReceivers(placement, osdId).map((osd) => ({
@@ -129,7 +141,15 @@ function hasRoomWithout(facts: OsdFacts, placement: PoolPlacement, osdId: number
   return estimateRawBytesOn(facts, placement) < nearFullRatio * size * usableBytes(receivers, size)
 }
 
-/** @throws UserError if no method is safe */
+/**
+ * Chooses the replacement method. In order of preference:
+ *
+ * 1. `add-first`, if a new disk is present and the other OSDs have no room or are of mixed device classes.
+ * 2. `move-first`, if the other OSDs have room for the data.
+ * 3. `fewer-copies`, if every pool can safely run with one copy missing.
+ *
+ * @throws UserError if no method is safe
+ */
 export function chooseMethod(
   facts: OsdFacts,
   osd: LocatedOsd,
@@ -142,12 +162,12 @@ export function chooseMethod(
 
   const crowdedPools = placements.filter((placement) => !hasRoomWithout(facts, placement, osd.id))
   const hasRoom = crowdedPools.length === 0 && !isTooFullToRecover(status)
-  // With mixed classes, the data would otherwise wait on fewer or on slower disks.
+  // With mixed device classes, `move-first` would park the data on fewer or slower disks, so prefer `add-first`.
   const hasOtherClasses = facts.osds.some(({ deviceClass }) => deviceClass !== osd.deviceClass)
   if (hasNewDisk && (!hasRoom || hasOtherClasses)) return 'add-first'
   if (hasRoom) return 'move-first'
 
-  // Ceph starts to move a pool that has enough failure domains left, and would fill their OSDs.
+  // If a pool still has enough failure domains, Ceph would start moving its data anyway and fill up the other OSDs.
   const wouldOverfill = crowdedPools.some(
     (placement) => countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.size,
   )
@@ -162,13 +182,13 @@ export function chooseMethod(
   return 'fewer-copies'
 }
 
-/** Whether all data of the OSD has been copied to others. */
+/** Returns whether all of the OSD's data has been copied to other OSDs. */
 export async function isDrained(proxmox: Proxmox, status: CephStatus, osd: LocatedOsd): Promise<boolean> {
   try {
     return (await proxmox.cephSafety(osd.node, { service: 'osd', id: osd.id, action: 'destroy' })).isSafe
   } catch (error) {
     if (!(error instanceof PveError && error.status === 501)) throw error
-    // Proxmox VE 7.2 cannot ask Ceph for its verdict.
+    // Proxmox VE 7.2 doesn't have this endpoint (HTTP 501), so infer the result from the OSD and the PG states.
     return !osd.isIn && osd.pgCount === 0 && areAllPgs(status, 'clean') && !hasPgState(status, 'remapped')
   }
 }

@@ -1,12 +1,12 @@
 /**
- * The job steps that replace the disk of an OSD, the Ceph daemon that serves one disk.
+ * The steps of the `ceph osd replace` job, which workers/ceph/ceph-osd-replace.ts runs to replace an OSD's disk.
  *
- * The OSD is marked `out`, so that Ceph moves its data away; then it is stopped and destroyed, and a new one is
- * created. Moving data, or waiting for a person to insert a disk, can take days, and another disk can fail meanwhile.
- * So the copies are checked again before the stop, after it, and before the OSD is destroyed.
+ * The OSD is marked `out` so that Ceph moves its data away. Then it is stopped and destroyed, and a new OSD is created.
+ * Moving the data or waiting for someone to insert a disk can take days, during which another disk may fail. So we
+ * check that enough copies exist before stopping the OSD, after stopping it, and again before destroying it.
  *
- * After a crash, `markOut` sends nothing if the OSD is out already, and `stopOsd` finds the task that it has started.
- * The waits keep no state, so an unfinished one starts again with its whole timeout.
+ * If the job is rerun after a crash, `markOut` sends nothing if the OSD is already out, and `stopOsd` finds the task
+ * that it started earlier. The waits don't store any state, so an interrupted wait restarts with its full timeout.
  */
 
 import { UserError } from '../../../core/errors.ts'
@@ -33,7 +33,7 @@ import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitForCeph } 
 import { isSuitedSpare, type Replacement } from './replacement.ts'
 import { hasOtherCopies, isDrained, isTooFullToRecover, readOsdFacts } from './safety.ts'
 
-/** A rollback stores its writes as the second iteration of the steps that it undoes. */
+/** The iteration number under which a rollback stores its writes, next to the steps that it undoes (iteration 1). */
 const undoIteration = 2
 
 type Context = StepContext<'out' | 'drain' | 'stop' | 'destroy' | 'addFirst' | 'osd' | 'place'> & {
@@ -41,22 +41,25 @@ type Context = StepContext<'out' | 'drain' | 'stop' | 'destroy' | 'addFirst' | '
 }
 
 const weekMs = 7 * 24 * 3600_000
-/** A copy that is missing for longer becomes an incident, even though this job has caused it. */
+/** How long missing copies count as expected. After that they raise an incident, even though this job caused them. */
 const degradedForMs = 3600_000
 
 const toErrorValues = ({ osdId, node }: Replacement): { osd: string; node: string } => ({ osd: `osd.${osdId}`, node })
 
-/** Proxmox refuses to destroy an OSD in a custom bucket, so that takes Ceph's own commands. */
+/**
+ * Builds the shell command that destroys the OSD. Proxmox refuses to destroy an OSD in a custom CRUSH bucket, so in
+ * that case we use Ceph's own commands.
+ */
 export function destroyOsdLine({ osdId, customBucket }: Replacement): string {
   if (!customBucket) return `pveceph osd destroy ${osdId} --cleanup 1`
   return `ceph osd purge ${osdId} --yes-i-really-mean-it && systemctl disable ceph-osd@${osdId} && ceph-volume lvm zap --osd-id ${osdId} --destroy`
 }
 
-/** `set` also adds an OSD that is in no bucket yet. Its weight is its size in TiB. */
+/** Builds the shell command that moves or adds an OSD to a CRUSH bucket, with its size in TiB as the weight. */
 export const placeOsdLine = (osd: string, sizeBytes: number, { type, name }: CephOsd['bucket']): string =>
   shellLine`ceph osd crush set ${osd} ${(sizeBytes / 1024 ** 4).toFixed(5)} ${`${type}=${name}`}`
 
-/** Finds nothing once the OSD is destroyed, even if a new OSD on another node has taken its id. */
+/** Reads the old OSD. Returns `undefined` once it is destroyed, even if an OSD on another node has reused its ID. */
 async function readOsd(proxmox: Proxmox, { node, osdId }: Replacement): Promise<LocatedOsd | undefined> {
   const osd = (await proxmox.cephOsds(node)).find(({ id }) => id === osdId)
   const isElsewhere = osd?.node !== undefined && osd.node !== node
@@ -75,7 +78,10 @@ export async function markOut({ applyOnce, proxmox, payload }: Context): Promise
   })
 }
 
-/** @throws UserError if the data cannot be copied to other OSDs */
+/**
+ * Waits up to a week for Ceph to copy all of the OSD's data to other OSDs.
+ * @throws UserError if the copy gets stuck or times out, or if the OSD disappears or is marked in again
+ */
 export async function waitUntilDrained(context: Context): Promise<void> {
   const { proxmox, payload } = context
   const isDone = await waitForCeph(context, weekMs, async () => {
@@ -96,8 +102,11 @@ export async function waitUntilDrained(context: Context): Promise<void> {
 
 type RemovalVerdict = 'safe' | 'unsafe' | 'gone'
 
-/** Gives no verdict while Ceph does not answer, because that says nothing about the copies. */
-async function judgeRemoval({
+/**
+ * Checks whether the OSD can be removed without losing data. Returns `undefined` if Ceph doesn't respond, because that
+ * tells us nothing about the copies.
+ */
+async function checkRemoval({
   proxmox,
   payload: { node, osdId, method },
 }: Context): Promise<RemovalVerdict | undefined> {
@@ -115,20 +124,24 @@ async function judgeRemoval({
   return isSafeLoss(loss) ? 'safe' : 'unsafe'
 }
 
-/** @throws UserError `ceph-not-answering` if Ceph does not answer for minutes */
+/** Retries `checkRemoval` until it has a result, and throws `ceph-not-answering` if that takes minutes. */
 async function waitForVerdict(context: Context): Promise<RemovalVerdict> {
-  const verdict = await waitForCeph(context, startTimeoutMs, () => judgeRemoval(context))
+  const verdict = await waitForCeph(context, startTimeoutMs, () => checkRemoval(context))
   if (!verdict) throw new UserError('ceph-not-answering')
   return verdict
 }
 
-/** It waits a little, because placement groups peer for some seconds after each change. */
+/**
+ * Throws unless the OSD is safe to remove. Retries first, as placement groups take seconds to settle after a change.
+ */
 async function requireRemovable(context: Context): Promise<void> {
-  if (await waitForCeph(context, startTimeoutMs, async () => (await judgeRemoval(context)) === 'safe')) return
+  if (await waitForCeph(context, startTimeoutMs, async () => (await checkRemoval(context)) === 'safe')) return
   if ((await waitForVerdict(context)) !== 'safe') throw new UserError('ceph-last-copy', toErrorValues(context.payload))
 }
 
-/** Even if one pool has nowhere to go, Ceph moves those whose rules allow other OSDs. */
+/**
+ * Waits for data that Ceph is moving off the OSD. Even if one pool has nowhere to go, other pools' rules may allow it.
+ */
 async function waitForOtherPools(context: Context): Promise<void> {
   await waitForCeph(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, context.payload.node)
@@ -138,13 +151,17 @@ async function waitForOtherPools(context: Context): Promise<void> {
   })
 }
 
-/** The service of a dead disk is stopped too, so that it cannot start again while it is destroyed. */
+/**
+ * Stops the OSD's service, checking before and after that its data is safe. We do this even for a dead disk, so that
+ * the service can't start again while the OSD is being destroyed.
+ */
 export async function stopOsd(context: Context): Promise<void> {
   const { proxmox, payload, startTaskOnce, waitForTask, expectChanges } = context
   const { node, osd } = toErrorValues(payload)
   if (payload.method === 'fewer-copies') await waitForOtherPools(context)
   await requireRemovable(context)
 
+  // Tell the monitoring that we are about to cause these problems, so that it doesn't report them as incidents.
   await expectChanges([{ kinds: ['ceph.degraded', 'ceph.unhealthy'] }, { kinds: ['ceph.osd-down'], nodes: [node] }], {
     forMs: degradedForMs,
   })
@@ -160,6 +177,7 @@ export async function stopOsd(context: Context): Promise<void> {
   await requireRemovable(context)
 }
 
+/** Destroys the OSD as root@pam, or asks the user to paste the command (always, if it is in a custom bucket). */
 export function destroyOsd(context: Context): Promise<void> {
   const { proxmox, payload } = context
   const { node, osdId } = payload
@@ -189,7 +207,7 @@ export function destroyOsd(context: Context): Promise<void> {
   })
 }
 
-/** Gives the new OSD the class and the bucket of the old one, because otherwise its pools would not use it. */
+/** Creates the new OSD with the old one's device class and bucket, since the pools wouldn't use it otherwise. */
 export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: ChosenDisk): Promise<void> {
   const { proxmox, payload } = context
   const { node, deviceClass, customBucket } = payload
@@ -197,6 +215,7 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   await createOsd(context, step, disk, 1, { deviceClass: deviceClass?.name, awaited })
   if (!customBucket) return
 
+  // For a custom bucket, find the new OSD's ID and ask the user to paste the command that moves it there.
   async function readNewId(): Promise<number> {
     const currentDisk = await waitForCeph(context, startTimeoutMs, () => rereadDisk(proxmox, disk))
     if (!currentDisk) throw new UserError('ceph-not-answering')
@@ -220,10 +239,10 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   })
 }
 
-/** @throws UserError `ceph-no-new-disk` after a week */
+/** Waits for a suitable new disk to appear in the node, and throws `ceph-no-new-disk` after a week. */
 export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   const { node, knownDisks } = context.payload
-  // A reboot can rename the disks, so the serial number decides where there is one.
+  // A reboot can rename the disks, so also compare serial numbers if they are unique.
   const isKnown = (disk: ChosenDisk): boolean =>
     knownDisks.some((known) => isSameDisk(known, disk) || (hasUniqueSerial(disk) && known.serial === disk.serial))
   const isNewSpare = (disk: HostDisk): boolean =>
@@ -235,7 +254,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
     const disks = await readDisks(context.proxmox, node)
     if (!disks.some(isNewSpare)) return undefined
 
-    // A LUN that was mapped to the nodes meanwhile looks like an inserted disk.
+    // Compare with the other nodes' disks, because a newly mapped shared LUN also looks like an inserted disk.
     const { members } = await context.proxmox.clusterStatus()
     return (await readClusterDisks(context.proxmox, listUpNodes(members))).find(isNewSpare)
   })
@@ -243,6 +262,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   return ChosenDisk.parse(newDisk)
 }
 
+/** Waits up to a week until all data has all its copies and every placement group is clean. */
 export async function waitUntilWhole(context: Context): Promise<'whole'> {
   const isWhole = await waitForCeph(context, weekMs, async () => {
     const status = await readStatus(context.proxmox, context.payload.node)
@@ -254,15 +274,16 @@ export async function waitUntilWhole(context: Context): Promise<'whole'> {
   return 'whole'
 }
 
-/** Undoes `stopOsd` and `markOut`, as the second iteration of their steps. */
+/** Rolls back `stopOsd` and `markOut`. Does nothing if the OSD is gone or already in. */
 export async function restoreOsd(context: Context): Promise<void> {
   const { proxmox, payload, applyOnce, startTaskOnce, waitForTask } = context
   const { node, osdId } = payload
+  // Wrap the result in an object, because `waitForCeph` would treat a missing OSD as a reason to keep polling.
   const reading = await waitForCeph(context, startTimeoutMs, async () => ({ osd: await readOsd(proxmox, payload) }))
   if (!reading) throw new UserError('ceph-not-answering')
   if (!reading.osd || reading.osd.isIn) return
 
-  // Ceph lists a stopped OSD as up for some seconds, and starting one that runs does no harm.
+  // Start it even if it is listed as up. Ceph takes seconds to notice a stop, and starting a running OSD is harmless.
   const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
   await waitForTask(
     'stop',

@@ -1,4 +1,4 @@
-/** The arguments that `ceph plan` and `ceph setup` share. */
+/** Parses and formats the arguments shared by `ceph plan` and `ceph setup`, such as `disks:sdb,sdc nodes:pve1,pve2`. */
 import { arg } from '../../../core/values/args.ts'
 import type { SetupRequest } from './layout.ts'
 
@@ -6,7 +6,10 @@ export const layoutArgs = { disks: arg.text().optional(), nodes: arg.text().opti
 
 type LayoutArgs = { [Name in keyof typeof layoutArgs]?: string | undefined }
 
-/** An empty list means all disks or nodes. So empty entries stay, and the plan refuses a list that is only a comma. */
+/**
+ * Splits a list at commas, semicolons and whitespace. Keeps empty entries on purpose: an empty list means all disks or
+ * nodes, so a lone comma must be rejected later instead of selecting everything.
+ */
 const splitList = (text: string | undefined): string[] => text?.split(/[,;\s]+/) ?? []
 
 export const readLayoutArgs = ({ disks, nodes, network }: LayoutArgs): SetupRequest => ({
@@ -16,7 +19,7 @@ export const readLayoutArgs = ({ disks, nodes, network }: LayoutArgs): SetupRequ
   mayWipe: false,
 })
 
-/** The chat command for a request. It never has `wipe:yes`, which people must type themselves. */
+/** Builds the `ceph setup` chat command for a request. Never includes `wipe:yes`, which users must type themselves. */
 export function setupCommand({ storage, disks, nodes, network, release }: SetupRequest): string {
   const values = { name: storage, disks: disks.join(','), nodes: nodes.join(','), network, release }
   const givenValues = Object.entries(values).filter(([, value]) => value)

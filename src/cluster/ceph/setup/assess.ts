@@ -1,12 +1,12 @@
 /**
- * Says in words what Ceph on some disks would give and cost, and whether another storage suits the cluster better.
+ * Describes what setting up Ceph on a set of disks would provide and cost, and whether another kind of storage would
+ * suit the cluster better. `ceph plan` and `ceph setup` show these texts. The calculations are in sizing.ts.
  *
- * Ceph runs one daemon (an OSD) for each disk and keeps three copies of all data on different nodes. So three nodes
- * with 1 TB each give 1 TB of usable space, and after the loss of one node the third copy has nowhere to go. sizing.ts
- * has the arithmetic.
+ * Ceph runs one OSD per disk and keeps three copies of all data on different nodes. So three nodes with 1 TB each
+ * provide 1 TB of usable space, and if one node fails, the third copy has nowhere to go.
  *
- * A "shortage" is hardware that falls short of Ceph's needs, and changes the recommendation. A "risk" is only a
- * warning, such as sharing a network with corosync, whose heartbeats decide which nodes belong to the cluster.
+ * A "shortage" is hardware that doesn't meet Ceph's needs, and changes the recommendation. A "risk" is only a warning,
+ * such as sharing a network with corosync, whose heartbeats decide which nodes belong to the cluster.
  */
 
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
@@ -31,10 +31,10 @@ import {
 import type { Survey, SurveyedNode } from './survey.ts'
 import type { SetupTexts } from './texts.ts'
 
-/** If Ceph can fill less than this share of the raw space, the nodes count as uneven in size. */
+/** If Ceph can use less than this fraction of the raw space, we warn that the nodes are uneven in size. */
 const minUsedRatio = 0.9
 
-/** Returns the OSDs that are down although their disks are in their nodes, as after a reinstall. */
+/** Returns the OSDs that are down although their disks are still in their nodes, for example after a reinstall. */
 function listKeptOsds({ osds, disks }: Survey): Survey['osds'] {
   return osds.filter(
     (osd) => !osd.isUp && disks.some(({ node, osdIds }) => node === osd.node && osdIds.includes(osd.id)),
@@ -42,13 +42,14 @@ function listKeptOsds({ osds, disks }: Survey): Survey['osds'] {
 }
 
 /**
- * Returns the OSDs that hold data now, those that return with a node that gets its packages again, and the new ones.
+ * Returns the OSDs that Ceph will have after the setup: those that are in now, those that come back once Ceph is
+ * reinstalled on their node, and one for each new disk.
  */
 export function osdsAfter(survey: Survey, disks: ChosenDisk[]): SizedOsd[] {
   const nodesWithoutCeph = survey.nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
-  const returning = listKeptOsds(survey).filter(({ node }) => nodesWithoutCeph.includes(node))
-  const counted = survey.osds.filter((osd) => osd.isIn || returning.includes(osd))
-  return [...counted.map((osd) => ({ node: osd.node, sizeBytes: osdSizeBytes(osd) })), ...disks]
+  const returningOsds = listKeptOsds(survey).filter(({ node }) => nodesWithoutCeph.includes(node))
+  const existingOsds = survey.osds.filter((osd) => osd.isIn || returningOsds.includes(osd))
+  return [...existingOsds.map((osd) => ({ node: osd.node, sizeBytes: osdSizeBytes(osd) })), ...disks]
 }
 
 const joinNodeNames = (nodes: SurveyedNode[]): string => nodes.map(({ name }) => name).join(', ')
@@ -66,7 +67,10 @@ export function describeSpace(osds: SizedOsd[], texts: SetupTexts): Field {
   return { name: texts.fields.space, value: interpolate(texts.space, sizes) }
 }
 
-/** Describes the loss of a node and of a disk. It promises nothing if some existing data has fewer than three copies. */
+/**
+ * Describes what would happen if a node or a disk failed. Makes no prediction if existing data may have fewer than
+ * three copies, or if the pools have a custom layout.
+ */
 export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTexts): Field[] {
   const hasStoppedOsd = survey.osds.some(({ isUp }) => !isUp)
   const hasPoolWithFewCopies = survey.pools.some(({ size }) => size < copyCount)
@@ -101,7 +105,7 @@ export function describeNetwork({ nodes }: Survey, network: string, texts: Setup
   return { name: texts.fields.network, value: `${network}. ${texts.speeds[worstSpeed]}` }
 }
 
-/** What the hardware lacks for Ceph, as sentences. */
+/** Returns a sentence for each way in which the hardware is insufficient: nodes, disks, network speed or memory. */
 export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: SetupTexts): string[] {
   const osdNodes = listOsdNodes(osds)
   if (osdNodes.length < copyCount) {
@@ -122,7 +126,7 @@ export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: S
   return sentences
 }
 
-/** Warnings about a setup that works, but worse than it could. */
+/** Returns warnings about a setup that will work, but not as well as it could. */
 export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, { risks }: SetupTexts): string[] {
   const osds = osdsAfter(survey, disks)
   const usesHdd = survey.disks.some((disk) => disk.type === 'hdd' && disks.some((chosen) => isSameDisk(chosen, disk)))
@@ -136,7 +140,7 @@ export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, 
   return warnings
 }
 
-/** Says for each node how to start the OSDs that are down although their disks are there, as after a reinstall. */
+/** Explains, for each node, how to start the OSDs that are down although their disks are still there. */
 export function describeKeptOsds(survey: Survey, texts: SetupTexts): string[] {
   return survey.nodes.flatMap(({ name: node }) => {
     const keptOsds = listKeptOsds(survey).filter((osd) => osd.node === node)
@@ -147,7 +151,7 @@ export function describeKeptOsds(survey: Survey, texts: SetupTexts): string[] {
 
 export interface Recommendation {
   choice: keyof SetupTexts['recommendations']
-  /** The shared storages that can already hold the disks of guests. */
+  /** The names of the shared storages, other than the cluster's own Ceph, that can already hold guest disks. */
   arrays: string[]
 }
 
@@ -156,6 +160,11 @@ function isSharedGuestStorage(storage: StorageConfig): boolean {
   return storage.content.includes('images') && !isOwnCephStorage(storage)
 }
 
+/**
+ * Recommends a kind of storage. An existing Ceph is kept, a standalone host should form a cluster first, and a one-node
+ * cluster should stay on local storage. Otherwise we recommend Ceph if the hardware is sufficient, then an existing
+ * shared storage, then ZFS with replication.
+ */
 export function recommend(survey: Survey, shortages: string[]): Recommendation {
   const arrays = survey.storages.filter(isSharedGuestStorage).map(({ storage }) => storage)
 

@@ -1,11 +1,11 @@
 /**
- * Decides which disks of a node can become OSDs. An OSD is Ceph's daemon for one disk, and takes over the whole disk.
+ * Decides which of a node's disks can become Ceph OSDs. An OSD takes over the whole disk.
  *
- * Choosing wrongly destroys data, so only a disk without any sign of use is `empty`. One with old partitions `has-data`
- * and must be wiped first; one that is mounted, or belongs to LVM or ZFS, is never offered.
+ * A wrong choice destroys data, so a disk is only `empty` if it shows no sign of use. A disk with old partitions is
+ * `has-data` and must be wiped first. A disk that is mounted or belongs to LVM or ZFS is never offered.
  *
- * A name such as /dev/sdb can belong to another disk after a reboot or a swap. So a confirmed disk is identified by its
- * name, serial number and size together, and `rereadDisk` checks all three before a job touches it.
+ * After a reboot or a swap, a name such as /dev/sdb can refer to a different disk. So we identify a confirmed disk by
+ * its name, serial number and size together, and `rereadDisk` checks all three before a job touches it.
  */
 
 import { z } from 'zod'
@@ -16,7 +16,7 @@ import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { classifySmartHealth } from '../../hosts/smart.ts'
 
-/** A disk as a person has confirmed it. */
+/** A disk as it was when the user confirmed it. */
 export const ChosenDisk = z.object({
   node: z.string(),
   devpath: z.string(),
@@ -26,6 +26,10 @@ export const ChosenDisk = z.object({
 })
 export type ChosenDisk = z.output<typeof ChosenDisk>
 
+/**
+ * Only `empty` and `has-data` disks can become OSDs. `odd-smart` means that the SMART health value is implausible, and
+ * `shared` that the disk is a LUN visible on several nodes or paths.
+ */
 type DiskState = 'empty' | 'has-data' | 'osd' | 'in-use' | 'failing' | 'odd-smart' | 'usb' | 'small' | 'shared'
 
 export interface HostDisk extends ChosenDisk {
@@ -39,10 +43,13 @@ type DiskRow = Awaited<ReturnType<Proxmox['hostDisks']>>[number]
 
 const minDiskBytes = 5 * 1024 ** 3
 const minLifeLeftPercent = 10
-/** Proxmox's disk list does not tell an active volume group or ZFS pool from an abandoned one, so neither is ever wiped. */
+/**
+ * Matches the uses for which we never wipe a disk. Proxmox's disk list doesn't distinguish an active LVM volume group
+ * or ZFS pool from an abandoned one, so both count as in use.
+ */
 const activeUsePattern = /mounted|LVM|ZFS|Device Mapper|BIOS boot|raid|mpath/i
 
-/** The whole disks of a node, in the order of their names. */
+/** Reads and classifies a node's whole disks (not its partitions), sorted by device path. */
 export async function readDisks(proxmox: Proxmox, node: string, options?: CallOptions): Promise<HostDisk[]> {
   const includesSmartHealth = true
   const rows = await proxmox.hostDisks(node, includesSmartHealth, options)
@@ -81,22 +88,25 @@ function classifyDisk(disk: DiskRow, partitions: DiskRow[]): DiskState {
   return disk.used || partitions.length > 0 ? 'has-data' : 'empty'
 }
 
-/** Virtual disks have the name of their slot as a serial number, or a counter that starts again in each VM. */
+/**
+ * Returns whether the serial number identifies the disk. Virtual disks report the name of their slot (`drive-scsi1`) or
+ * a counter that restarts in each VM (`QM00001`).
+ */
 export const hasUniqueSerial = ({ serial }: ChosenDisk): boolean => !/^(?:unknown$|drive-|QM0)/.test(serial)
 
 /**
- * A LUN of a SAS or Fibre Channel array looks like a local disk, but its serial number appears on several nodes, or
- * once for each path to it. Proxmox itself leaves the LUNs of iSCSI out of the list.
+ * Returns whether two entries are the same LUN of a SAS or Fibre Channel array. Such a LUN looks like a local disk, but
+ * its serial number appears on several nodes, or once per path. Proxmox already omits iSCSI LUNs from its list.
  */
 function isOtherPathTo(disk: HostDisk, other: HostDisk): boolean {
   if (!hasUniqueSerial(disk) || other.serial !== disk.serial) return false
   if (other.node !== disk.node) return true
 
-  // The namespaces of an NVMe drive are separate disks with one serial number.
+  // Exclude NVMe, where a drive's namespaces are separate disks with the same serial number.
   return other.devpath !== disk.devpath && other.sizeBytes === disk.sizeBytes && disk.type !== 'nvme'
 }
 
-/** The disks of these nodes. Only a comparison of all nodes that are online shows which disks are `shared`. */
+/** Reads these nodes' disks and marks the `shared` ones. Pass all online nodes, or shared disks may be missed. */
 export async function readClusterDisks(
   proxmox: Proxmox,
   onlineNodes: readonly string[],
@@ -110,7 +120,7 @@ export async function readClusterDisks(
   })
 }
 
-/** `sdb` for `/dev/sdb`. */
+/** Returns `sdb` for `/dev/sdb`. */
 export const deviceName = ({ devpath }: ChosenDisk): string => devpath.replace('/dev/', '')
 const diskName = (disk: ChosenDisk): string => `${disk.node}:${deviceName(disk)}`
 
@@ -121,7 +131,8 @@ export const isSameDisk = (a: ChosenDisk, b: ChosenDisk): boolean =>
   diskName(a) === diskName(b) && a.serial === b.serial && a.sizeBytes === b.sizeBytes
 
 /**
- * `pve1:sdb` is one disk; `sdb` is that disk on every node that has it. Both may be written with `/dev/`.
+ * Finds the disks that the user named. `pve1:sdb` is a single disk, while `sdb` is that disk on every node that has it.
+ * Both forms may include `/dev/`.
  * @throws UserError `ceph-unknown-disk`
  */
 export function findDisks(disks: HostDisk[], typedName: string): HostDisk[] {
@@ -131,7 +142,7 @@ export function findDisks(disks: HostDisk[], typedName: string): HostDisk[] {
   return matches
 }
 
-/** @throws UserError unless the disk is empty and suited */
+/** Throws a `UserError` that explains the problem unless the disk is empty and suitable for an OSD. */
 export function requireEmpty(disk: HostDisk): void {
   if (disk.state === 'empty') return
 
@@ -142,7 +153,10 @@ export function requireEmpty(disk: HostDisk): void {
   throw new UserError('ceph-disk-unsuited', values)
 }
 
-/** @throws UserError unless the disk is empty, or has data and can be told from one that takes its name later */
+/**
+ * Throws a `UserError` unless the disk is empty or may be wiped. Wiping requires a serial number, so that we can tell
+ * the disk from another one that gets its name later.
+ */
 export function requireWipeable(disk: HostDisk): void {
   if (disk.state !== 'has-data') requireEmpty(disk)
   else if (disk.serial === 'unknown')
@@ -150,7 +164,7 @@ export function requireWipeable(disk: HostDisk): void {
 }
 
 /**
- * Reads a disk again, because a reboot or a swap can give its name to another one.
+ * Reads a disk's current state and checks that its name hasn't passed to another disk in a reboot or a swap.
  * @throws UserError `ceph-disk-changed`
  */
 export async function rereadDisk(proxmox: Proxmox, chosen: ChosenDisk): Promise<HostDisk> {

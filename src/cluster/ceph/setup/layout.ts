@@ -1,13 +1,13 @@
 /**
- * Decides what `ceph setup` creates, and refuses beforehand what Proxmox would refuse halfway.
+ * Decides what `ceph setup` needs to create, and rejects up front any request that Proxmox would fail halfway through.
  *
  * A working Ceph needs its packages on each node, a configuration with a network, monitors (which keep the cluster map
- * and decide by majority), managers (which report usage), an OSD daemon for each disk, a pool, and a Proxmox storage on
- * that pool.
+ * and decide by majority), managers (which report usage), an OSD for each disk, a pool, and a Proxmox storage on that
+ * pool.
  *
- * The layout lists only the parts that the survey of the cluster found missing. For example, after a setup that failed
- * with two monitors running, the same command plans one more monitor and the rest, and after a complete one it plans
- * nothing.
+ * The input is a `Survey` of what the cluster already has, and the resulting `Layout` lists only the missing parts. For
+ * example, if a setup failed with two monitors running, the same command plans one more monitor and the remaining
+ * steps. After a complete setup it plans nothing.
  */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
@@ -16,11 +16,14 @@ import { isInNetwork, networkOf } from '../../hosts/ipv4.ts'
 import { ChosenDisk, findDisks, type HostDisk, requireEmpty, requireWipeable } from './disks.ts'
 import type { Survey, SurveyedNode } from './survey.ts'
 
-/** The size of the pool. It is also the number of monitors and managers, and the least number of nodes. */
+/**
+ * How many copies the pool keeps. This is also the number of monitors and managers, and the minimum number of nodes.
+ */
 export const copyCount = 3
+/** The pool's `min_size`: Ceph blocks I/O when fewer copies than this are available. */
 export const minCopyCount = 2
 
-/** What a person asks for. Quorum chooses what is left out or empty. */
+/** The user's choices for the setup. Quorum picks a default for anything that is omitted or empty. */
 export const SetupRequest = z.object({
   storage: z.string().optional(),
   network: z.string().optional(),
@@ -31,11 +34,11 @@ export const SetupRequest = z.object({
 })
 export type SetupRequest = z.output<typeof SetupRequest>
 
-/** The parts of Ceph that are still missing, and the nodes that get them. */
+/** The parts of Ceph that are still missing, and the nodes to create them on. */
 export interface Layout {
   storage: string
   network: string
-  /** The node that gets the calls which concern the whole cluster. */
+  /** The node that receives the cluster-wide API calls. */
   firstNode: string
   installNodes: string[]
   needsInit: boolean
@@ -45,6 +48,7 @@ export interface Layout {
   storageStep: 'create-pool' | 'add-storage' | 'none'
 }
 
+/** Works out which parts of Ceph are missing and where to put them. Throws a `UserError` if the setup can't succeed. */
 export function planLayout(survey: Survey, request: SetupRequest): Layout {
   const { nodes, monitors, managers, osds } = survey
   const nodeNames = nodes.map(({ name }) => name)
@@ -82,7 +86,10 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
   }
 }
 
-/** @throws UserError `ceph-monitor-outside`, with the steps to remove the monitor if its node has lost its data */
+/**
+ * Throws `ceph-monitor-outside` if one of the nodes has a monitor that is out of quorum. If that monitor's data is
+ * lost, the error also explains how to remove it.
+ */
 function requireMonitorsInQuorum({ nodes, monitors }: Survey): void {
   for (const { name: node, cephState } of nodes) {
     const monitor = monitors.find((candidate) => candidate.node === node && !candidate.isInQuorum)
@@ -95,7 +102,7 @@ function requireMonitorsInQuorum({ nodes, monitors }: Survey): void {
   }
 }
 
-/** The nodes that get a new monitor or manager, so that there are `copyCount` of that kind. */
+/** Chooses the nodes that get a new monitor or manager, to bring the number of those daemons up to `copyCount`. */
 function chooseDaemonNodes(candidates: string[], existingDaemons: { node: string }[]): string[] {
   const missingCount = Math.max(0, copyCount - existingDaemons.length)
   const nodesWithoutDaemon = candidates.filter((name) => !existingDaemons.some(({ node }) => node === name))
@@ -105,14 +112,14 @@ function chooseDaemonNodes(candidates: string[], existingDaemons: { node: string
 export const isFullySetUp = ({ installNodes, monitorNodes, managerNodes, disks, storageStep }: Layout): boolean =>
   storageStep === 'none' && [installNodes, monitorNodes, managerNodes, disks].every(({ length }) => length === 0)
 
-/** The nodes that get packages or OSDs, which only root can add. */
+/** Returns the nodes that need root access, because they get packages or OSDs. */
 export const listRootNodes = ({ installNodes, disks }: Layout): string[] =>
   [...new Set([...installNodes, ...disks.map(({ node }) => node)])].sort()
 
-/** A storage with `monhost` belongs to an external Ceph cluster. */
+/** Returns whether this is an RBD storage on the cluster's own Ceph. One with `monhost` is on an external Ceph. */
 export const isOwnCephStorage = ({ type, options }: StorageConfig): boolean => type === 'rbd' && !options.monhost
 
-/** The named disks, or else all empty ones. Those that are OSDs already are left out, so that a setup can be repeated. */
+/** Returns the named disks, or all empty disks if none were named. Skips existing OSDs, so a setup can be rerun. */
 export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): HostDisk[] {
   if (request.disks.length === 0) {
     if (request.mayWipe) throw new UserError('ceph-wipe-unnamed')
@@ -130,14 +137,14 @@ export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): Hos
   return chosenDisks
 }
 
-/** An existing ceph.conf can list several networks. */
+/** Returns whether the address is in any of `networks`. An existing ceph.conf can list several. */
 const containsAddress = (networks: string, address: string): boolean =>
   networks.split(/[,\s]+/).some((network) => isInNetwork(address, network))
 
 const countAddresses = ({ addresses }: SurveyedNode, network: string): number =>
   addresses.filter(({ address }) => containsAddress(network, address)).length
 
-/** Every node needs an address in the public network, and a node that gets a monitor needs exactly one. */
+/** Throws unless every node has an address in the public network, and each new monitor's node has exactly one. */
 function requirePublicNetwork({ nodes }: Survey, network: string, monitorNodes: string[]): void {
   for (const node of nodes) {
     const addressCount = countAddresses(node, network)
@@ -147,7 +154,10 @@ function requirePublicNetwork({ nodes }: Survey, network: string, monitorNodes: 
   }
 }
 
-/** Proxmox creates an OSD only on a node with an address in the cluster network. An IPv6 network cannot be checked here. */
+/**
+ * Throws unless each node that gets an OSD has an address in Ceph's cluster network, as Proxmox requires. Skips the
+ * check if that network is unset or IPv6, which we can't check here.
+ */
 function requireClusterNetwork({ nodes, clusterNetwork }: Survey, disks: ChosenDisk[]): void {
   if (clusterNetwork === '' || clusterNetwork.includes(':')) return
 
@@ -160,13 +170,13 @@ function requireClusterNetwork({ nodes, clusterNetwork }: Survey, disks: ChosenD
 export const carriesCorosync = ({ corosyncAddresses }: Survey, network: string): boolean =>
   corosyncAddresses.some((address) => containsAddress(network, address))
 
-/** The IPv4 networks in which every node has an address. */
+/** Returns the IPv4 networks in which every node has an address. */
 function findCommonNetworks({ nodes }: Survey): string[] {
   const networks = nodes[0]!.addresses.flatMap(({ cidr = '' }) => networkOf(cidr) ?? [])
   return networks.filter((network) => nodes.every((node) => countAddresses(node, network) > 0)).sort()
 }
 
-/** Chooses Ceph's public network. If none is requested or configured, it prefers one that corosync does not use. */
+/** Chooses Ceph's public network. If none is requested or configured, prefers one that corosync doesn't use. */
 export function chooseNetwork(survey: Survey, request: SetupRequest): string {
   const existingNetwork = networkOf(survey.publicNetwork) ?? survey.publicNetwork
 
@@ -190,7 +200,12 @@ export function chooseNetwork(survey: Survey, request: SetupRequest): string {
   return chosen
 }
 
+/**
+ * Decides what is still needed for a storage with this name: nothing, a storage entry for an existing pool, or a new
+ * pool. Throws if the name is invalid or is taken by something that we can't use.
+ */
 function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['storageStep'] {
+  // A storage name starts with a letter and ends with a letter or digit, like `ceph-ssd1`.
   if (!/^[a-z][\w.-]*[a-z0-9]$/i.test(name)) throw new UserError('ceph-bad-name', { name })
 
   const storage = storages.find((config) => config.storage.toLowerCase() === name.toLowerCase())
@@ -203,7 +218,7 @@ function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['s
   const pool = pools.find((candidate) => candidate.name === name)
   if (!pool) return 'create-pool'
 
-  // A second storage on a pool would list the same disks twice, and deleting a guest could then delete both.
+  // Don't add a second storage to a pool. It would list the same disks twice, and deleting a guest could delete both.
   const hasStorage = storages.some((config) => isOwnCephStorage(config) && config.options.pool === name)
   const hasEnoughCopies = pool.type === 'replicated' && pool.size >= copyCount && pool.minSize >= minCopyCount
   const isSuited = hasEnoughCopies && pool.applications.includes('rbd')

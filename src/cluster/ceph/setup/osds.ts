@@ -1,11 +1,12 @@
 /**
- * The job steps that wipe a disk and turn it into an OSD, Ceph's daemon for one disk.
+ * The job steps that wipe a disk and turn it into a Ceph OSD, used by `ceph setup` and `ceph osd replace`.
  *
- * Proxmox allows both only to root@pam, so they go through root-task.ts: the job sends the call as root, or a person
- * pastes the line. Either way the disk is read again just before, since its name may belong to another disk by now.
+ * Proxmox only allows root@pam to do either, so both go through root-task.ts: the job sends the request as root, or
+ * asks the user to paste a shell command. Either way, we reread the disk just before, because its name may refer to
+ * another disk by now.
  *
- * A task can end with OK before the OSD is up, so the result is read from the cluster. After a crash the job finds its
- * task again, or sees that the pasted line has worked.
+ * A task can finish with OK before the OSD is up, so we read the result from the cluster. After a crash, the job finds
+ * its task again, or sees that the pasted command has worked.
  */
 import type { Permission } from '../../../core/permissions.ts'
 import { shellLine } from '../../../core/shell.ts'
@@ -15,7 +16,7 @@ import type { StepContext } from './wait.ts'
 
 export const createOsdPermission: Permission = { rootOnly: 'POST /nodes/{node}/ceph/osd' }
 
-/** The line names its node, so it wipes the right disk in any node's shell. */
+/** Builds the shell command that wipes the disk. It includes the node, so it is safe to run in any node's shell. */
 export const wipeLine = ({ node, devpath }: ChosenDisk): string =>
   shellLine`pvesh set /nodes/${node}/disks/wipedisk --disk ${devpath}`
 
@@ -41,9 +42,12 @@ export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, iterati
 }
 
 interface OsdOptions {
-  /** Without it Ceph chooses by the type of the disk. */
+  /** The OSD's device class, such as `ssd`. If omitted, Ceph chooses one from the disk's type. */
   deviceClass?: string | undefined
-  /** `service`: until the OSD is up and in. `disk`: until its disk is in use, for an OSD that may start outside of the CRUSH tree. */
+  /**
+   * What to wait for. `service` waits until the OSD is up and in. `disk` only waits until the disk belongs to an OSD,
+   * which is needed if the OSD may start outside the CRUSH tree.
+   */
   awaited: 'service' | 'disk'
 }
 

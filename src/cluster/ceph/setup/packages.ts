@@ -1,8 +1,9 @@
 /**
- * Installs the same release of Ceph on every node, one node after the other.
+ * Installs the same Ceph release on each node in turn, for `ceph setup`.
  *
- * No API call installs packages, so `pveceph install` runs in root's terminal, or a person pastes it. Each node has its
- * own stored step: after a crash the job skips the finished nodes and continues with the one that it was at.
+ * Proxmox has no API call that installs packages, so we run `pveceph install` in root's terminal or ask the user to
+ * paste it. The job stores its progress per node, so after a crash it skips the finished nodes and resumes with the one
+ * it was working on.
  */
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -10,7 +11,9 @@ import type { Proxmox } from '../../../proxmox/port.ts'
 import { installAsRoot, installByPaste } from '../../hosts/packages/install-packages.ts'
 import type { StepContext } from './wait.ts'
 
-/** The arguments of `pveceph install` for these nodes. The enterprise repository needs a subscription on each of them. */
+/**
+ * Returns the arguments for `pveceph install`. Uses the enterprise repository only if every node has a subscription.
+ */
 export async function chooseInstallOptions(
   proxmox: Proxmox,
   nodes: string[],
@@ -28,6 +31,7 @@ export async function chooseInstallOptions(
 
 export const installLine = (options: string[]): string => ['pveceph install', ...options].join(' ')
 
+/** Installs Ceph on `nodes`, one at a time. `retryLine` is the chat command that errors suggest for trying again. */
 export async function installCeph(
   context: StepContext<'install'>,
   nodes: string[],

@@ -1,9 +1,9 @@
 /**
- * Chooses the release of Ceph to install. Releases have a number and a name: 19 is `squid`.
+ * Chooses which Ceph release to install. Releases have both a number and a name: 19 is `squid`.
  *
- * Each version of Proxmox VE offers only a few releases, and a node that is added to an existing Ceph must get the
- * release that the others run. So the choice is checked against every node that still lacks Ceph before anything is
- * installed.
+ * Each version of Proxmox VE offers only a few releases, and a node that joins an existing Ceph must get the release
+ * that the others run. So before installing anything, we check the choice against every node that doesn't have Ceph
+ * yet.
  */
 import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -21,15 +21,17 @@ const releaseNames: Readonly<Record<number, string>> = {
   20: 'tentacle',
 }
 
+/** The Ceph releases that a node can install. */
 interface ReleaseOffer {
-  /** The oldest comes first. */
+  /** Release names, oldest first. */
   releases: string[]
   recommended: string | undefined
 }
 
 /**
- * The release that the cluster has already, or else the wanted one, or else the one that Proxmox recommends.
- * @throws UserError if that differs from the wanted one, or a node without Ceph cannot install it
+ * Returns the release that the cluster already has, or else the one the user asked for, or else Proxmox's
+ * recommendation.
+ * @throws UserError if `wanted` differs from the installed release, or a node without Ceph can't install the result
  */
 export async function chooseRelease(
   proxmox: Proxmox,
@@ -47,18 +49,18 @@ export async function chooseRelease(
   if (wantedName && installed && wantedName !== installed)
     throw new UserError('ceph-other-release', { release: installed })
 
-  // Nodes can be at different versions of Proxmox, so the recommendation of one may not suit all.
+  // Nodes may run different Proxmox versions, so look for a recommendation that all of them can install.
   const recommended = offers.flatMap((offer) => offer.recommended ?? [])
   const commonRecommendation = recommended.find((name) => offers.every(({ releases }) => releases.includes(name)))
   const release = installed ?? wantedName ?? commonRecommendation ?? recommended[0] ?? 'unknown'
 
-  const lackingOffer = offers.find(({ releases }) => !releases.includes(release))
-  if (!lackingOffer) return release
-  const values = { node: lackingOffer.node, release, releases: lackingOffer.releases.join(', ') || '-' }
+  const offerWithoutRelease = offers.find(({ releases }) => !releases.includes(release))
+  if (!offerWithoutRelease) return release
+  const values = { node: offerWithoutRelease.node, release, releases: offerWithoutRelease.releases.join(', ') || '-' }
   throw new UserError(installed ? 'ceph-release-behind' : 'ceph-no-release', values)
 }
 
-/** @throws UserError `ceph-no-release` */
+/** Throws the user error `ceph-no-release` unless the node can install the `wanted` release. */
 export async function requireOffered(
   proxmox: Proxmox,
   node: string,
@@ -70,10 +72,11 @@ export async function requireOffered(
   throw new UserError('ceph-no-release', { node, release: wanted, releases: releases.join(', ') })
 }
 
-/** `squid` for `Squid`, `19` and `19.2`. */
+/** Normalizes a release that the user typed. For example, `Squid`, `19` and `19.2` all become `squid`. */
 const toReleaseName = (typedRelease: string): string =>
   releaseNames[Number(typedRelease.split('.')[0])] ?? typedRelease.toLowerCase()
 
+/** Returns the name of the newest release on any node, or `undefined` if there is none or we don't know its name. */
 async function readInstalledRelease(
   proxmox: Proxmox,
   { nodes }: Survey,
@@ -85,7 +88,7 @@ async function readInstalledRelease(
   )
   const versions = reported.map(([, version]) => version)
 
-  // Before Ceph is initialized, as after an interrupted setup, only the installed packages show the release.
+  // Until Ceph is initialized (after an interrupted setup, say), only the package list shows the release.
   const nodeWithCeph = nodes.find(({ name }) => !nodesWithoutCeph.includes(name))
   if (versions.length === 0 && nodeWithCeph) {
     const packages = await proxmox.installedPackages(nodeWithCeph.name, options)
@@ -107,7 +110,7 @@ async function readOffer(proxmox: Proxmox, node: string, options?: CallOptions):
   }
 }
 
-/** Older versions of Proxmox VE do not list their releases of Ceph, so these are listed here. */
+/** Returns hard-coded releases for older versions of Proxmox VE, whose API can't list them. */
 function findKnownOffer({ major, minor }: Version): ReleaseOffer {
   if (major === 9 && minor < 2) return { releases: ['squid'], recommended: 'squid' }
   if (major >= 9) return { releases: ['squid', 'tentacle'], recommended: 'tentacle' }
@@ -117,7 +120,7 @@ function findKnownOffer({ major, minor }: Version): ReleaseOffer {
     return { releases: ['octopus', 'pacific'], recommended: 'pacific' }
   }
 
-  // What remains is Proxmox VE 8.
+  // The remaining cases are Proxmox VE 8.
   if (minor >= 3) return { releases: ['quincy', 'reef', 'squid'], recommended: 'squid' }
   if (minor >= 1) return { releases: ['quincy', 'reef'], recommended: 'reef' }
   return { releases: ['quincy'], recommended: 'quincy' }

@@ -1,18 +1,19 @@
 /**
- * Runs a job step that Proxmox allows only to root@pam and never to an API token: wiping a disk, and creating or
- * destroying an OSD (Ceph's daemon for one disk).
+ * Runs a job step that Proxmox allows only for root@pam and never for an API token: wiping a disk, or creating or
+ * destroying a Ceph OSD.
  *
- * With root access (`hasRoot`) the job logs in and starts the task. Without it, the job posts a shell line in its chat
- * thread for a person to paste. In both cases the step ends only when the cluster shows the result.
+ * If the job has root access (`hasRoot`), it logs in and starts the task. Otherwise it posts a shell command in its
+ * chat thread for the user to paste. In both cases, the step only finishes once the cluster shows the result.
  *
- * A crash repeats the unfinished step. As root, the job logs in again and finds its task instead of starting a second
- * one. Otherwise it edits the same message and goes on waiting.
+ * After a crash, the unfinished step runs again. As root, the job logs in again and finds its task instead of starting
+ * a second one. Without root, it edits the same chat message and continues waiting.
  */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { type StepContext, startTimeoutMs, waitForCeph } from './wait.ts'
 
+/** A change that the user makes by pasting `shellLine` into a shell on `node`. */
 export interface PastedTask<Step extends string> {
   step: Step
   iteration: number
@@ -20,28 +21,35 @@ export interface PastedTask<Step extends string> {
   shellLine: string
   /** Throws if the change is no longer safe. */
   check(): Promise<unknown>
-  /** Reads the result from the cluster. */
+  /** Returns whether the cluster shows the finished result. */
   isDone(): Promise<boolean>
-  /** Whether the cluster shows that the line was pasted, even if the result is not complete. A refusal withdraws the line. */
+  /**
+   * Returns whether the cluster shows that the command was run, even if the result isn't complete yet. If this throws a
+   * `UserError`, the command is removed from the chat.
+   */
   hasBegun(): Promise<boolean>
 }
 
 export interface RootTask<Step extends string> extends PastedTask<Step> {
-  /** The type and the id of the task, as in its UPID. */
+  /** The type and ID of the Proxmox task, as they appear in its UPID. */
   type: string
   id: string
+  /** Starts the task and returns its UPID. */
   send(root: RootClient): Promise<string>
 }
 
 const pasteTimeoutMs = 24 * 3600_000
 
-/** @throws UserError `ceph-no-result` if the cluster does not show the result in time */
+/**
+ * Runs the task as root@pam if the job has root access, and otherwise asks the user to paste the command.
+ * @throws UserError `ceph-no-result` if the cluster doesn't show the result in time
+ */
 export function runRootTask<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
   if (!context.payload.hasRoot) return runPastedTask(context, task)
   return runAsStep(context, task, () => runAsRoot(context, task))
 }
 
-/** Asks a person to paste the line. Changes for which Proxmox has no API call always go this way. */
+/** Asks the user to paste the command. Call this directly for changes that Proxmox has no API call for. */
 export const runPastedTask = <Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> =>
   runAsStep(context, task, () => runByPaste(context, task))
 
@@ -77,7 +85,7 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
 }
 
 async function runByPaste<Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> {
-  // The line is shown only after a check has passed, so a read that fails is repeated.
+  // Only show the command after the safety check has passed. `waitForCeph` retries the check if a request fails.
   const isChecked = await waitForCeph(context, startTimeoutMs, async () => {
     if (!(await task.hasBegun())) await task.check()
     return true
@@ -85,7 +93,7 @@ async function runByPaste<Step extends string>(context: StepContext<Step>, task:
   if (!isChecked) throw new UserError('ceph-not-answering')
 
   const { postInThread, strings } = context
-  // Each line gets a message of its own, because an edited one notifies nobody.
+  // Post a new message for each command, because editing a message doesn't notify anyone.
   const messageName = `paste-${task.step}-${task.iteration}`
   const title = interpolate(strings.hosts.paste.title, { node: task.node })
   await postInThread(messageName, { title, state: 'waiting', text: strings.cephSetup.pasteHow, log: [task.shellLine] })
@@ -93,7 +101,7 @@ async function runByPaste<Step extends string>(context: StepContext<Step>, task:
   try {
     await waitForCeph(context, pasteTimeoutMs, task.hasBegun)
   } finally {
-    // The line is safe only while the job checks the cluster.
+    // Remove the command from the chat, since it is only safe to run while the job is watching the cluster.
     await postInThread(messageName, { title: strings.hosts.paste.ended, state: 'info' })
   }
 }
