@@ -1,10 +1,13 @@
-/** Remembers the version of Proxmox VE, on which some features depend. During an upgrade it is that of the node that answered. */
+/**
+ * Caches the cluster's Proxmox VE version, which determines what features are available. During a rolling upgrade, this
+ * is the version of whichever node responded.
+ */
 import type { Capabilities, Version } from './port.ts'
 
-/** The cluster may be upgraded while Quorum is running. */
+/** How long the version is cached. It must expire because the cluster may be upgraded while Quorum is running. */
 const validForMs = 10 * 60_000
 
-/** Caches the version for ten minutes or until `forget`. Calls at the same time share one request; failures are not cached. */
+/** Caches the version for ten minutes or until `forget`. Concurrent calls share a request. Failures aren't cached. */
 export class CapabilityProbe {
   readonly #readVersion: () => Promise<Version>
   readonly #now: () => number
@@ -25,7 +28,7 @@ export class CapabilityProbe {
     return entry.answer
   }
 
-  /** For a failure that may be caused by an upgrade. */
+  /** Clears the cache. Call this after a failure that an upgrade could have caused. */
   forget(): void {
     this.#cached = undefined
   }

@@ -1,11 +1,12 @@
 /**
- * Builds the clients of the Proxmox VE API from the calls in calls/ and the HTTP engine in http/.
+ * Creates the clients for the Proxmox VE API by combining the methods in `calls/` with the HTTP engine in `http/`.
+ * Their interfaces are defined in `port.ts`.
  *
- * There are four, and each has only the methods that its credentials are meant for: read-only, writer, access
- * management and root@pam. So code that holds the read-only client has no method with which to change the cluster.
+ * There are four kinds of client: read-only, writer, access management and `root@pam`. Each only has the methods that
+ * its credentials are meant for, so code that holds the read-only client has no way to change the cluster.
  *
- * A client takes the addresses of several nodes, because any node answers for the whole cluster. It moves to another
- * one when a node fails, but never repeats a write that may have taken effect. port.ts describes the interfaces.
+ * Any node can serve requests for the whole cluster, so a client accepts several addresses and fails over between them.
+ * It never retries a write that may already have taken effect.
  */
 
 import { proxmoxApi } from 'proxmox-api'
@@ -46,49 +47,49 @@ import { parseReply } from './replies/parse.ts'
 export interface ProxmoxOptions {
   /** The cluster's name in our configuration. */
   cluster: string
-  /** Addresses of one or more nodes, `https://10.0.0.1:8006`; the default port is 8006. Tried in this order. */
+  /** The addresses of one or more nodes, such as `https://10.0.0.1:8006`, tried in order. The default port is 8006. */
   endpoints: readonly string[]
-  /** Further nodes that the cluster has named; shared by all clients of the cluster. */
+  /** Other nodes that have been discovered from the cluster. All clients of a cluster share this object. */
   nodes?: KnownNodes | undefined
-  /** The node to ask first, unless a call names another. */
+  /** The node to try first, unless a call specifies a different one. */
   prefer?: string
   auth: Auth
   tls?: TlsTrust
-  /** Milliseconds. @default steadyNow */
+  /** Returns the current time in milliseconds. @default steadyNow */
   now?: () => number
   /** @default 10_000 */
   readTimeoutMs?: number
-  /** @default 30_000, since Proxmox itself waits 10 s for its locks */
+  /** @default 30_000, because Proxmox itself waits up to 10 s for its locks */
   writeTimeoutMs?: number
-  /** For the connection to one endpoint, including TLS. @default 3_000 */
+  /** The timeout for connecting to one endpoint, including the TLS handshake. @default 3_000 */
   connectTimeoutMs?: number
 }
 
 interface Closable {
-  /** Closes all connections; calls that have not finished fail. */
+  /** Closes all connections. Calls that are still in progress fail. */
   close(): Promise<void>
 }
 
 /**
- * A read-only client. It connects with the first call. It has no writes whose effect it must see, so it joins any
- * slow read that is under way.
- * @throws TypeError for invalid options
+ * Creates a read-only client, which connects on its first call. It makes no writes that it would need to see, so it can
+ * reuse the response to a slow request that is already in flight (the `running` sharing mode).
+ * @throws TypeError if the options are invalid
  */
 export const createProxmox = (options: ProxmoxOptions): Proxmox & Closable => openClient(options, 'running').reads
 
-/** A client that can also change guests, HA, nodes and storages. */
+/** Creates a client that can also change guests, HA, nodes and storages. */
 export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closable {
   const { client, reads } = openClient(options)
   return { ...reads, ...commonWrites(client), ...buildConnectionMethods(options, reads) }
 }
 
-/** A client that can also change permissions, but nothing else. */
+/** Creates a client that can also change permissions, but nothing else. */
 export function createProxmoxAccess(options: ProxmoxOptions): ProxmoxAccess {
   const { client, reads } = openClient(options)
   return { ...reads, ...accessWrites(client) }
 }
 
-/** A client for the calls that Proxmox allows only to root@pam. */
+/** Creates a writer that also has the calls that Proxmox only allows for `root@pam`. */
 export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
   const { client, reads } = openClient(options)
   return {
@@ -128,6 +129,7 @@ const commonWrites = (client: Client) => ({
   ...taskWrites(client),
 })
 
+/** Tests the credentials by sending a harmless request, which makes the HTTP engine log in. */
 async function logIn(reads: Proxmox, callOptions?: CallOptions): ReturnType<ProxmoxRoot['logIn']> {
   try {
     await reads.version(callOptions)
@@ -139,6 +141,7 @@ async function logIn(reads: Proxmox, callOptions?: CallOptions): ReturnType<Prox
   }
 }
 
+/** Builds the read methods that every kind of client has, and the low-level `client` for adding write methods. */
 function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Client; reads: Proxmox & Closable } {
   const now = options.now ?? steadyNow
   const endpoints = new Endpoints(options.endpoints, now, { nodes: options.nodes, prefer: options.prefer })
@@ -163,7 +166,8 @@ function openClient(options: ProxmoxOptions, sharing?: Sharing): { client: Clien
         const reply = await call
         return parseReply(schema, reply, select?.(reply))
       } catch (error) {
-        // No answer, or an unknown call: the nodes may be restarting with another version.
+        // If there was no usable response or the call isn't implemented (501), the nodes may be restarting with a
+        // different version, so drop the cached one.
         if (!(error instanceof PveError) || error.status === 501) capabilities.forget()
         throw error
       }

@@ -1,10 +1,13 @@
 /**
- * Proves that a login as root@pam has reached the cluster that a job is for.
+ * Verifies that a `root@pam` login has reached the cluster that a job is meant for.
  *
- * root's address and password are configured apart from the cluster's token, so they can lead to another cluster, even to one
- * with the same name and node names. Each installation of Proxmox makes a certificate authority of its own, and a node that
- * joins takes over that of its cluster. So both clients are asked for it. Machines that were cloned share their authority,
- * which is why the addresses and states of the nodes are compared too. A clone in which those are equal passes.
+ * The address and password for root are configured separately from the cluster's API token, so they could point to a
+ * different cluster, even one with the same name and node names. Every Proxmox installation generates its own
+ * certificate authority (CA), and a node adopts the cluster's CA when it joins. We therefore ask both clients for the
+ * CA and compare the results.
+ *
+ * Cloned machines share a CA, so we also compare the nodes' addresses and online states. A clone that matches in those
+ * too isn't detected.
  */
 import { Unavailable, UserError } from '../core/errors.ts'
 import { listUpNodes } from '../core/evidence/node-liveness.ts'
@@ -13,13 +16,15 @@ import type { CallOptions } from './http/call-options.ts'
 import type { ClusterStatus, Proxmox, ProxmoxRoot } from './port.ts'
 
 interface Identity extends ClusterStatus {
-  /** The fingerprint of pve-root-ca.pem. */
+  /** The fingerprint of the cluster's CA certificate, `pve-root-ca.pem`. */
   authority: string
 }
 
 /**
- * @param cluster a client with a token of the job's cluster
- * @throws UserError `root-other-host`; Unavailable `root-unproven`, after which a job tries again
+ * Throws unless both clients are connected to the same cluster and `node` is a member of it.
+ * @param cluster A client that uses an API token of the job's cluster.
+ * @throws UserError `root-other-host` if they definitely differ
+ * @throws Unavailable `root-unproven` if we can't tell right now, which makes a job retry
  */
 export async function requireSameCluster(
   root: Proxmox,
@@ -37,11 +42,11 @@ export async function requireSameCluster(
     throw new UserError('root-other-host', { node, cluster: cluster.cluster })
   }
 
-  // This can also differ within one cluster, at the moment when a node comes or goes.
+  // A different state isn't conclusive, because a node may have gone on- or offline between the two requests.
   if (describeState(actual) !== describeState(expected)) throw new Unavailable('root-unproven', { service })
 }
 
-/** Makes the proof a part of `logIn`, so that no job can forget it. */
+/** Returns a root client whose `logIn` also runs `requireSameCluster`, so that a job can't forget the check. */
 export function withClusterProof(root: ProxmoxRoot, cluster: Proxmox, node: string): ProxmoxRoot {
   return {
     ...root,

@@ -1,11 +1,11 @@
 /**
- * Turns the errors of the Proxmox client into errors that have a text and a next step for people.
+ * Converts errors from the Proxmox client into errors that tell a user what went wrong and what to do next.
  *
- * The result is `Unavailable` for a failure that may pass by itself, such as an unreachable node, and `UserError` for
- * one that somebody must act on. Both carry a code, which selects the translated text.
+ * The result is an `Unavailable` for a failure that may resolve itself, such as an unreachable node, or a `UserError`
+ * for one that needs someone to act. Both carry a code that selects the translated message.
  *
- * Proxmox answers nearly every refusal with status 500, so most causes are recognised by the message. For example,
- * `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
+ * Proxmox responds to nearly every rejected request with status 500, so we recognize most causes by the message. For
+ * example, `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
  */
 import { type SharedErrorCode, Unavailable, UserError } from '../core/errors.ts'
 import type { Values } from '../core/placeholders.ts'
@@ -23,13 +23,13 @@ import {
 } from './errors/errors.ts'
 import { knownErrors } from './known-errors.ts'
 
-/** The cluster that was asked, and the user or token that asked. */
+/** The cluster that the request went to, and the Proxmox user or API token that sent it. */
 interface Caller {
   cluster: string
   user: string
 }
 
-/** Looks up a message of Proxmox among the known errors. Of an unknown one, only the message itself can be shown. */
+/** Matches a Proxmox message against the known errors. Returns `undefined` for a message that we don't recognize. */
 export function explainLine(text: string): { code: SharedErrorCode; values?: Values } | undefined {
   for (const [message, code] of knownErrors) {
     const match = message.exec(text)
@@ -41,7 +41,7 @@ export function explainLine(text: string): { code: SharedErrorCode; values?: Val
   return undefined
 }
 
-/** Converts an error of this client into one that people understand, with Proxmox's message; undefined for other errors. */
+/** Converts a Proxmox client error into a user-facing error. Returns `undefined` for any other kind of error. */
 export function explain(error: unknown, caller: Caller): UserError | Unavailable | undefined {
   const service = `Proxmox ${caller.cluster}`
 
@@ -56,7 +56,7 @@ export function explain(error: unknown, caller: Caller): UserError | Unavailable
   return undefined
 }
 
-/** Problems of a certificate that the cluster's CA file would not solve. */
+/** Error codes for the certificate problems that configuring the cluster's CA file wouldn't fix. */
 const certificateCodes: Readonly<Record<string, 'certificate-expired' | 'certificate-name'>> = {
   CERT_HAS_EXPIRED: 'certificate-expired',
   ERR_TLS_CERT_ALTNAME_INVALID: 'certificate-name',
@@ -75,10 +75,11 @@ const isCephTimeout = ({ path, text }: PveError): boolean =>
 const isStorageTimeout = ({ method, path, status, text }: PveError): boolean =>
   method === 'GET' && path.endsWith('/content') && status === 596 && text === 'Connection timed out'
 
-/** Finds the code of an error that may pass by itself, so that the call is worth repeating. */
+/** Returns the error code if the failure may be temporary and the call is worth retrying, or else `undefined`. */
 function findOutageCode(error: PveError): SharedErrorCode | undefined {
   if (isStorageTimeout(error)) return 'storage-timeout'
-  // A read may be repeated after the monitors' election. A write may have arrived, so it is refused.
+  // A read can be retried once the Ceph monitors' election is over. A write may already have been applied, so it
+  // becomes a `UserError` instead.
   if (isCephTimeout(error)) return error.method === 'GET' ? 'pve-ceph-no-answer' : undefined
   if (error.hasProxyTimedOut && error.method === 'GET') return 'proxmox-slow'
   if (error.nodeUnreachable) return 'node-unreachable'
@@ -86,6 +87,10 @@ function findOutageCode(error: PveError): SharedErrorCode | undefined {
   return undefined
 }
 
+/**
+ * Explains an error response from Proxmox. Checks, in order, for a temporary outage, a Ceph timeout, an authentication
+ * or permission error, rejected parameters, and a known message.
+ */
 function explainPveError(error: PveError, service: string, caller: Caller): UserError | Unavailable {
   const outageCode = findOutageCode(error)
   if (outageCode) return new Unavailable(outageCode, { service, cause: error })
@@ -105,7 +110,7 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
 
   if (error.status === 403) {
     if (explainLine(error.text)?.code === 'root-only') return toUserError('root-only')
-    // Proxmox writes `Permission check failed (/vms/100, VM.PowerMgmt)`.
+    // Extract the path and privilege from a message like `Permission check failed (/vms/100, VM.PowerMgmt)`.
     const [, path, privilege] = /\(([^,()]+), ([^()]+)\)/.exec(error.text) ?? []
     return path === undefined ? toUserError('forbidden-unsaid') : toUserError('forbidden', { path, privilege })
   }

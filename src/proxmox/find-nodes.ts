@@ -1,12 +1,12 @@
 /**
- * Discovers the nodes of a cluster, so that the client can still reach it when its configured address is down.
+ * Discovers a cluster's nodes, so that the client can still reach the cluster when its configured address is down. For
+ * example, with only pve1 configured, Quorum can use pve2 to report that pve1 has failed.
  *
- * Every node serves the whole API. `/cluster/config/join` lists the address and certificate fingerprint of each member,
- * so one trusted node is enough to learn the others. For example, with only pve1 configured, Quorum can report through
- * pve2 that pve1 has failed.
+ * Every node serves the whole API, and `/cluster/config/join` lists each member's address and certificate fingerprint.
+ * One trusted node is therefore enough to learn about all the others.
  *
- * Reading the cluster's status also tells the client which node answers at an endpoint, and which nodes are cut off
- * from the majority (the quorum) and should be asked later.
+ * Each read of the cluster status also updates the client's routing: it shows which node is behind an endpoint (an API
+ * address, also called an origin), and which nodes are outside the quorum and should be tried last.
  */
 import { hasQuorum, listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
@@ -21,11 +21,14 @@ import { type ClusterStatus, ClusterStatusReply, type JoinInfo } from './replies
 import { HaStatusReply } from './replies/ha.ts'
 
 interface ReachOptions extends CallOptions {
-  /** For a caller that takes a silent node for dead: one that has accepted the request gets a second, longer try. */
+  /**
+   * Retries with a longer timeout if a node accepted the request but didn't respond. Set this if the caller treats an
+   * unresponsive node as dead.
+   */
   awaitsSlowNodes?: boolean
 }
 
-/** The calls by which a client finds out which nodes there are, and at which endpoint each answers. */
+/** Builds the calls that find out which nodes exist and at which endpoint each of them responds. */
 export function nodeReads(
   { api, read, pace }: Client,
   endpoints: Endpoints,
@@ -34,6 +37,7 @@ export function nodeReads(
 ) {
   let newestStatus: Promise<unknown> = Promise.resolve()
 
+  /** Reads the cluster status, and records what it reveals about the endpoints and the cluster's members. */
   async function clusterStatus(options?: RequestOptions): Promise<ClusterStatus> {
     const call = api(options).cluster.status.$get()
     const status = await read(ClusterStatusReply, call)
@@ -44,6 +48,7 @@ export function nodeReads(
 
     const offline = listAbsentNodes(members)
     const isMajorityOnline = 2 * offline.length < members.length
+    // The cached `quorate` flag may be outdated. Unless it is set and a majority is online, check it on the same node.
     if (cluster && !(cluster.quorate && isMajorityOnline)) {
       cluster.quorate = (await readCurrentQuorum({ ...options, only: endpoint })) ?? cluster.quorate
     }
@@ -55,8 +60,9 @@ export function nodeReads(
   }
 
   /**
-   * `/cluster/status` is cached until a node joins or leaves, so it misses the quorum that `pvecm expected` gives, and its
-   * end. The HA status is current, also in a cluster that does not use HA. Undefined if it cannot be read.
+   * Returns whether the cluster is quorate according to the HA status, or `undefined` if that can't be read. The HA
+   * status is up to date even in a cluster that doesn't use HA. `/cluster/status` is cached until a node joins or
+   * leaves, so it doesn't show when `pvecm expected` creates a quorum, or when that quorum ends.
    */
   async function readCurrentQuorum(options: RequestOptions): Promise<boolean | undefined> {
     const entries = await observe(read(HaStatusReply, api(options).cluster.ha.status.current.$get()))
@@ -72,7 +78,7 @@ export function nodeReads(
   async function learnNodes(options?: CallOptions): Promise<void> {
     await Promise.allSettled(requestStatuses(endpoints.unidentified, options))
     const joinDetails = await joinInfo(undefined, { wait: 'routine', ...options })
-    // A host that is in no cluster, or is just joining one, names no members.
+    // There are no join details if the host isn't in a cluster or is in the middle of joining one.
     if (joinDetails) {
       knownNodes.noteNames(joinDetails.members)
       endpoints.learn(joinDetails.members)
@@ -81,12 +87,14 @@ export function nodeReads(
   }
 
   async function reachableNodes(options?: ReachOptions): Promise<string[]> {
-    // Both at once, so that the time limit for a dead node passes only once. The known nodes may be enough.
+    // Query the known endpoints and discover new ones in parallel, so that we only wait once for a dead node's timeout.
+    // Discovery may fail, since the known endpoints could be enough.
     const knownOrigins = endpoints.origins
     const statusRequests = requestStatuses(knownOrigins, options)
     const [statuses] = await Promise.all([collectAnswers(statusRequests), learnNodes(options).catch(() => {})])
     const learnedOrigins = endpoints.origins.filter((origin) => !knownOrigins.includes(origin))
     statuses.push(...(await collectAnswers(requestStatuses(learnedOrigins, options))))
+    // If no endpoint responded, rethrow the first request's error.
     if (statuses.length === 0) await statusRequests[0]
 
     const answeringNodes = statuses.flatMap(({ members }) => members.filter((member) => member.local))
@@ -101,14 +109,15 @@ export function nodeReads(
 
     const ownOrigins = absentNodes.flatMap((node) => endpoints.findOwnOrigin(node) ?? [])
     const answers = [...new Set([...ownOrigins, ...endpoints.unidentified])].map(async (only) => {
-      // A node that is off takes the whole time limit.
+      // A powered-off node uses up the whole timeout, so use the shortest one if its last request failed.
       const request: RequestOptions = { only, wait: endpoints.isSilent(only) ? 'glance' : wait }
       if (signal) request.signal = signal
       try {
         const status = await clusterStatus(request)
         return hasQuorum(status) ? [] : status.members.filter(({ local }) => local).map(({ name }) => name)
       } catch (error) {
-        // A node that refuses the read has power too, and a webhook that toggles it would switch the node off.
+        // A node that responds with an error is powered on too. If we reported it as off, a webhook that toggles its
+        // power would switch it off.
         const hasAnswered = error instanceof PveError && !isGatewayStatus(error.status)
         return hasAnswered ? absentNodes.filter((node) => endpoints.findOwnOrigin(node) === only) : []
       }
@@ -124,27 +133,30 @@ export function nodeReads(
       newestStatus = status
       return status
     },
-    /** Sends no request, but waits for a status that is being read, so that reads which were sent together agree. */
+    /**
+     * Returns the members last confirmed by a quorate node, without sending a request. Waits briefly for a status
+     * request that is in flight, so that reads that were sent together are consistent.
+     */
     async getMembers(): Promise<readonly string[] | 'unknown'> {
       await pace.tryWithin('urgent', () => newestStatus)
       return knownNodes.confirmedNames
     },
-    /** The status according to each node but these, asked at the same time. Nodes that do not answer are left out. */
+    /** Queries every node except `nodes` in parallel for its view of the cluster. Omits nodes that don't respond. */
     otherStatuses: (nodes: readonly string[], options?: CallOptions) =>
       collectAnswers(requestStatuses(endpoints.except(nodes), options)),
     /**
-     * Reads the addresses and certificates of all nodes, so that the cluster can be reached when the configured endpoints are
-     * down. Only a node that is already trusted can name others. Needs `Sys.Audit` on `/`.
+     * Discovers the addresses and certificates of all nodes, so that the cluster stays reachable when the configured
+     * endpoints are down. Only an already trusted node can introduce others. Requires `Sys.Audit` on `/`.
      */
     learnNodes,
     /**
-     * The nodes through which this client can reach the cluster now, sorted. With only one of them, the cluster cannot be
-     * monitored while that node is offline. Fails like any other call if no endpoint answers.
+     * Returns the sorted names of the nodes through which this client can currently reach the cluster. If there is only
+     * one, the cluster can't be monitored while that node is offline. Throws if no endpoint responds.
      */
     reachableNodes,
     /**
-     * Those of these nodes, which the cluster calls offline, that answer at their own address: without quorum, or with an error.
-     * It never fails.
+     * Takes nodes that the cluster lists as offline, and returns those that are actually running but cut off: they
+     * respond at their own address, either without quorum or with an error. Never throws.
      */
     cutOffNodes,
   }

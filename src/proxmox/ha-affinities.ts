@@ -1,24 +1,27 @@
 /**
- * Reads where HA may run its guests: from its groups while the cluster has those, and otherwise from its rules.
+ * Reads which nodes HA may run each guest on. This is defined by HA groups up to Proxmox VE 8, and by HA rules once the
+ * groups have been migrated.
  *
- * The version does not tell which. After an upgrade, groups remain until all nodes are online and run Proxmox VE 9.
- * Until then version 9 lists the group `prod` as the rule `ha-group-prod`, but lets only the group be changed. Once
- * they are migrated it refuses to list groups. That refusal is remembered, so that a read usually costs one request.
+ * The version alone doesn't tell us which applies, because the groups remain after an upgrade until all nodes are
+ * online and running version 9. Until then, version 9 lists the group `prod` as the rule `ha-group-prod`, but only
+ * allows the group to be changed. After the migration, it rejects requests for the groups. We cache that outcome, so
+ * that a read usually takes just one request.
  */
 import type { haReads } from './calls/ha.ts'
 import { PveError } from './errors/errors.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { HaAffinities, HaGroup, HaRule } from './replies/ha-config.ts'
 
-/** A node with version 8 can create a group again. */
+/** How long we assume that the groups stay migrated. A node on version 8 could create a new group. */
 const validForMs = 10 * 60_000
 
-/** The rule that the upgrade to Proxmox VE 9 makes of a group. */
+/** Returns the name of the rule that a group becomes in the upgrade to Proxmox VE 9. */
 export const ruleOfGroup = (group: string): string => `ha-group-${group}`
 
 const listGroupRules = (rules: readonly HaRule[]): string[] =>
   rules.map(({ rule }) => rule).filter((rule) => rule.startsWith(ruleOfGroup('')))
 
+/** Creates a function that returns the cluster's HA groups if it still uses them, and its HA rules otherwise. */
 export function createAffinityReader(
   { haGroups, haRules }: ReturnType<typeof haReads>,
   now: () => number,
@@ -35,7 +38,10 @@ export function createAffinityReader(
     }
   }
 
-  /** In doubt if a node with version 8 answers, or if a new rule may stand for a group. */
+  /**
+   * Reads the rules. Returns `in-doubt` if groups may be back: a version 8 node responded, or there is a new rule that
+   * is named like a group's.
+   */
   async function readRules(knownGroupRules: string[], options?: CallOptions): Promise<HaRule[] | 'in-doubt'> {
     try {
       const rules = await haRules(options)

@@ -1,4 +1,4 @@
-/** The part of `knownErrors` about Ceph and its disks. */
+/** The entries of `knownErrors` for Ceph and its disks. See `known-errors.ts` for the format and matching rules. */
 import type { SharedErrorCode } from '../core/errors.ts'
 export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, example: string][] = [
   [

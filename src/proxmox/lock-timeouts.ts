@@ -1,43 +1,53 @@
 /**
- * Tells which timeouts of Proxmox's locks have changed nothing, so that the request can be sent again.
+ * Decides whether a request that failed with a Proxmox lock timeout is safe to retry because it changed nothing.
  *
- * Proxmox waits up to 10 s for a lock, and then fails the call or the task. That is harmless if the lock comes before
- * the first change, or if Proxmox removes what it has made. Only such cases are listed, from the sources of qemu-server,
- * pve-container, pve-guest-common, pve-storage and pve-ha-manager. A restore is not among them, because it leaves a half
- * guest. Nor is the lock of a new VMID, which means that another client is taking that VMID.
+ * Proxmox waits up to 10 s for a lock and then fails the call or task, for example with `can't lock file
+ * '/var/lock/qemu-server/lock-100.conf' - got timeout`. That is harmless if it takes the lock before its first change,
+ * or cleans up what it has created. This file lists only those cases, based on the source code of qemu-server,
+ * pve-container, pve-guest-common, pve-storage and pve-ha-manager.
+ *
+ * Two cases are deliberately missing: a restore, which leaves a partial guest behind, and the lock on a new VMID, which
+ * means that another client is claiming that VMID.
  */
 import { PveError } from './errors/errors.ts'
 import type { Proxmox } from './port.ts'
 
 export const lockTimeout = /can't lock file '[^']+' - got timeout|cfs-lock '[^']+' error: got lock request timeout/
 const storageLock = /\/pve-storage-|cfs-lock 'storage-/
+/** Matches a guest's configuration lock, such as `lock-100.conf` or `pve-config-100.lock`, and captures the VMID. */
 const guestLock = /^can't lock file '[^']*\/(?:lock|pve-config)-(\d+)\.(?:conf|lock)'/
-/** A replication holds this one. It encloses a whole migration or rollback. */
+/** Matches the lock that is held for a whole migration or rollback. A running replication holds it too. */
 const migrationLock = /^can't lock file '[^']*\/pve-migrate-\d+'/
 
-/** These do all their work inside the lock of the guest that the task is filed under. */
+/** Task types that do all their work while holding the lock of the guest in the task's ID. */
 const singleLockTasks =
   /^(?:(?:qm|vz)(?:start|stop|shutdown|reboot|destroy)|qm(?:reset|pause|resume|clone|move|template)|resize)$/
-/** These take that lock repeatedly. With their first change they write a `lock` into the configuration. */
+/** Task types that take the guest's lock several times. Their first change sets `lock` in the guest's config. */
 const snapshotTasks = /^(?:qm|vz)(?:snapshot|delsnapshot|rollback)$/
-/** After an error these delete their new volumes, and their new guest. */
+/** Task types that delete their new volumes and new guest if they fail. */
 const allocatingTasks = /^(?:(?:qm|vz)(?:create|clone)|qmmove)$/
 const searchedLogLines = 200
 
+/** Returns whether a task that finished with the status `exit` hit a lock timeout and left nothing changed. */
 export async function isRepeatableTask(proxmox: Proxmox, upid: string, exit: string): Promise<boolean> {
   if (!lockTimeout.test(exit)) return false
 
+  // A UPID has the form `UPID:node:pid:pstart:starttime:type:id:user:`.
   const [, node = '', , , , type = '', id = ''] = upid.split(':')
   if (storageLock.test(exit)) return type === 'imgdel' || (allocatingTasks.test(type) && hasCleanedUp(proxmox, upid))
   if (migrationLock.test(exit)) return /^(?:qmigrate|vzmigrate|qmrollback)$/.test(type)
   if (guestLock.exec(exit)?.[1] !== id) return false
   if (!snapshotTasks.test(type)) return singleLockTasks.test(type)
 
+  // If the config has no `lock`, the snapshot task failed before making its first change.
   const { lock } = await proxmox.guestConfig({ node, kind: type.startsWith('qm') ? 'qemu' : 'lxc', vmid: Number(id) })
   return lock === undefined
 }
 
-/** Deleting a volume needs the same lock. If that times out too, the task only logs it, and the volume stays. */
+/**
+ * Returns whether a failed task managed to delete its new volumes. Deleting needs the same storage lock, and if that
+ * times out too, the task only logs the error and leaves the volume behind.
+ */
 async function hasCleanedUp(proxmox: Proxmox, upid: string): Promise<boolean> {
   const { total } = await proxmox.taskLog(upid, { start: 0, limit: 1 })
   const start = Math.max(0, total - searchedLogLines)
@@ -45,13 +55,14 @@ async function hasCleanedUp(proxmox: Proxmox, upid: string): Promise<boolean> {
   return !lines.some((line) => lockTimeout.test(line) && !line.startsWith('TASK ERROR'))
 }
 
-/** Calls, each with the lock that encloses its change. */
+/** API paths, each paired with a lock that Proxmox holds around the call's entire change. */
 const enclosingLocks: readonly [path: RegExp, lock: RegExp][] = [
   [/^\/cluster\/ha\//, /cfs-lock 'domain-ha'/],
   [/^\/storage\b/, /cfs-lock 'file-storage_cfg'/],
   [/\/qemu\/\d+\/config$/, storageLock],
 ]
 
+/** Returns whether a write request failed with a lock timeout before it changed anything. */
 export function isRepeatableCall(error: unknown): boolean {
   if (!(error instanceof PveError) || error.method === 'GET' || !lockTimeout.test(error.text)) return false
 

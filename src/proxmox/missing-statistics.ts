@@ -1,10 +1,12 @@
 /**
- * Fills the gaps in `/cluster/resources`, the list of all nodes, guests and storages from which most commands start.
+ * Fills in the gaps in `/cluster/resources`, the list of all nodes, guests and storages that most commands start from.
  *
- * Proxmox does not measure anything for that list. It returns what pvestatd, a daemon on each node, has last reported.
- * If pvestatd hangs on a dead storage, for example, a healthy node and its guests are listed as `unknown`, and
- * `vm start web1` would find no guest of that name. The direct calls to the node still work, so their answers are
- * merged in.
+ * That list isn't live. It contains whatever `pvestatd`, a daemon on each node, last reported. If `pvestatd` hangs on a
+ * dead storage, for example, a healthy node and its guests are listed as `unknown` and without their names (see
+ * Proxmox's `API2Tools.pm`), so `vm start web1` wouldn't find the guest. Gaps also occur for up to 10 s after a storage
+ * is added or a node joins.
+ *
+ * Direct requests to the node still work in these cases, so we merge their responses into the list.
  */
 import { listAbsentNodes, listUpNodes } from '../core/evidence/node-liveness.ts'
 import { bestEffort } from '../core/observed.ts'
@@ -24,15 +26,14 @@ import {
 const toStorageKey = ({ node, storage }: StorageOnNode): string => `${node}/${storage}`
 
 /**
- * Completes `/cluster/resources` where pvestatd has sent no statistics: for up to 10 s after a storage was added or a node has
- * joined, and while pvestatd hangs. Proxmox lists such a node, its guests and such storages as `unknown` and without names
- * (`API2Tools.pm`), so the node itself is asked. What it does not answer stays unknown. No request is sent while all report.
+ * Queries nodes directly for the statistics that `pvestatd` hasn't reported. Anything that a node doesn't provide stays
+ * `unknown`. Sends no requests if nothing is missing.
  */
 export class MissingStatistics {
   readonly #client: Client
   /**
-   * Storages, as `node/storage`, that were inactive or did not answer. Each such call can block one of the node's few API workers,
-   * so they are not asked again while the list has them as unknown.
+   * Storages (as `node/storage`) that were inactive or didn't respond. Querying them can block one of the node's few
+   * API workers, so we don't retry for as long as they are listed as `unknown`.
    */
   #failedStorages = new Set<string>()
 
@@ -40,6 +41,7 @@ export class MissingStatistics {
     this.#client = client
   }
 
+  /** Returns `resources` with the missing statistics filled in where possible. Doesn't modify its argument. */
   async fill(resources: Resources, callOptions?: CallOptions): Promise<Resources> {
     const { api, read } = this.#client
     const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(toStorageKey)
@@ -51,12 +53,14 @@ export class MissingStatistics {
       row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(toStorageKey(row))
     if (unreportedNodes.length === 0 && !resources.storages.some(needsDirectRead)) return resources
 
-    // The dead storage that blocks pvestatd often blocks these calls too, and every command waits for them.
+    // Find out which nodes are really online. Use a short timeout here and below, because the dead storage that blocks
+    // `pvestatd` often blocks these calls too, and every command is waiting for them.
     const statusCall = api({ ...callOptions, wait: 'probe' }).cluster.status.$get()
     const status = await bestEffort(read(ClusterStatusReply, statusCall), 'what is missing stays unknown')
     if (!status) return resources
 
-    // A slow read would otherwise be repeated through each other endpoint, and all of them lead to the same node.
+    // Stick to the endpoint that just responded. Otherwise a slow request would be retried through every other
+    // endpoint, all of which forward it to the same node.
     const options = { ...callOptions, wait: 'probe', only: (await statusCall).endpoint } as const
     const online = listUpNodes(status.members)
     const completed = structuredClone(resources)
@@ -85,15 +89,15 @@ export class MissingStatistics {
     for (const guest of resources.guests) Object.assign(guest, guestsByVmid.get(guest.vmid))
   }
 
-  /** A node tries all its storages even if it is asked for one, so it is asked once. */
+  /** Fills in a node's storages with one request, since the node checks all of them even when asked about just one. */
   async #fillStorages(storages: readonly StorageOnNode[], node: string, options: RequestOptions): Promise<void> {
     const { api, read } = this.#client
     const call = api(options).nodes.$(node).storage.$get()
     const active = await bestEffort(read(StorageStatisticsReply, call), 'what is missing stays unknown', [])
 
     for (const entry of storages.filter((row) => row.node === node)) {
-      const figures = active.find((row) => row.storage === entry.storage)
-      if (figures) Object.assign(entry, figures)
+      const statistics = active.find((row) => row.storage === entry.storage)
+      if (statistics) Object.assign(entry, statistics)
       else this.#failedStorages.add(toStorageKey(entry))
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Keeps in memory the HA status from the watcher's last poll, so that the alert for a failure need not request it
- * again. The status has a row for every HA guest, and a second request would delay the alert in a large cluster.
+ * Caches the HA status from the cluster watcher's last poll, so that the alert for a failure doesn't have to request it
+ * again. The status has a row for every HA guest, so a second request would delay the alert in a large cluster.
  */
 import type { HaEntry, Proxmox } from './port.ts'
 
@@ -18,7 +18,7 @@ export class PolledHaStatus {
     this.#now = now
   }
 
-  /** Returns the same client, whose answers to `haStatus` are also kept here. */
+  /** Wraps a client so that each of its `haStatus` responses is also stored here. */
   record<P extends Pick<Proxmox, 'haStatus'>>(cluster: string, proxmox: P): P {
     const haStatus: Proxmox['haStatus'] = async (options) => {
       const entries = await proxmox.haStatus(options)

@@ -1,10 +1,12 @@
 /**
- * The interface of the Proxmox client. The methods are in calls/, with the path that each requests; the types of their
- * answers are in replies/.
+ * The interfaces of the Proxmox clients. Their methods are implemented in `calls/`, where you can see the API path that
+ * each one requests, and the response types are in `replies/`.
  *
- * Every answer has been parsed: booleans are booleans, numbers are numbers, absent means absent.
- * Calls fail with `PveError` (Proxmox refused), `Unreachable` (no endpoint answered) or `OutcomeUnknown` (a write was sent
- * and its answer lost: look for its effect, never send it again).
+ * Responses are already parsed and normalized, so booleans and numbers have their proper types and missing values are
+ * omitted. Calls fail with:
+ * - `PveError` if Proxmox rejected the request.
+ * - `Unreachable` if no endpoint responded.
+ * - `OutcomeUnknown` if a write was sent but its response was lost. Check whether it took effect, and never resend it.
  */
 
 import type { Secret } from '../core/secret.ts'
@@ -43,12 +45,12 @@ export type * from './replies/storage.ts'
 export type * from './replies/task.ts'
 export type * from './replies/usage.ts'
 
-/** Features of the cluster's version. Whether HA can be disarmed shows in the `fencing` entry of the HA status. */
+/** What the cluster's version supports. To see if HA can be disarmed, check the HA status's `fencing` entry. */
 export interface Capabilities {
   version: Version
 }
 
-/** Read-only calls. A token with the role PVEAuditor is enough for most; calls/ notes the exceptions. */
+/** The read-only calls. A token with the `PVEAuditor` role is enough for most. Exceptions are noted in `calls/`. */
 export interface Proxmox
   extends ReturnType<typeof accessReads>,
     ReturnType<typeof backupReads>,
@@ -65,27 +67,33 @@ export interface Proxmox
     ReturnType<typeof usageReads> {
   /** The name of the cluster in our configuration. */
   readonly cluster: string
-  /** The address of the web interface: the first configured endpoint. */
+  /** The URL of the Proxmox web interface, which is the first configured endpoint. */
   readonly webUrl: string
-  /** `user@realm` and token name that these calls are made as. */
+  /** The Proxmox user (`user@realm`) and API token name that the calls authenticate as. */
   readonly identity: { user: string; tokenid?: string }
-  /** Gives time limits over several reads, which follow how fast the cluster answers. */
+  /** Provides timeouts that span several requests and adapt to how fast the cluster is responding. */
   readonly pace: Pace
   capabilities(options?: CallOptions): Promise<Capabilities>
-  /** The HA groups or the HA rules, whichever can be changed now. */
+  /** Returns the HA groups or the HA rules, whichever the cluster currently allows to be changed. */
   haAffinities(options?: CallOptions): Promise<HaAffinities>
-  /** The node that was asked about the cluster since this `steadyNow` because none has quorum. Only `withQuorumCheck` adds it. */
+  /**
+   * If no node had quorum at the last cluster-wide read, returns the node that was queried instead. Ignores a read from
+   * before `sinceMs` (a `steadyNow` time). Only defined on clients wrapped by `withQuorumCheck`.
+   */
   nodeReadWithoutQuorum?(sinceMs: number): string | undefined
-  /** Only the client of a plan has it, which asks each thing once. See src/orders/read-once.ts. */
+  /** Only defined on the memoizing client that a command uses for planning. See `src/orders/read-once.ts`. */
   memo?: {
-    /** Begins reads that the plan needs later. A failure is left to that later reader, so it cannot overtake a refusal. */
+    /**
+     * Accepts requests that were started early because the plan will need them. Their errors only surface when the plan
+     * reads the same data later, so they can't preempt its own reason for rejecting the command.
+     */
     readAhead(...readings: Promise<unknown>[]): void
-    /** For a plan that reads something again to see whether it has changed. */
+    /** Clears the memoized responses, for a plan that needs to read something again to see whether it has changed. */
     forget(): void
   }
 }
 
-/** Calls that change something. Each is sent at most once; see `OutcomeUnknown`. */
+/** Adds the calls that change the cluster. Each is sent at most once. See `OutcomeUnknown`. */
 export interface ProxmoxWriter
   extends Proxmox,
     ReturnType<typeof backupWrites>,
@@ -98,20 +106,20 @@ export interface ProxmoxWriter
     ReturnType<typeof screenWrites>,
     ReturnType<typeof storageWrites>,
     ReturnType<typeof taskWrites> {
-  /** Another client of this cluster, with root's password of a node, which a person has entered. The caller closes it. */
+  /** Opens a root client for this cluster, using a node's root password that a user entered. The caller closes it. */
   openAsRoot(node: string, password: Secret): ProxmoxRoot
-  /** Whether `https://HOST:PORT` is a configured endpoint, and must show one of the configured fingerprints. */
+  /** Returns whether `https://HOST:PORT` is a configured endpoint whose certificate is pinned by fingerprint. */
   isPinned(endpoint: string): boolean
 }
 
-/** Acts as root@pam, with a ticket. Only a worker started with `--root` has a stored password for it. */
+/** A client that logs in as `root@pam` with a ticket. Only a worker started with `--root` has a stored password. */
 export interface ProxmoxRoot extends ProxmoxWriter, ReturnType<typeof rootWrites>, ReturnType<typeof cephRootWrites> {
-  /** Whether the password is right; other failures are thrown. On a node of a cluster it also runs `requireSameCluster`. */
+  /** Tests the password, and throws for unrelated failures. For a cluster node, it also runs `requireSameCluster`. */
   logIn(options?: CallOptions): Promise<'in' | 'wrong-password' | 'second-factor'>
   close(): Promise<void>
 }
 
-/** Acts with the token that may only manage access. */
+/** A client that uses the API token that is only allowed to manage access. */
 export interface ProxmoxAccess extends Proxmox, ReturnType<typeof accessWrites> {
   close(): Promise<void>
 }
@@ -122,32 +130,38 @@ export interface Clusters<P extends Proxmox = Proxmox> {
   get(cluster: string): P
 }
 
-/** The tokens for managing access, in a process that has them. */
+/** The access management clients, in a process that has the API tokens for them. */
 export interface AccessTokens {
-  /** Undefined for a cluster without such a token: no other token is used instead. */
+  /** Returns `undefined` if the cluster has no access management token. We never fall back to another token. */
   get(cluster: string): ProxmoxAccess | undefined
-  /** Every token that this installation uses on a cluster, `user@realm!name`. */
+  /** Lists all API tokens that this installation uses on a cluster, as `user@realm!name`. */
   own(cluster: string): string[]
 }
 
-/** root@pam on the hosts and clusters of the configuration, and on no others. */
+/** Provides `root@pam` access, limited to the hosts and clusters in Quorum's configuration. */
 export interface RootAccess {
-  /** Whether the host is one of the cluster's pinned endpoints: its new certificate must then be added to the configuration. */
+  /**
+   * Returns whether the host is one of the cluster's pinned endpoints. If so, a new certificate for it must be added to
+   * the configuration.
+   */
   isPinned(place: RootPlace): boolean
-  /** Whether the configuration has root's password there. */
+  /** Returns whether a root password is configured for the host. */
   knows(place: RootPlace): boolean
-  /** `password`: given by a person; else the configured one. Throws `UserError('unknown-host')`. */
+  /**
+   * Opens a root client with the password that a user entered, or else the configured one.
+   * @throws UserError `unknown-host` if the host isn't configured
+   */
   open(place: RootPlace, password?: Secret): ProxmoxRoot
-  /** The configured password. */
+  /** Returns the configured root password, if there is one. */
   password(place: RootPlace): Secret | undefined
   /**
-   * Whether the host shows this certificate at its configured address. `fingerprint` is what a member of its cluster says.
-   * False also if nobody answers.
+   * Returns whether the host presents the certificate with this fingerprint, as reported by a member of its cluster, at
+   * its configured address. Returns `false` if the host doesn't respond.
    */
   shows(host: string, fingerprint: string): Promise<boolean>
 }
 
-/** A host of the configuration's `hosts`; with `cluster`, a node of that one, which `hosts` need not name. */
+/** Where to log in as root: one of the configured `hosts` or, if `cluster` is set, any node of that cluster. */
 export interface RootPlace {
   host: string
   cluster?: string

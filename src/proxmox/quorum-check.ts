@@ -1,15 +1,14 @@
 /**
- * Keeps reads about the whole cluster away from a node that has lost quorum.
+ * Routes cluster-wide reads away from nodes that have lost quorum.
  *
- * A Proxmox cluster works only on the side of a network split that has a majority of the votes, the quorum. A node on
- * the other side still answers reads with status 200, but from its last known data and with everybody else offline.
+ * After a network split, a node on the minority side still responds with status 200, but with stale data that shows the
+ * other nodes as offline. For example, if pve1 is cut off from pve2 and pve3, it reports two failed nodes. This wrapper
+ * notices that pve1 has no quorum, finds that the others do, and sends the reads to them instead. A "side" is a node
+ * together with the nodes that it can still reach.
  *
- * For example, if pve1 is cut off from pve2 and pve3, it reports two failed nodes. This wrapper sees that pve1 has no
- * quorum, finds that the others have it, and sends the reads there. A "side" is a node together with those that it
- * still reaches.
- *
- * The check asks for the cluster's status, at most every two seconds. To save a round trip, a read is sent in parallel
- * with the check. Its answer counts only if it comes from the node that passed the check; otherwise the read is repeated.
+ * The check requests the cluster status, at most once every two seconds. To save a round trip, a read is sent in
+ * parallel with the check. We only use its response if it came from the node that passed the check, and otherwise
+ * repeat the read.
  */
 import { bestEffort } from '../core/observed.ts'
 import { Unreachable } from './errors/errors.ts'
@@ -17,7 +16,7 @@ import type { CallOptions } from './http/call-options.ts'
 import type { ClusterStatus, Proxmox } from './port.ts'
 import { compareNames } from './replies/stable-order.ts'
 
-/** Calls about the whole cluster, which a node without quorum answers with its last known data. */
+/** The cluster-wide calls, for which a node without quorum returns stale data. */
 const clusterCalls = [
   'clusterStatus',
   'votes',
@@ -34,31 +33,31 @@ const clusterCalls = [
 
 /** How long the result of a check is valid. */
 const validForMs = 2_000
-/** After all other nodes have failed to answer, checks do not wait for their timeouts again for this long. */
+/** Once none of the other nodes has responded, how long later checks skip waiting for them to time out. */
 const knownDeadForMs = 60_000
 
-/** Whom to ask about the cluster. `avoid` is set if the checked node has no quorum, and `prefer` only if no node has. */
+/** Which nodes to query. `avoid` is set if the checked node has no quorum, and `prefer` only if no node has quorum. */
 type Route = Pick<CallOptions, 'avoid' | 'prefer'>
 
 type Read = (options?: CallOptions) => Promise<unknown>
 
 interface CheckResult {
   route: Route
-  /** The address of the node that was checked, unless no node has answered. */
+  /** The address of the node that was checked, or `undefined` if no node responded. */
   endpoint: string | undefined
 }
 
-/** Wraps the `clusterCalls` of a client. A caller that chooses its own node with `avoid` or `prefer` skips the check. */
+/** Adds the check to a client's `clusterCalls`. Calls that choose a node with `avoid` or `prefer` bypass it. */
 export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   let lastCheck: { atMs: number; result: Promise<CheckResult> } | undefined
   const pendingChecks = new Set<Promise<CheckResult>>()
   let othersDeadUntilMs = 0
-  /** Lets a card warn that it shows the view of a node without quorum. */
+  /** The outcome of the last read, kept so that a chat message can warn that it shows a non-quorate node's view. */
   let lastRead: { atMs: number; nodeWithoutQuorum: string | undefined } | undefined
 
   async function readChecked(read: Read, options?: CallOptions): Promise<unknown> {
     const check = findOrStartCheck()
-    // If no node had quorum at the last read, a parallel read would most likely be discarded.
+    // Don't read in parallel if no node had quorum last time, since the response would most likely be discarded.
     const wasWithoutQuorum = lastRead?.nodeWithoutQuorum !== undefined
     if (pendingChecks.has(check) && !wasWithoutQuorum) return readDuringCheck(check, read, options)
 
@@ -66,22 +65,24 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
     return read({ ...options, ...route })
   }
 
+  /** Sends a read while the check is still running, and repeats it if its response turns out to be unusable. */
   async function readDuringCheck(check: Promise<CheckResult>, read: Read, options?: CallOptions): Promise<unknown> {
     const answeredBy: string[] = []
-    const answer = read({ ...options, onAnswer: (endpoint) => answeredBy.push(endpoint) })
-    const readEnd = answer.then(() => 'read-answered' as const, classifyFailure)
-    const first = await Promise.race([check.then(() => 'check-ended' as const), readEnd])
+    const response = read({ ...options, onAnswer: (endpoint) => answeredBy.push(endpoint) })
+    const readOutcome = response.then(() => 'read-answered' as const, classifyFailure)
+    const firstToFinish = await Promise.race([check.then(() => 'check-ended' as const), readOutcome])
 
     const { route, endpoint } = await awaitCheck(check)
+    // The checked node has no quorum, so repeat the read on the route that the check found.
     if (route.avoid) return read({ ...options, ...route })
-    // The check has reached no node, so a second read could do no better.
-    if (endpoint === undefined) return answer
-    // A read with a short timeout may have spent it on a dead node, while the check went on to a live one.
-    if (first === 'read-unreachable') return read(options)
+    // The check couldn't reach any node, so repeating the read wouldn't help.
+    if (endpoint === undefined) return response
+    // A read with a short timeout may have used it up on a dead node, while the check failed over to a live one.
+    if (firstToFinish === 'read-unreachable') return read(options)
 
-    // After a failover, the answer may come from a node whose quorum nobody has checked.
-    await readEnd
-    return answeredBy.every((other) => other === endpoint) ? answer : read(options)
+    // If the read failed over, its response may come from a node whose quorum we haven't checked.
+    await readOutcome
+    return answeredBy.every((other) => other === endpoint) ? response : read(options)
   }
 
   async function awaitCheck(check: Promise<CheckResult>): Promise<CheckResult> {
@@ -107,13 +108,13 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
   }
 
   async function findRoute(status: ClusterStatus): Promise<Route> {
-    // A standalone host has no `cluster`, and needs no quorum.
+    // Any route will do if the node has quorum or is a standalone host, which has no `cluster`.
     if (status.cluster?.quorate !== false) {
       othersDeadUntilMs = 0
       return {}
     }
 
-    // Dead nodes are still asked in the background, so that the next check knows when one is back.
+    // Query the other nodes even if we won't wait for them, so that the next check knows when one of them is back.
     const areOthersKnownDead = now() < othersDeadUntilMs
     const otherStatuses = askOtherNodes(listSide(status))
     return chooseRoute(areOthersKnownDead ? [status] : [status, ...(await otherStatuses)])
@@ -139,7 +140,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
 
 const classifyFailure = (error: unknown) => (error instanceof Unreachable ? 'read-unreachable' : 'read-failed')
 
-/** The node that answered and those that it reaches, by name. */
+/** Returns the sorted names of the node that responded and the nodes that it can reach. */
 function listSide({ members }: ClusterStatus): string[] {
   const side = members.filter(({ local, online }) => local || online)
   return side.map(({ name }) => name).sort(compareNames)
@@ -150,7 +151,7 @@ function chooseRoute(statuses: readonly ClusterStatus[]): Route {
   const withoutQuorum = statuses.filter(({ cluster }) => !cluster?.quorate)
   if (withoutQuorum.length < statuses.length) return { avoid: withoutQuorum.flatMap(listSide) }
 
-  // Names break a tie, so that cards do not flip between two views depending on which node answers first.
+  // Break ties by name, so that chat messages don't flip between two views depending on which node responds first.
   const sides = statuses.filter(({ cluster }) => cluster).map(listSide)
   sides.sort((a, b) => b.length - a.length || compareNames(a.join(), b.join()))
   const largest = sides[0]!

@@ -1,10 +1,11 @@
 /**
- * Leaves the nodes that were removed from a cluster out of both forms of its HA status.
+ * Hides nodes that have been removed from the cluster from both forms of the HA status, `haStatus` and `managerStatus`.
  *
- * The manager of high availability (HA) lists a removed node for another hour, as `gone` and with a dead service (LRM).
- * Every reader would take that for a fault. The members are known from the cluster's status, so this sends no request.
+ * The HA manager keeps listing a removed node for another hour, as `gone` and with a dead LRM (its local HA service).
+ * Callers would mistake that for a failure. We already know the members from the cluster status, so filtering needs no
+ * extra request.
  *
- * A removed node stays listed while HA has a guest on it, because nothing starts that guest.
+ * A removed node stays listed while HA still has a guest assigned to it, because nothing will start that guest.
  */
 import { judgeLrm } from '../core/evidence/ha-protection.ts'
 import type { haReads } from './calls/ha.ts'
@@ -12,6 +13,7 @@ import type { haReads } from './calls/ha.ts'
 type HaReads = ReturnType<typeof haReads>
 
 export function withoutRemovedNodes(reads: HaReads, getMembers: () => Promise<readonly string[] | 'unknown'>): HaReads {
+  /** Returns the unresponsive nodes that have no HA guests and are known not to be cluster members. */
   async function listRemoved(silentNodes: string[], guests: readonly { node?: string }[]): Promise<string[]> {
     const emptyNodes = silentNodes.filter((name) => !guests.some(({ node }) => node === name))
     if (emptyNodes.length === 0) return []

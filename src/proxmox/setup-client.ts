@@ -1,6 +1,6 @@
 /**
- * The client with which `quorum setup` creates Quorum's own roles, users and API tokens in Proxmox. It talks to one
- * node with the credentials that it is given, and lives only for the duration of one callback.
+ * The client that `quorum setup` uses to create Quorum's own roles, users and API tokens in Proxmox. It connects to a
+ * single node with the given credentials, and only exists for the duration of a callback.
  */
 import { proxmoxApi } from 'proxmox-api'
 import { z } from 'zod'
@@ -23,9 +23,9 @@ export interface ApiToken {
   secret: Secret
 }
 
-/** The calls of `quorum setup`. They are apart from the other clients, so that no job can create a role, user or token. */
+/** The calls for `quorum setup`. The other clients lack these writes, so no job can create a role, user or token. */
 export interface SetupClient extends Pick<Proxmox, 'version' | 'permissions' | 'accessList' | 'accessRoles' | 'users'> {
-  /** The PEM of the authority that signs the built-in certificates of the cluster. */
+  /** Returns the PEM certificate of the CA that signs the cluster's built-in certificates. */
   clusterAuthority(): Promise<string>
   createRole(role: string, privileges: readonly string[]): Promise<void>
   setRolePrivileges(role: string, privileges: readonly string[]): Promise<void>
@@ -46,7 +46,7 @@ const AuthorityReply = z
   .transform((files) => files.find(({ filename }) => filename === 'pve-root-ca.pem')?.pem)
   .pipe(z.string())
 
-/** Closes the connections when `use` has ended. */
+/** Calls `use` with a new setup client, and closes its connections afterwards. */
 export async function withSetupClient<T>(
   { endpoint, tls }: TrustedNode,
   auth: Auth,

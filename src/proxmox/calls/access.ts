@@ -1,6 +1,6 @@
 /**
- * The calls under `/access`: users, groups, roles, realms (sources of accounts, such as LDAP) and the access control
- * list. The writes belong to a separate client, whose token may only manage access.
+ * The Proxmox API calls under `/access`: users, groups, roles, realms (account sources such as LDAP) and the access
+ * control list. The writes are part of a separate client, whose token is only allowed to manage access.
  */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
@@ -16,26 +16,26 @@ import {
 } from '../replies/access.ts'
 import { type Client, send, startTask } from './api.ts'
 
-/** Proxmox leaves out of these lists what the token may not see. */
+/** The read calls. Proxmox omits anything that our token isn't allowed to see from these lists. */
 export const accessReads = ({ api, read }: Client) => ({
-  /** The permissions of our own token: path → privileges. True: the privilege also applies to the paths below. */
+  /** Returns our own token's privileges by path. `true` means that a privilege also applies to the subpaths. */
   permissions: (options?: CallOptions) => read(PermissionsReply, api(options).access.permissions.$get()),
   accessList: (options?: CallOptions) => read(AclReply, api(options).access.acl.$get()),
   accessRoles: (options?: CallOptions) => read(RolesReply, api(options).access.roles.$get()),
   accessGroups: (options?: CallOptions) => read(GroupsReply, api(options).access.groups.$get()),
   accessRealms: (options?: CallOptions) => read(RealmsReply, api(options).access.domains.$get()),
-  /** The section of a realm in `domains.cfg`, without its password. */
+  /** Returns a realm's settings from `domains.cfg`, without its password. */
   realmOptions: (realm: string, options?: CallOptions) =>
     read(RealmOptionsReply, api(options).access.domains.$(realm).$get()),
   users: (options?: CallOptions) => read(UsersReply, api(options).access.users.$get({ full: true })),
-  /** Whether an account must give a second factor at login. */
+  /** Returns whether an account needs a second factor to log in. */
   hasSecondFactor: (user: string, options?: CallOptions) => read(FactorsReply, api(options).access.tfa.$(user).$get()),
 })
 
 export const accessWrites = ({ api }: Client) => ({
   updateAccess: (params: Params, options?: CallOptions) => send(api(options).access.acl.$put(params)),
   createRealm: (params: Params, options?: CallOptions) => send(api(options).access.domains.$post(params)),
-  /** With `dry-run` it reads the directory and changes nothing. */
+  /** Syncs a realm with its directory server. With the `dry-run` parameter, it only reads and changes nothing. */
   syncRealm: (realm: string, params: Params, options?: CallOptions) =>
     startTask(api(options).access.domains.$(realm).sync.$post(params)),
 })

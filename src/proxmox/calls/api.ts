@@ -1,9 +1,9 @@
 /**
- * What the files in calls/ share: the typed proxy that builds a request, and the helpers that read its answer.
+ * Shared by the files in `calls/`: the typed proxy that builds a Proxmox request, and helpers for its response.
  *
- * Proxmox carries out a write either at once (`send`) or as a background task (`startTask`), whose id, the UPID, it
- * returns. An unreadable answer to a write is not an ordinary failure, because the write may have happened. It becomes
- * `OutcomeUnknown`, so that nobody sends it again.
+ * Proxmox performs a write either immediately (use `send`) or as a background task (use `startTask`), in which case it
+ * returns the task's ID, the UPID. If the response to a write can't be parsed, the write may still have happened. We
+ * throw `OutcomeUnknown` in that case, so that callers don't send it again.
  */
 import type { Proxmox } from 'proxmox-api'
 import type { WebSocket } from 'undici'
@@ -17,7 +17,7 @@ import type { ApiReply } from '../replies/reply.ts'
 import type { GuestRef } from '../replies/resources.ts'
 import { UpidReply } from '../replies/task.ts'
 
-/** The paths of Proxmox VE 9 that proxmox-api does not know: its types are those of version 8. */
+/** The paths added in Proxmox VE 9. The types of the `proxmox-api` package only cover version 8. */
 interface NewPaths {
   cluster: {
     ha: {
@@ -28,11 +28,14 @@ interface NewPaths {
 }
 
 /**
- * proxmox-api's proxy: `api.nodes.$('pve1').status.$get()`. Only the paths are taken from its types. What Proxmox accepts and
- * answers differs between versions, so every answer is parsed with a schema of replies/.
+ * The request builder from `proxmox-api`, used like `api.nodes.$('pve1').status.$get()`.
+ *
+ * We only use the paths from that package's types. Parameters and responses vary between Proxmox versions, so every
+ * response is parsed with a schema from `replies/`.
  */
 export type Api = Paths<Proxmox.Api & NewPaths>
 
+/** Keeps the path tree of `T`, but loosens its `$(id)` segments and its methods (`$get`, `$post` and so on). */
 type Paths<T> = {
   readonly [K in keyof T]: K extends '$'
     ? T[K] extends (id: never) => infer Below
@@ -45,20 +48,20 @@ type Paths<T> = {
 
 type Vm = ReturnType<ReturnType<Api['nodes']['$']>['qemu']['$']>
 
-/** The calls about a guest. Containers have most of those of VMs. */
+/** Returns a guest's API path. It is typed as a VM's, since containers support most of the same calls. */
 export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nodes.$(node)[kind].$(vmid) as Vm
 
 export interface Client {
   pace: Pace
-  /** The API for one call. */
+  /** Returns the request builder for a single call with these options. */
   api(options?: RequestOptions): Api
-  /** `signal` destroys the connection. */
+  /** Opens a WebSocket to an endpoint. Aborting `signal` destroys the connection. */
   openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket>
-  /** Parses the answer to a call that changes nothing. `select` also gives access to what Proxmox sends in addition to the data. */
+  /** Parses the response to a read. Use `select` to access fields that Proxmox sends alongside `data`. */
   read<T>(schema: z.ZodType<T>, call: Promise<ApiReply>, select?: (reply: ApiReply) => unknown): Promise<T>
 }
 
-/** Parses the answer to a call that has changed something. @throws OutcomeUnknown if it is unreadable */
+/** Parses the response to a write. Throws `OutcomeUnknown` if it doesn't match the schema. */
 export async function parseWritten<T>(schema: z.ZodType<T>, call: Promise<ApiReply>): Promise<T> {
   const reply = await call
   try {
@@ -68,10 +71,10 @@ export async function parseWritten<T>(schema: z.ZodType<T>, call: Promise<ApiRep
   }
 }
 
-/** For a call that starts a task. Returns the UPID. */
+/** Awaits a call that starts a task, and returns the task's UPID. */
 export const startTask = (call: Promise<ApiReply>): Promise<string> => parseWritten(UpidReply, call)
 
-/** For a call that Proxmox carries out at once. Its answer says nothing: the effect shows in the configuration. */
+/** Awaits a write that Proxmox performs immediately. The response is ignored, since it carries no information. */
 export async function send(call: Promise<ApiReply>): Promise<void> {
   await call
 }

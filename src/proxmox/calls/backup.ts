@@ -1,4 +1,4 @@
-/** The calls for backups of guests, which Proxmox calls `vzdump`, and for the jobs that schedule them. */
+/** The Proxmox API calls for guest backups (`vzdump`) and for the backup jobs that schedule them. */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import { BackupConfigReply, BackupJobsReply, UtcOffsetReply } from '../replies/backup.ts'
@@ -7,10 +7,10 @@ import { type Client, send, startTask } from './api.ts'
 
 export const backupReads = ({ api, read }: Client) => ({
   backupJobs: (options?: CallOptions) => read(BackupJobsReply, api(options).cluster.backup.$get()),
-  /** The text of the configuration file in a backup. It needs the same privileges as seeing the backup. */
+  /** Returns the text of the guest configuration inside a backup. Requires the same privileges as listing it. */
   backupConfig: (node: string, volid: string, options?: CallOptions) =>
     read(BackupConfigReply, api(options).nodes.$(node).vzdump.extractconfig.$get({ volume: volid })),
-  /** The names of backup files have the local time of their node. */
+  /** Returns a node's UTC offset. We need it because backup file names contain the node's local time. */
   utcOffsetSeconds: (node: string, options?: CallOptions) =>
     read(UtcOffsetReply, api(options).nodes.$(node).time.$get()),
 })
