@@ -1,9 +1,9 @@
 /**
- * Checks that the bot can answer in the channel of an interaction (a command, a click or a form) before taking it.
+ * Checks that the bot can post in the channel of an interaction (a command, click or form) before we accept it.
  *
- * Discord delivers a command also from a channel in which the bot may not post. The job would then run while its
- * messages could not be shown there. Replying to the interaction itself needs no permission, so the person can be told
- * which one is missing.
+ * Discord delivers commands even from channels in which the bot isn't allowed to post, so a job could run without being
+ * able to show its messages there. Replying to the interaction itself needs no permission, so we can tell the user
+ * which permission is missing.
  */
 import { ChannelType, type Interaction } from 'discord.js'
 import { interpolate } from '../../core/language.ts'
@@ -12,10 +12,10 @@ import { withTimeLimit } from '../time-limit.ts'
 import { Code, isCode } from './errors.ts'
 import { localesOf } from './interaction.ts'
 
-/** This leaves time to look up a form within the 3 s that Discord waits. */
+/** Short enough to leave time for looking up a form within the 3 s that Discord waits for a response. */
 const fetchTimeoutMs = 900
 
-/** Returns what must be changed in the channel, in the person's language, or undefined if the bot can post there. */
+/** Returns a localized message that says what to fix in the channel, or `undefined` if the bot can post there. */
 export async function findChannelProblem(interaction: Interaction): Promise<string | undefined> {
   if (interaction.guildId === null) return undefined
 
@@ -37,8 +37,9 @@ function listNeededPermissions(interaction: Interaction): ('ViewChannel' | 'Send
 }
 
 /**
- * Loads a thread that the gateway has not announced, so that its parent is known. A private thread is asked for each time,
- * since permissions do not tell whether the bot is a member.
+ * Fetches the channel if it isn't cached, which happens with threads that the gateway hasn't announced, so that we know
+ * its parent. Always fetches a private thread, because permissions don't show whether the bot is a member. Returns
+ * `denied` if Discord reports that the bot has no access.
  */
 async function loadChannel({ channel, channelId, client }: Interaction): Promise<'not-denied' | 'denied'> {
   const isKnownAndPublic = channel && channel.type !== ChannelType.PrivateThread

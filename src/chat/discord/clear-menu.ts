@@ -1,8 +1,8 @@
 /**
- * Empties the menu of a message after somebody has picked from it.
+ * Resets a message's select menu after a user has picked from it.
  *
- * Discord keeps a pick in the menu, and sends no interaction when the same options are picked again. Any edit of the
- * message resets the menu, so the message is edited with the components that it already has.
+ * Discord keeps the selection, and sends no interaction if the user picks the same options again. Any edit of the
+ * message resets the menu, so we edit it with the components that it already has.
  */
 import { MessageFlags, Routes, type StringSelectMenuInteraction } from 'discord.js'
 import type { InteractionTokens } from './interaction-tokens.ts'
@@ -16,7 +16,7 @@ export async function clearMenu(
   const components = message.components.map((component) => component.toJSON())
   const body = { components, flags: MessageFlags.IsComponentsV2, allowed_mentions: { parse: [] } }
 
-  // The pick was answered with a modal, so an ephemeral message is edited through the token of an earlier interaction.
+  // We responded to the selection with a modal, so editing an ephemeral message needs an earlier interaction's token.
   if (message.flags.has(MessageFlags.Ephemeral)) {
     await new PrivateReplies({ rest, applicationId, tokens }).edit(cardKey, message.id, [{ body }])
   } else {

@@ -1,9 +1,9 @@
 /**
- * Handles the button clicks and submitted forms that Discord delivers.
+ * Handles button clicks and form submissions from Discord.
  *
- * A button is on a card, one of Quorum's messages, and its `custom_id` names the card and the action. Most clicks are
- * only stored in the inbox, from which the bot handles them later. A button that opens a form is the exception: Discord
- * shows a form only as the first response, within 3 s, so the form is looked up here under a time limit.
+ * Each button is on a card (one of Quorum's messages), and its `custom_id` identifies the card and the action. Most
+ * clicks are just stored in the inbox queue, and the bot handles them later. Buttons that open a form are the
+ * exception: Discord only shows a form as the first response, within 3 s, so we look the form up here with a timeout.
  */
 import {
   type ButtonInteraction,
@@ -31,7 +31,7 @@ interface FoundForm {
   faultyNames?: string[]
 }
 
-/** Takes the click on a button of a card. Its `custom_id` is written by `buttonId`, and so is that of the form that it opens. */
+/** Handles a click on a card's button. The button's `custom_id`, and that of any form it opens, is from `buttonId`. */
 export async function handleButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
   if (interaction.customId.startsWith(revealButton)) return revealDirectMessage(interaction, ports)
 
@@ -53,7 +53,7 @@ export async function handleButton(interaction: ButtonInteraction, ports: Listen
   await interaction.showModal(modal(form.title, customId, form.fields, form.faultyNames))
 }
 
-/** Opens the form of a card with the fields that were picked in its menu "More options". */
+/** Opens a card's form with the fields that the user picked in its "More options" menu. */
 export async function handleMoreMenu(interaction: StringSelectMenuInteraction, ports: ListenPorts): Promise<void> {
   const submitId = interaction.customId.slice(moreMenu.length)
   const card = readButtonId(submitId)?.card ?? ''
@@ -66,11 +66,14 @@ export async function handleMoreMenu(interaction: StringSelectMenuInteraction, p
     await interaction.reply({ content, flags: MessageFlags.Ephemeral })
   }
 
-  // The card is read again, because clearing the menu must not bring back a form that has just been closed.
+  // Read the card again, so that clearing the menu doesn't bring back a form that has just been closed.
   if (await findCardForm(card, ports)) await clearMenu(interaction, card, ports.tokens)
 }
 
-/** The click is stored in any case: its card takes the values, and can open the form if it was closed or came too late. */
+/**
+ * Opens the form for a command's button. We store the click either way, because the resulting card receives the form's
+ * values, and can open the form if the user closed it or the lookup was too slow.
+ */
 async function openCommandForm(
   interaction: ButtonInteraction,
   ports: ListenPorts,
@@ -87,7 +90,7 @@ async function openCommandForm(
   await Promise.all([interaction.showModal(modal(form.title, customId, form.fields)), ports.inbox.clicked(click)])
 }
 
-/** Shows a direct message that Discord has refused, to its recipient and nobody else. */
+/** Handles the "Show" button, which privately shows a user the direct message that Discord wouldn't deliver. */
 async function revealDirectMessage(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
   const key = interaction.customId.slice(revealButton.length)
   const locales = localesOf(interaction)
@@ -124,7 +127,7 @@ export async function handleModalSubmit(interaction: ModalSubmitInteraction, por
   const customId = withoutOpeningId(interaction.customId)
   const values = submittedValues(interaction)
 
-  // A form belongs either to the button of a card, or to a slash command that lacked arguments.
+  // A form was opened either by a card's button, or by a slash command with missing arguments.
   if (!customId.startsWith(lineForm)) {
     const button = readButtonId(customId)
     if (button) await storeClick(interaction, ports, { ...button, values })
@@ -140,7 +143,7 @@ async function storeClick(
   click: Pick<Click, 'action' | 'card' | 'plan' | 'values'>,
 ): Promise<void> {
   const event = eventOf(interaction)
-  // A button that runs a command is answered as if the command had been typed.
+  // Include the `forLine` key, because a button that runs a command gets the same reply as a typed command.
   const cards = [ports.cardKeys.forClick(event), ports.cardKeys.forLine(event), clickOn(click.card)]
   await acknowledgeAndStore(interaction, cards, ports, () =>
     ports.inbox.clicked({ event, ...callerOf(interaction), ...click }),

@@ -1,9 +1,10 @@
 /**
- * Handles Discord's slash commands, and completes their options while people type.
+ * Handles Discord's slash commands, and autocompletes their options while the user types.
  *
- * Quorum parses lines of text in all chats, so a slash command is turned back into one, such as `/vm start guest:web1`,
- * and stored in the inbox. If arguments are missing, a form opens instead. The line so far travels in the form's
- * `custom_id`, so nothing has to be remembered until the form is sent.
+ * Quorum parses text commands on every platform, so we convert a slash command back to a command line, such as
+ * `/vm start guest:web1`, and store it in the inbox queue. If arguments are missing, we open a form instead. The
+ * partial command line is kept in the form's `custom_id`, so we don't have to store anything until the form is
+ * submitted.
  */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
 import { bestEffort } from '../../core/observed.ts'
@@ -23,7 +24,7 @@ const maxCustomIdLength = 100
 const readCommandPath = ({ commandName, options }: AutocompleteInteraction | ChatInputCommandInteraction): string =>
   pathOf(commandName, options.getSubcommandGroup(false), options.getSubcommand(false))
 
-/** The options that are filled in, as text. They are nested in the subcommand, and that in its group. */
+/** Returns the filled-in options as strings. They can be nested in a subcommand, which can be nested in a group. */
 const readOptionValues = ({ options }: AutocompleteInteraction | ChatInputCommandInteraction): Record<string, string> =>
   Object.fromEntries(
     options.data
@@ -32,7 +33,7 @@ const readOptionValues = ({ options }: AutocompleteInteraction | ChatInputComman
       .flatMap(({ name, value }) => (value === undefined || value === '' ? [] : [[name, String(value)]])),
   )
 
-/** Answers with the values that an option can have, while the person types. */
+/** Responds to an autocomplete request with suggestions for the option that the user is typing. */
 export async function completeOption(interaction: AutocompleteInteraction, ports: ListenPorts): Promise<void> {
   const { name, value } = interaction.options.getFocused(true)
   const { [name]: _, ...values } = readOptionValues(interaction)
@@ -48,7 +49,7 @@ export async function completeOption(interaction: AutocompleteInteraction, ports
   await interaction.respond(choices)
 }
 
-/** A slash command becomes the line that one would type elsewhere. */
+/** Stores a slash command in the inbox as a command line, or opens a form if required arguments are missing. */
 export async function handleSlashCommand(interaction: ChatInputCommandInteraction, ports: ListenPorts): Promise<void> {
   const path = readCommandPath(interaction)
   const values = readOptionValues(interaction)
@@ -62,7 +63,7 @@ export async function handleSlashCommand(interaction: ChatInputCommandInteractio
   await storeLine(interaction, text, ports)
 }
 
-/** Opens a form for the missing arguments. If there is no form, the answer to the command says what is missing. */
+/** Opens a form for the missing arguments. On `no-form`, the command's reply will say what is missing instead. */
 async function openForm(
   interaction: ChatInputCommandInteraction,
   { argumentHelp, log }: ListenPorts,
@@ -76,7 +77,7 @@ async function openForm(
   const form = await bestEffort(withTimeLimit(lookupTimeoutMs, lookup), 'the card then asks for what is missing')
   if (!form?.fields.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
 
-  // This form has no card with "More options", so advanced fields take the room that is left.
+  // This form has no card with a "More options" menu, so fill the remaining slots with advanced fields.
   const allNames = form.fields.map(({ name }) => name)
   try {
     await interaction.showModal(modal(form.title, customId, form.fields, allNames))

@@ -1,10 +1,10 @@
 /**
- * Builds the definitions of Discord's slash commands from Quorum's catalogue of commands. layout.ts decides which
- * command goes where.
+ * Builds the definitions of Discord's slash commands from Quorum's command catalogue. `layout.ts` decides which command
+ * goes where.
  *
- * Discord allows 8000 characters for all names, descriptions and choices of one slash command, and `/vm` alone has 25
- * subcommands with their options. So each definition is built with ever shorter descriptions of its options until it
- * fits. Spanish is given twice, because Discord has the locales `es-ES` and `es-419` but no plain `es`.
+ * Discord allows 8000 characters for all the names, descriptions and choices of one slash command, and `/vm` alone has
+ * 25 subcommands with their options. So we rebuild each definition with shorter and shorter option descriptions until
+ * it fits. Spanish texts are included twice, because Discord has the locales `es-ES` and `es-419` but no plain `es`.
  */
 import {
   type APIApplicationCommandBasicOption,
@@ -36,10 +36,10 @@ import { cut } from './texts.ts'
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
 
 const maxChoices = 25
-/** Discord's limit for all names, descriptions and values of a command together. */
+/** Discord's limit for the combined length of a command's names, descriptions and choice values. */
 export const maxCharacters = 8000
 const maxDescriptionLength = 100
-/** Descriptions of options are shortened to the first of these lengths with which a command is within that limit. */
+/** The maximum lengths that we try for option descriptions, in order, until a command fits `maxCharacters`. */
 const descriptionLengths = [maxDescriptionLength, 80, 70, 60, 50, 45, 40, 35, 30, 25, 20, 15, 10, 5]
 
 const commonStrings = {
@@ -49,7 +49,10 @@ const commonStrings = {
   formerName: { en: 'Former name of', es: 'Nombre anterior de' },
 }
 
-/** The options that select several guests are repeated in many subcommands, so long texts would crowd out all others. */
+/**
+ * Short descriptions for the options that select several guests. Many subcommands repeat these options, so longer texts
+ * would use up the character limit.
+ */
 const selectorStrings: Readonly<Record<string, Strings>> = {
   tag: { en: 'All with a tag', es: 'Toda una etiqueta' },
   node: { en: 'All on a node', es: 'Todo un nodo' },
@@ -60,9 +63,10 @@ const selectorStrings: Readonly<Record<string, Strings>> = {
 type Strings = Readonly<Record<Language, string>>
 
 /**
- * The commands of the catalogue as slash commands: `vm create` is the subcommand `create` of `/vm`. Discord asks for
- * required options itself; options that only some values require are asked for in a form. Everybody in a channel sees the
- * commands, and Quorum's roles decide who may run them.
+ * Builds the slash commands for the catalogue. For example, `vm create` becomes the subcommand `create` of `/vm`.
+ *
+ * Discord itself prompts for required options. If an option is only required for certain values of another, we ask for
+ * it in a form. Everyone in a channel can see the commands, and Quorum's roles decide who may run them.
  */
 export function buildSlashDefinitions(
   catalogue: Catalogue,
@@ -75,10 +79,15 @@ export function buildSlashDefinitions(
   )
 }
 
+/** Builds `/pve`, the slash command that accepts free text. */
 export function freeTextDefinition(): Definition {
   const summary = { en: 'Say what you want in your own words', es: 'Di lo que quieres con tus palabras' }
   const examples = { en: 'Such as: start web1', es: 'Por ejemplo: inicia web1' }
-  const line = { type: OptionType.String as const, ...describeName(freeText.option, examples), required: true }
+  const line = {
+    type: OptionType.String as const,
+    ...buildNameAndDescription(freeText.option, examples),
+    required: true,
+  }
   return toDefinition(freeText.command, summary, [line])
 }
 
@@ -95,11 +104,11 @@ function buildDefinition({ name, word, entries, isFormer }: SlashCommand, limit:
 
   const depth = word.split(' ').length
   const makeSubcommand = isFormer ? buildFormerSubcommand : buildSubcommand
-  const options = groupByWord(entries, depth).map(([child, childEntries]) => {
-    if (wordAt(childEntries[0]!, depth + 1) === '') return makeSubcommand(child, childEntries[0]!, limit, context)
+  const options = groupByWord(entries, depth).map(([childWord, childEntries]) => {
+    if (wordAt(childEntries[0]!, depth + 1) === '') return makeSubcommand(childWord, childEntries[0]!, limit, context)
 
     const subcommands = childEntries.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, limit, context))
-    return buildSubcommandGroup(child, subcommands)
+    return buildSubcommandGroup(childWord, subcommands)
   })
   for (const entry of entries) {
     const formerName = formerSubcommand(entry.path)
@@ -123,13 +132,16 @@ function buildWithinLimit(build: (limit: number) => Definition): Definition {
   return build(1)
 }
 
-/** Leaves out the last sentences or clauses, and cuts within one only if the first is too long. */
+/**
+ * Shortens text to `limit` by dropping trailing sentences or clauses. Only cuts mid-clause if the first is too long.
+ */
 function shorten(text: string, limit: number): string {
   if (text.length <= limit) return text
   return /^(.+)[.;] /.exec(text.slice(0, limit + 2))?.[1] ?? cut(text, limit)
 }
 
-function describeName(name: string, { en, es }: Strings, limit = maxDescriptionLength) {
+/** Returns the `name` and localized `description` fields for a command or option. */
+function buildNameAndDescription(name: string, { en, es }: Strings, limit = maxDescriptionLength) {
   const description = shorten(en, limit) || name
   const spanish = shorten(es, limit) || name
   if (spanish === description) return { name, description }
@@ -137,14 +149,14 @@ function describeName(name: string, { en, es }: Strings, limit = maxDescriptionL
 }
 
 const toDefinition = (name: string, strings: Strings, options: NonNullable<Definition['options']>): Definition => ({
-  ...describeName(name, strings),
+  ...buildNameAndDescription(name, strings),
   default_member_permissions: String(PermissionFlagsBits.UseApplicationCommands),
   options,
 })
 
-/** `vm disk add` is the subcommand `add` in the group `disk`, which counts as one of the 25 options of `/vm`. */
+/** Builds a subcommand group, such as `disk` in `/vm disk add`. A group counts as one of a command's 25 options. */
 function buildSubcommandGroup(name: string, options: APIApplicationCommandSubcommandOption[]) {
-  // Discord requires a description of the group, but lists only those of its subcommands.
+  // Discord requires a description for the group, but only displays those of its subcommands.
   return { type: OptionType.SubcommandGroup as const, name, description: name, options }
 }
 
@@ -155,10 +167,13 @@ function buildSubcommand(
   context: Context,
 ): APIApplicationCommandSubcommandOption {
   const options = buildOptions(entry, limit, context)
-  return { type: OptionType.Subcommand, ...describeName(name, getSummary(entry)), options }
+  return { type: OptionType.Subcommand, ...buildNameAndDescription(name, getSummary(entry)), options }
 }
 
-/** Says which name is the current one, so that a newcomer does not look for a difference between the two. */
+/**
+ * Builds a subcommand under its former name. Its description points to the current name, so that new users don't wonder
+ * how the two differ.
+ */
 function buildFormerSubcommand(
   name: string,
   entry: Entry,
@@ -167,7 +182,11 @@ function buildFormerSubcommand(
 ): APIApplicationCommandSubcommandOption {
   const current = slashNameOf(entry, context.commands)
   const strings = { en: `${commonStrings.formerName.en} ${current}`, es: `${commonStrings.formerName.es} ${current}` }
-  return { type: OptionType.Subcommand, ...describeName(name, strings), options: buildOptions(entry, limit, context) }
+  return {
+    type: OptionType.Subcommand,
+    ...buildNameAndDescription(name, strings),
+    options: buildOptions(entry, limit, context),
+  }
 }
 
 function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
@@ -175,22 +194,22 @@ function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIAp
   const options = own.map((name) => buildArgumentOption(entry, name, limit))
   if (shared.length > 0) {
     const usage = shared.map((name) => `${name}:…`).join(' ')
-    options.push({ type: OptionType.String, ...describeName('more', { en: usage, es: usage }) })
+    options.push({ type: OptionType.String, ...buildNameAndDescription('more', { en: usage, es: usage }) })
   }
   if (entry.command.cluster !== false && clusters.length > 1) {
-    // As choices, the names would count towards the limit once in every subcommand.
+    // Use autocomplete, because as choices the cluster names would count toward the limit in every subcommand.
     options.push({
       type: OptionType.String,
-      ...describeName('cluster', commonStrings.cluster, limit),
+      ...buildNameAndDescription('cluster', commonStrings.cluster, limit),
       autocomplete: true,
     })
   }
   if (entry.command.risk !== 'reads')
-    options.push({ type: OptionType.Boolean, ...describeName('explain', commonStrings.explain, limit) })
+    options.push({ type: OptionType.Boolean, ...buildNameAndDescription('explain', commonStrings.explain, limit) })
   if (hasAtOption(entry)) {
     options.push({
       type: OptionType.String,
-      ...describeName('at', commonStrings.at, limit),
+      ...buildNameAndDescription('at', commonStrings.at, limit),
       max_length: maxTimeLength,
       autocomplete: true,
     })
@@ -200,7 +219,7 @@ function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIAp
 
 function buildArgumentOption(entry: Entry, name: string, limit: number): APIApplicationCommandBasicOption {
   const facts = describeArg(entry.command.args.shape[name] as z.ZodType)
-  const baseOption = option(facts, describeName(name, argumentStrings(entry, name), limit))
+  const baseOption = buildTypedOption(facts, buildNameAndDescription(name, argumentStrings(entry, name), limit))
   return facts.required ? { ...baseOption, required: true } : baseOption
 }
 
@@ -210,9 +229,9 @@ function argumentStrings({ command: { args, text } }: Entry, name: string): Stri
   return { en: text.en.args[name] ?? name, es: text.es.args[name] ?? name }
 }
 
-function option(
+function buildTypedOption(
   facts: ArgFacts,
-  nameAndDescription: ReturnType<typeof describeName>,
+  nameAndDescription: ReturnType<typeof buildNameAndDescription>,
 ): APIApplicationCommandBasicOption {
   const { kind, options = [], min, max, longest } = facts
   if (kind === 'boolean') return { type: OptionType.Boolean, ...nameAndDescription }
@@ -237,7 +256,7 @@ interface CountedPart {
   choices?: readonly { name: string; value: string | number }[]
 }
 
-/** The characters that count for Discord's limit; of a text in several languages the longest counts. */
+/** Counts the characters that apply to Discord's limit. For a localized text, only the longest version counts. */
 export function countCharacters(part: CountedPart | Definition): number {
   const { name, description = '', description_localizations, options = [], choices = [] } = part as CountedPart
   const texts = [description, ...Object.values(description_localizations ?? {})].map((text) => text?.length ?? 0)

@@ -1,9 +1,10 @@
 /**
- * Connects the bot to Discord: its gateway, a WebSocket, for commands and clicks, and its REST API for everything else.
+ * Connects the bot to Discord. Commands and clicks arrive over Discord's gateway (a WebSocket), and everything else
+ * uses its REST API.
  *
- * There are two kinds of REST client. Roles and the registration of commands use one that retries and waits for rate
- * limits. Cards use one that does neither: a blind retry could post a message twice, and the delivery of cards has its
- * own schedule for retries.
+ * We use two kinds of REST client. The one for role lookups and command registration retries and waits out rate limits.
+ * The one for cards (Quorum's chat messages) does neither, because a blind retry could post a message twice, and card
+ * delivery has its own retry schedule.
  */
 import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } from 'discord.js'
 import type { Log } from '../../core/log.ts'
@@ -22,9 +23,9 @@ import { SlashSyntax } from './syntax.ts'
 
 interface Access {
   token: Secret
-  /** The servers that are served, and whose roles count. Empty: any server is served, and no role counts. */
+  /** The Discord servers that we serve and take roles from. If empty, we serve any server and ignore its roles. */
   guilds: readonly string[]
-  /** Replaces Discord's own address, and ends in `/api`. */
+  /** Overrides Discord's API URL. Ends in `/api`. */
   apiUrl?: string | undefined
 }
 
@@ -37,11 +38,11 @@ export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'lo
 }
 
 export interface DiscordConnection {
-  /** Shows cards in Discord, for `startDelivery`. */
+  /** Creates the sender that `startDelivery` uses to show cards in Discord. */
   sender(getStyle: GetCardStyle): DiscordSender
-  /** Registers the commands if they have changed. Never rejects: `failed` names the servers that did not take them. */
+  /** Registers the commands if they have changed. Never rejects; `failed` lists the servers where it didn't work. */
   register(): Promise<{ failed: string[] }>
-  /** False while no events arrive, and forever once Discord has ended the session for good. */
+  /** Returns whether the gateway is connected. Stays false if Discord has ended the session permanently. */
   connected(): boolean
   close(): Promise<void>
 }
@@ -49,21 +50,27 @@ export interface DiscordConnection {
 const restOptions = ({ apiUrl }: Pick<Access, 'apiUrl'>) => (apiUrl === undefined ? {} : { api: apiUrl })
 
 /**
- * By default discord.js hands uploads to whichever copy of undici was loaded first, and a newer copy cannot read its form
- * data. Node's `fetch` encodes the form itself.
+ * Makes requests with Node's `fetch`, which encodes form data itself. By default, discord.js passes uploads to
+ * whichever copy of undici was loaded first, and a newer copy can't read its form data.
  */
 const makeRequest = fetch as unknown as RESTOptions['makeRequest']
 
-/** This client retries by itself and waits for rate limits. */
+/** Creates a client that retries automatically and waits out rate limits. */
 const createRestClient = (access: Access) => new SteadyRest(restOptions(access)).setToken(access.token.reveal())
 
-/** This client neither retries nor waits: a post whose answer is lost may have succeeded, and the delivery of cards looks for it. */
+/**
+ * Creates a client that neither retries nor waits. A post whose response was lost may have succeeded, so card delivery
+ * searches for the message before it tries again.
+ */
 const createCardClient = (access: Omit<Access, 'guilds'>): SteadyRest =>
   new SteadyRest({ ...restOptions(access), makeRequest, retries: 0, rejectOnRateLimit: () => true }).setToken(
     access.token.reveal(),
   )
 
-/** Posts cards that answer no interaction and belong to no thread. Only those would need the application's id or a stored card. */
+/**
+ * Creates a sender that needs no gateway connection. It's only for cards that neither respond to an interaction nor
+ * belong to a thread, because those would need the application ID or a stored card.
+ */
 export function openSenderWithoutGateway(
   options: Omit<Access, 'guilds'> & {
     catalogue: Catalogue
@@ -81,13 +88,13 @@ export function openSenderWithoutGateway(
   })
 }
 
-/** Who has which role in the servers. Works without a gateway connection, so before the first event. */
+/** Creates the lookup for users' Discord roles. It doesn't use the gateway, so it works before the first event. */
 export const discordMembership = (options: Access & Pick<MembershipOptions, 'now' | 'log'>): DiscordMembership =>
   new DiscordMembership({ ...options, rest: createRestClient(options) })
 
 /**
- * Connects to Discord's gateway, with the one intent that commands and buttons need.
- * @throws Error if the token is wrong or Discord does not answer
+ * Connects to Discord's gateway, with only the `Guilds` intent, which is all that commands and buttons need.
+ * @throws Error if the token is wrong or Discord doesn't respond
  */
 export async function connectDiscord(options: DiscordOptions): Promise<DiscordConnection> {
   const { log, card, token, findRequester } = options
@@ -144,7 +151,7 @@ export async function registerDiscord(
   }
 }
 
-/** discord.js reconnects by itself, unless Discord has ended the session for good. */
+/** Logs connection events. discord.js reconnects automatically unless Discord ends the session permanently. */
 function logConnection(client: Client, log: Log): void {
   client.on(Events.Error, (error) => log.error({ error: error.message }, 'Discord'))
   client.on(Events.Warn, (text) => log.warn({ text }, 'Discord'))

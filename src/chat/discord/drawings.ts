@@ -1,9 +1,9 @@
 /**
- * Sends a card in the richest form that Discord accepts.
+ * Sends a card (one of Quorum's chat messages) in the richest format that Discord accepts.
  *
- * A "drawing" is one rendering of the card as a request body. Discord may refuse one because it is invalid or too
- * large, or because the server forbids its files or words, and the same body would be refused again. So there is a list of them:
- * with files, without files, and finally a short text.
+ * A "drawing" is one rendering of the card as a request body. Discord may reject a body because it is invalid or too
+ * large, or because the server forbids its files or words, and resending it wouldn't help. So we try a list of
+ * drawings: with files, without files, and finally a short text.
  */
 import type { RawFile } from 'discord.js'
 import type { Message } from '../../core/message.ts'
@@ -12,13 +12,13 @@ import { translate } from '../texts.ts'
 import { mayAcceptSimpler } from './errors.ts'
 import { filesOf, type Rendered, render, renderShort, withOverflowFiles, withoutFiles } from './render.ts'
 
-/** One way to show a card. */
+/** One rendering of a card. */
 export interface CardDrawing<Body = Rendered> {
   body: Body
   files?: RawFile[]
 }
 
-/** The card as it should look, then simpler ones for when Discord refuses it. */
+/** Returns the full rendering of the card, followed by simpler fallbacks in case Discord rejects it. */
 export function buildDrawings(message: Message, key: string, style: CardStyle): CardDrawing[] {
   const short = { body: renderShort(message, key, undefined, style) }
   const messageWithFiles = withOverflowFiles(message, style.language)
@@ -28,13 +28,13 @@ export function buildDrawings(message: Message, key: string, style: CardStyle): 
   return [{ body: render(messageWithFiles, key, style), files }, { body: render(textOnly, key, style) }, short]
 }
 
-/** A drawing as an edit. Discord would otherwise keep the earlier content and files of the message. */
+/** Adapts a drawing for editing a message. Without this, Discord would keep the message's old content and files. */
 export function asEdit({ body, files = [] }: CardDrawing<object>): CardDrawing<object> {
   const attachments = files.map(({ name }, index) => ({ id: String(index), filename: name }))
   return { body: { ...body, content: null, attachments }, files }
 }
 
-/** Sends the first drawing that Discord accepts, and returns the id of the message. */
+/** Tries the drawings in order until Discord accepts one, and returns the message's ID. */
 export async function sendFirstAccepted<Body>(
   drawings: CardDrawing<Body>[],
   request: (drawing: CardDrawing<Body>) => Promise<unknown>,

@@ -1,7 +1,7 @@
 /**
- * Sorts Discord's errors by what the delivery of Quorum's messages should do: wait after a rate limit, give up after a
- * permanent refusal such as a deleted channel, and retry after anything else. The HTTP status decides, because Discord
- * has hundreds of error codes and adds more.
+ * Classifies Discord's errors by what message delivery should do: wait after a rate limit, give up after a permanent
+ * rejection such as a deleted channel, and retry after anything else. We mostly go by the HTTP status, because Discord
+ * has hundreds of error codes and keeps adding more.
  */
 import { DiscordAPIError, RateLimitError } from 'discord.js'
 import { Gone, Throttled } from '../../core/cards/sending.ts'
@@ -24,30 +24,36 @@ export const Code = {
   threadExists: 160_004,
 } as const
 
-/** These say nothing about the message: the token is wrong, or the request came too slowly or too soon. */
+/** Statuses that aren't the message's fault: the token is wrong, or the request was too slow or too soon. */
 const temporaryStatuses = [401, 408, 429]
-/** Rate limits that can come with another status than 429: slow mode, of a channel, of a server, and of a resource. */
+/**
+ * Rate limit codes that can come with a status other than 429: for direct messages, slow mode, a channel, a server and
+ * a resource.
+ */
 const tooFastCodes = [Code.directMessagesTooFast, 20_016, 20_028, 20_029, 40_062]
 const tooLargeStatus = 413
 const notFoundStatus = 404
 
-/** Reads the code of an error that Discord has answered with. Other errors have none. */
+/** Returns the code from an error response of Discord, or `undefined` for any other error. */
 const codeOf = (error: unknown): number | undefined =>
   error instanceof DiscordAPIError && typeof error.code === 'number' ? error.code : undefined
 
 export const isCode = (error: unknown, ...codes: readonly number[]): boolean => codes.includes(codeOf(error) ?? -1)
 
-/** Discord will not accept this request, however often it is sent. An answer without a code comes from a proxy. */
+/**
+ * Returns whether Discord has rejected the request permanently, so that retrying is pointless. A response without an
+ * error code comes from a proxy, and only counts if it says that the request is too large.
+ */
 export function isGone(error: unknown): error is DiscordAPIError {
   if (!(error instanceof DiscordAPIError) || temporaryStatuses.includes(error.status)) return false
   if (isCode(error, ...tooFastCodes)) return false
   return codeOf(error) !== undefined || error.status === tooLargeStatus
 }
 
-/** The refusal may be about what the message holds, so a simpler one is worth a try. */
+/** Returns whether the rejection may be due to the message's content, so that a simpler one is worth trying. */
 export const mayAcceptSimpler = (error: unknown): boolean => isGone(error) && error.status !== notFoundStatus
 
-/** The refusal may be about the channel or thread, so another place is worth a try. */
+/** Returns whether the rejection may be due to the channel or thread, so that another place is worth trying. */
 export const isPlaceClosed = (error: unknown): boolean =>
   isGone(error) && error.status !== tooLargeStatus && !isCode(error, Code.invalidBody, Code.tooLarge)
 
@@ -57,7 +63,7 @@ export type SendResult =
   | { kind: 'shown'; posted: string }
   | { kind: 'rejected'; reason: string; isPlaceClosed?: boolean }
 
-/** Turns a permanent refusal into a result. Any other error is thrown, so that the delivery retries. */
+/** Converts a permanent rejection to a result. Rethrows any other error, so that delivery retries. */
 export function toRejection(error: unknown): SendResult {
   if (!isGone(error)) throw error
   return { kind: 'rejected', reason: describeRefusal(error), isPlaceClosed: isPlaceClosed(error) }
@@ -71,7 +77,7 @@ export function requirePosted(result: SendResult): string {
   return result.posted
 }
 
-/** Translates an error for the delivery of cards. */
+/** Rethrows an error for card delivery: a rate limit as `Throttled`, and a permanent rejection as `Gone`. */
 export function throwDeliveryError(error: unknown): never {
   if (error instanceof RateLimitError) {
     throw new Throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))

@@ -1,26 +1,26 @@
 /**
- * Remembers the token of each interaction (a command, a click or a form) until Quorum's answer is ready.
+ * Stores the token of each interaction (a command, click or form) until Quorum's reply is ready.
  *
- * Discord shows a message to one person alone only through that token. Quorum answers asynchronously, with a message
- * called a card, whose key follows from the interaction's id. The sender looks the token up by that key. After a
- * restart the tokens are gone, and it falls back to a direct message or the channel.
+ * That token is the only way to show a message in a channel to a single user. Quorum replies asynchronously with a
+ * card, whose key is derived from the interaction's ID, and the sender looks the token up by that key. A restart loses
+ * the tokens, in which case the sender falls back to a direct message or the channel.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 
-/** An interaction that was acknowledged: its token can show messages to this one person for 15 minutes. */
+/** An interaction that we have acknowledged. For 15 minutes, its token can show private messages to the user. */
 export interface OpenInteraction {
   token: string
   userId: string
-  /** `reply`: Discord shows "is thinking…" until a message replaces it. `update`: it shows nothing. */
+  /** With `reply`, Discord shows "is thinking…" until a message replaces it. With `update`, it shows nothing. */
   kind: 'reply' | 'update'
   /** Whether Discord accepted the acknowledgement. */
   acknowledged: Promise<boolean>
 }
 
-/** This is a little less than Discord's 15 minutes, so that a token does not expire while it is used. */
+/** How long we use a token. Slightly less than Discord's 15 minutes, so that it doesn't expire mid-request. */
 const validMs = 14.5 * 60_000
 
-/** The interactions by the card that will answer them. Kept in this process only, since a token speaks for a person. */
+/** Open interactions, by the key of the card that will respond. Only kept in memory, as tokens are credentials. */
 export class InteractionTokens {
   readonly #interactionsByCard = new Map<string, OpenInteraction & { until: number }>()
   readonly #now: () => number
@@ -30,7 +30,7 @@ export class InteractionTokens {
   }
 
   keep(card: string, interaction: OpenInteraction): void {
-    // The map is in the order of expiry, so the expired entries are at its start.
+    // Remove the expired entries. The map is ordered by expiry, so they are at the start.
     for (const [key, { until }] of this.#interactionsByCard) {
       if (until > this.#now()) break
       this.#interactionsByCard.delete(key)
@@ -40,7 +40,7 @@ export class InteractionTokens {
     this.#interactionsByCard.set(card, { ...interaction, until: this.#now() + validMs })
   }
 
-  /** Its "is thinking…" was removed, so the next message to the person is a new one. */
+  /** Records that "is thinking…" was removed, so the next message to the user has to be a new one. */
   replied(card: string): void {
     const interaction = this.#interactionsByCard.get(card)
     if (interaction) interaction.kind = 'update'
@@ -50,9 +50,10 @@ export class InteractionTokens {
     const interaction = this.#interactionsByCard.get(card)
     if (interaction && interaction.until > this.#now()) return interaction
 
-    // "Is thinking…" belongs to the first line of a block, so a later line is answered with a new message.
+    // If several commands were pasted at once, the later ones use the first one's token. "Is thinking…" belongs to the
+    // first command, so they get a new message.
     const firstCard = firstCardOfBlock(card)
-    const pasted = firstCard === card ? undefined : this.find(firstCard)
-    return pasted && { ...pasted, kind: 'update' }
+    const firstInteraction = firstCard === card ? undefined : this.find(firstCard)
+    return firstInteraction && { ...firstInteraction, kind: 'update' }
   }
 }

@@ -1,10 +1,10 @@
 /**
- * What the handlers of all Discord interactions (commands, clicks and forms) share: reading who asked and where, and
- * acknowledging in time.
+ * Helpers shared by the handlers of all Discord interactions (commands, clicks and forms): identifying the user and
+ * channel, and acknowledging in time.
  *
- * Discord drops an interaction that is not answered within 3 s. So it is acknowledged at once and stored in Quorum's
- * inbox, and the real answer follows as a message. After a reconnect Discord can deliver an interaction again; the
- * event id is made from the interaction's id, so both deliveries count as one.
+ * Discord drops an interaction that gets no response within 3 s. So we acknowledge it immediately and store it in
+ * Quorum's inbox queue, and the real reply follows as a message. After a reconnect, Discord may deliver an interaction
+ * again. Our event ID is derived from the interaction's ID, so both deliveries count as one event.
  */
 import {
   type ButtonInteraction,
@@ -23,7 +23,7 @@ import { threadKey } from './place.ts'
 
 type StoredInteraction = ChatInputCommandInteraction | ButtonInteraction | ModalSubmitInteraction
 
-/** The share of Discord's 3 s that a lookup before the first response may take. */
+/** How much of Discord's 3 s we may spend on a lookup before the first response. */
 export const lookupTimeoutMs = 1500
 
 export const localesOf = ({ locale, guildLocale }: Interaction): string[] =>
@@ -31,7 +31,10 @@ export const localesOf = ({ locale, guildLocale }: Interaction): string[] =>
 
 export const eventOf = ({ id }: Interaction): string => `discord:${id}`
 
-/** Who and where. A thread counts as its channel, whose roles and settings apply. The target of a direct message is its person. */
+/**
+ * Returns who triggered the interaction, and where. A thread counts as its parent channel, whose roles and settings
+ * apply. In a direct message, the target is the user.
+ */
 export function callerOf(interaction: Interaction): Pick<TypedLine, 'identity' | 'target' | 'locales'> {
   const { channel, channelId, guildId, user } = interaction
   const identity = `discord:${user.id}`
@@ -43,20 +46,20 @@ export function callerOf(interaction: Interaction): Pick<TypedLine, 'identity' |
   }
 }
 
-/** Acknowledges a command, and stores it as a line. One from a thread is answered in that thread. */
+/** Acknowledges a command and stores it in the inbox. A command typed in a thread gets its reply in that thread. */
 export async function storeLine(interaction: StoredInteraction, text: string, ports: ListenPorts): Promise<void> {
   const line: TypedLine = { event: eventOf(interaction), ...callerOf(interaction), text }
   if (interaction.channel?.isThread()) line.thread = threadKey(interaction.channel.id)
   await acknowledgeAndStore(interaction, [ports.cardKeys.forLine(line.event)], ports, () => ports.inbox.said(line))
 }
 
-/** Another delivery of the same interaction was answered already, or Discord waits no longer. */
+/** Returns whether the error means that a duplicate delivery was already acknowledged, or that we were too late. */
 export const isAnswered = (error: unknown): boolean => isCode(error, Code.alreadyAcknowledged, Code.unknownInteraction)
 
 /**
- * Acknowledges an interaction at once, and stores it meanwhile. After a command Discord shows "is thinking…" to its author
- * until a card answers it; after a click on a card it shows nothing, since the card itself changes.
- * @param cards the keys of the cards that may answer it
+ * Acknowledges an interaction immediately, and runs `store` in parallel. After a command, Discord shows the user "is
+ * thinking…" until a card replaces it. After a click on a card it shows nothing, since the card itself changes.
+ * @param cards the keys of the cards that may respond to the interaction
  */
 export async function acknowledgeAndStore(
   interaction: StoredInteraction,
@@ -64,7 +67,7 @@ export async function acknowledgeAndStore(
   { tokens, log }: ListenPorts,
   store: () => Promise<void>,
 ): Promise<void> {
-  // The message from which a card's form came may be gone, so only the id tells what the form belongs to.
+  // Use the ID to tell whether a form came from a card, because the card's message may no longer exist.
   const isOnCard = interaction.isButton() || (interaction.isModalSubmit() && !interaction.customId.startsWith(lineForm))
   const acknowledgement = isOnCard
     ? interaction.deferUpdate()

@@ -1,11 +1,11 @@
 /**
- * Distributes Quorum's commands and their arguments over Discord's slash commands, within Discord's limits.
+ * Maps Quorum's commands and their arguments to Discord's slash commands, within Discord's limits.
  *
- * The first word of a command is the slash command and the rest are subcommands, so `vm disk add` is `/vm disk add`.
- * Discord allows 25 subcommands and 25 options. A subcommand that does not fit becomes a command of its own, such as
- * `/vm-replicate`, and arguments that do not fit share one text option, `more`.
+ * A command's first word becomes the slash command and the rest become subcommands, so `vm disk add` is `/vm disk add`.
+ * Discord allows 25 subcommands and 25 options. A subcommand that doesn't fit becomes a separate command, such as
+ * `/vm-replicate`, and arguments that don't fit share one text option, `more`.
  *
- * Discord lists every subcommand in its menu, the picker, so an installation can register the daily ones only.
+ * Discord's command picker lists every subcommand, so an installation can choose to register only the everyday ones.
  */
 import type { z } from 'zod'
 import type { Config } from '../../config/assemble.ts'
@@ -16,19 +16,22 @@ import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 /** Discord's limit for the subcommands of a command, and for the options of a subcommand. */
 const maxOptions = 25
 
-/** These subcommands of `/vm` keep their place. They fill it, so any other one is a command of its own: `/vm-replicate`. */
+/** The subcommands that always stay under `/vm`. They fill it, so others are separate, like `/vm-replicate`. */
 const establishedWords: ReadonlySet<string> = new Set(
   `cdrom clone create delete delsnapshot device disk keep list migrate nic reboot reset resume rollback set show shutdown
   snapshot snapshots start stop suspend template unlock`.split(/\s+/),
 )
 
-/** Discord has no aliases, so what a release has registered under another name is registered there too. */
+/**
+ * Names from earlier releases, which we register as extra commands because Discord has no aliases. `name` stands for
+ * the path prefix `word`, and contains the commands whose path starts with `holds`.
+ */
 const formerCommands = [
   { name: 'host', word: 'node', holds: 'node' },
   { name: 'vm-2', word: 'vm', holds: 'vm replicate' },
 ]
 
-/** The commands that `chat.discord.commands: daily` registers. */
+/** The commands that we register if `chat.discord.commands` is `daily`. */
 const dailyCommands = [
   ...['status', 'health', 'why', 'top', 'help', 'whoami', 'snooze'],
   ...['list', 'show', 'start', 'shutdown', 'stop', 'reboot'].flatMap((word) => [`vm ${word}`, `ct ${word}`]),
@@ -46,22 +49,22 @@ const dailyCommands = [
   ...['incident list', 'incident show', 'incident ack', 'oncall who', 'job list', 'team add'],
 ]
 
-/** The commands and whole groups that are slash commands, without former names. Undefined: all, with former names. */
+/** The commands and groups to register, without former names. `undefined` means all, including former names. */
 export type ShortPicker = readonly string[] | undefined
 
-/** Students and teachers use the course's commands daily. */
+/** Returns the configured subset of commands. In a classroom, `learn` and `class` are everyday commands too. */
 export function getShortPicker({ chat, classroom }: Pick<Config, 'chat' | 'classroom'>): ShortPicker {
   if (chat.discord?.commands !== 'daily') return undefined
   return classroom ? [...dailyCommands, 'learn', 'class'] : dailyCommands
 }
 
-/** A slash command, with the commands of the catalogue that are below it. */
+/** A slash command and the catalogue entries below it. */
 export interface SlashCommand {
   name: string
-  /** The beginning of their paths that the name stands for. */
+  /** The prefix of the entries' paths that `name` stands for, such as `vm replicate` for `vm-replicate`. */
   word: string
   entries: Entry[]
-  /** It only keeps a former name working. */
+  /** True if the command only exists to keep a former name working. */
   isFormer?: boolean
 }
 
@@ -74,7 +77,7 @@ export function groupByWord(entries: readonly Entry[], index: number): [word: st
 
 const beginsWith = (path: string, words: string): boolean => `${path} `.startsWith(`${words} `)
 
-/** Distributes the catalogue over slash commands. Current names come before former ones. */
+/** Groups the catalogue into slash commands, with current names before former ones. */
 export function slashCommands(catalogue: Catalogue, shortPicker: ShortPicker): SlashCommand[] {
   const offered = catalogue.entries.filter(({ path }) => shortPicker?.some((start) => beginsWith(path, start)) ?? true)
   const current = groupByWord(offered, 0).flatMap(([word, entries]) => splitGroup(word, entries))
@@ -87,7 +90,10 @@ export function slashCommands(catalogue: Catalogue, shortPicker: ShortPicker): S
   return [...current, ...former.filter(({ entries }) => entries.length > 0)]
 }
 
-/** A subcommand for which its group has no room is named after both, so that Discord lists it when either word is typed. */
+/**
+ * Builds the slash command for a group, plus one for each subcommand that doesn't fit. Those are named after both
+ * words, like `vm-replicate`, so that Discord suggests them when the user types either word.
+ */
 function splitGroup(word: string, entries: Entry[]): SlashCommand[] {
   const subcommands = groupByWord(entries, 1).sort(
     ([a], [b]) => Number(establishedWords.has(b)) - Number(establishedWords.has(a)),
@@ -101,15 +107,16 @@ function splitGroup(word: string, entries: Entry[]): SlashCommand[] {
   return [{ name: word, word, entries: inGroup }, ...overflow]
 }
 
-/** What people type for a command of the catalogue, such as `/vm disk add` or `/vm-replicate`. */
+/** Returns what users type to run a catalogue entry, such as `/vm disk add` or `/vm-replicate`. */
 export function slashNameOf(entry: Entry, commands: readonly SlashCommand[]): string {
   const { name, word } = commands.find(({ entries }) => entries.includes(entry))!
   return `/${name}${entry.path.slice(word.length)}`
 }
 
 /**
- * The arguments that are options of their own, required ones first, and those that share the option `more` for lack of room.
- * Two places are kept for `cluster` and `explain`, so that a second cluster moves nothing.
+ * Splits a command's arguments into those that get their own option (required ones first) and those that don't fit and
+ * share the option `more`. We always reserve two slots for `cluster` and `explain`, so that adding a second cluster
+ * doesn't move any arguments.
  */
 export function splitArguments({ command }: Entry): { own: string[]; shared: string[] } {
   const isRequired = (name: string): boolean => describeArg(command.args.shape[name] as z.ZodType).required
@@ -120,6 +127,9 @@ export function splitArguments({ command }: Entry): { own: string[]; shared: str
   return { own: names.slice(0, room - 1), shared: names.slice(room - 1) }
 }
 
-/** Whether `at` is an option of this command. It never takes the place of another: without room, the line goes into `/pve`. */
+/**
+ * Returns whether the command gets the scheduling option `at`. It never displaces another option, so if there is no
+ * room, users have to type the command into `/pve` to schedule it.
+ */
 export const hasAtOption = ({ command }: Entry): boolean =>
   takesAt(command) && Object.keys(command.args.shape).length < maxOptions - 2

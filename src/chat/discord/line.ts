@@ -1,9 +1,9 @@
 /**
- * Converts Discord's slash commands into the lines of text that Quorum's parser reads in every chat.
+ * Converts Discord's slash commands to the text command lines that Quorum's parser reads on every platform.
  *
- * Discord delivers a command name and separate option values. The parser splits at spaces and has no escapes, so a
- * value is put between a kind of quotes that it does not contain: the value `my disk` of `name` becomes
- * `name:"my disk"`.
+ * Discord delivers a command name and separate option values. The parser splits on spaces and has no escape sequences,
+ * so we wrap a value in a kind of quote that it doesn't contain. For example, the option `name` with the value
+ * `my disk` becomes `name:"my disk"`.
  */
 
 const quotePairs = ['""', "''", '«»', '„“', '‘’', '``'] as const
@@ -15,7 +15,7 @@ function quoteValue(value: string): string {
   return `${open}${close === '"' ? value.replaceAll('"', '”') : value}${close}`
 }
 
-/** The line that one would type for a slash command: `/vm create name:web1`. The option `more` holds typed arguments. */
+/** Builds a command line such as `/vm create name:web1`. The option `more` holds raw arguments and isn't quoted. */
 export function formatLine(path: string, values: Readonly<Record<string, string>>): string {
   const filledValues = Object.entries(values).filter(([, value]) => value.trim() !== '')
   return [
@@ -24,21 +24,21 @@ export function formatLine(path: string, values: Readonly<Record<string, string>
   ].join(' ')
 }
 
-/** `/pve line:…` takes a line as the other chats do: in one's own words, in Spanish, or without the names of options. */
+/** `/pve line:…` accepts any text, as other platforms do: natural language, Spanish, or unnamed arguments. */
 export const freeText = { command: 'pve', option: 'line' }
 
-/** Begins the `custom_id` of a form for the missing arguments of a command; the line so far follows. */
+/** The `custom_id` prefix of a form for a command's missing arguments. The partial command line follows it. */
 export const lineForm = 'say:'
 
-/** Adds the values of a form to a line. */
+/** Appends a form's values to a command line. */
 export const completedLine = (line: string, values: Readonly<Record<string, string>>): string =>
   line + formatLine('', values).slice(1)
 
-/** The subcommands `/access realm add` and its siblings are also registered under their former names, such as `realm-add`. */
+/** Returns a subcommand's former name, such as `realm-add` for `access realm add`, or `undefined` if it has none. */
 export const formerSubcommand = (path: string): string | undefined =>
   /^access (realm (?:add|list|sync|test))$/.exec(path)?.[1]?.replace(' ', '-')
 
-/** The path of a slash command from its name, subcommand group and subcommand: the inverse of `definitions`. */
+/** Returns the catalogue path for a slash command's name, group and subcommand. The inverse of `definitions.ts`. */
 export const pathOf = (command: string, ...subcommands: (string | null)[]): string =>
   [command.replace(/^vm-2$/, 'vm').replace('-', ' '), ...subcommands]
     .filter(Boolean)

@@ -1,7 +1,7 @@
 /**
- * The entry point for everything that people do in Discord. Each "interaction" is a slash command, a request for
- * suggestions, a click or a submitted form. It is refused if it comes from a server that is not configured or from a
- * channel in which the bot cannot answer, and otherwise passed to the handler of its kind.
+ * The entry point for everything that users do in Discord. Each "interaction" is a slash command, an autocomplete
+ * request, a click or a form submission. We reject it if it comes from a server that isn't configured or from a channel
+ * in which the bot can't post, and otherwise pass it to the matching handler.
  */
 import { GuildMemberFlags, type Interaction, MessageFlags } from 'discord.js'
 import type { CardKeys } from '../../core/cards/card-keys.ts'
@@ -23,29 +23,29 @@ export interface ListenPorts {
   inbox: { said(event: TypedLine): Promise<void>; clicked(event: Click): Promise<void> }
   catalogue: Catalogue
   argumentHelp: ArgumentHelp
-  /** What a card shows now. */
+  /** Returns a card's current content. */
   card(key: string): Promise<{ message: Message; target?: string } | undefined>
-  /** The form for a note on the incident of a card. If this person gets none, the answer to the click says why. */
+  /** Returns the form for adding a note to a card's incident. If `undefined`, the reply to the click says why. */
   note(click: Pick<Click, 'card' | 'identity' | 'target' | 'locales'>): Promise<OpenForm | undefined>
-  /** The form that a `formButton` opens. */
+  /** Returns the form that a `formButton` opens. */
   prepareForm(click: Click): Promise<OpenForm | undefined>
   cardKeys: CardKeys
   tokens: InteractionTokens
   membership: DiscordMembership
-  /** The servers that are served. With an empty list, any server is. */
+  /** The Discord servers that we serve. If empty, we serve any server. */
   guilds: readonly string[]
   log: Log
 }
 
-/** Handles one interaction. Never rejects: errors are logged, and the person is told where that is possible. */
+/** Handles one interaction. Never rejects: errors are logged, and reported to the user where possible. */
 export async function handleInteraction(interaction: Interaction, ports: ListenPorts): Promise<void> {
   try {
     rememberMember(interaction, ports)
     if (!isServed(interaction, ports))
       return await refuse(interaction, translate('otherServer', localesOf(interaction)))
 
-    const obstacle = await findChannelProblem(interaction)
-    if (obstacle) await refuse(interaction, obstacle)
+    const channelProblem = await findChannelProblem(interaction)
+    if (channelProblem) await refuse(interaction, channelProblem)
     else if (interaction.isAutocomplete()) await completeOption(interaction, ports)
     else if (interaction.isChatInputCommand()) await handleSlashCommand(interaction, ports)
     else if (interaction.isButton()) await handleButton(interaction, ports)
@@ -56,7 +56,7 @@ export async function handleInteraction(interaction: Interaction, ports: ListenP
   }
 }
 
-/** An interaction says who its author is, so that Discord need not be asked. */
+/** Caches the user's name and roles from the interaction, which saves a request to Discord. */
 function rememberMember(interaction: Interaction, { membership }: ListenPorts): void {
   const author = interaction.inCachedGuild() ? interaction.member : interaction.user
   membership.setName(interaction.user.id, author.displayName)
@@ -68,7 +68,7 @@ function rememberMember(interaction: Interaction, { membership }: ListenPorts): 
   membership.set(guildId, user.id, { roles, isPending: member.pending, isBot: user.bot, isGuest })
 }
 
-/** Direct messages are served too: the same roles decide there. */
+/** Returns whether we serve the interaction's server. Direct messages are always served, under the same roles. */
 const isServed = ({ guildId }: Interaction, { guilds }: ListenPorts): boolean =>
   guilds.length === 0 || guildId === null || guilds.includes(guildId)
 

@@ -1,9 +1,9 @@
 /**
- * Finds out which Discord roles a person has, because Quorum's configuration can grant its own roles to those.
+ * Looks up a user's Discord roles, because Quorum's configuration can grant Quorum roles based on them.
  *
  * For example, a member with the Discord role 9 is in the groups `discord:role:9` and `discord:*`. The latter means
- * every full member, so it excludes guests and people who have not yet accepted the server's rules. Answers are cached
- * for a minute, and each interaction refreshes the entry of its author.
+ * every full member, so it excludes guests and users who haven't accepted the server's rules yet. Results are cached
+ * for a minute, and each interaction refreshes the entry of the user who triggered it.
  */
 import { type REST, Routes } from 'discord.js'
 import type { Log } from '../../core/log.ts'
@@ -13,10 +13,10 @@ import { Code, isCode } from './errors.ts'
 
 export interface ServerMember {
   roles: readonly string[]
-  /** Has not accepted the rules of the server yet. */
+  /** True if the member hasn't accepted the server's rules yet. */
   isPending: boolean
   isBot: boolean
-  /** Was invited to a voice channel only. */
+  /** True if the member was only invited to a voice channel. */
   isGuest: boolean
 }
 
@@ -31,8 +31,8 @@ export interface MembershipOptions {
 }
 
 /**
- * The groups of a Discord identity in the configured servers, `discord:role:9` and `discord:*`. Members are asked for one at
- * a time, which needs no privileged intent. While Discord cannot be asked, nobody gains a group.
+ * Resolves a Discord identity to its groups in the configured servers. We fetch members one at a time, which needs no
+ * privileged intent. While Discord is unreachable, nobody gains a group.
  */
 export class DiscordMembership implements Membership {
   readonly #options: MembershipOptions
@@ -55,12 +55,12 @@ export class DiscordMembership implements Membership {
     return [...new Set(members.flatMap((member) => (member ? listGroups(member) : [])))]
   }
 
-  /** Remembers what an interaction says about its author. */
+  /** Caches the member details that came with an interaction. */
   set(guild: string, user: string, member: ServerMember): void {
     if (this.#options.guilds.includes(guild)) this.#members.set(`${guild} ${user}`, member)
   }
 
-  /** The name that Discord showed in the last interaction of this person. */
+  /** Returns the display name from the user's last interaction. */
   nameOf(identity: Identity): string | undefined {
     return this.#names.get(identity)
   }

@@ -1,12 +1,12 @@
 /**
- * Adds the mentions by which a message notifies people in Discord, such as those who are on call. Messages contain
- * names and logs that others control, so mentions are off by default and only the listed ids are allowed.
+ * Adds the mentions that make a Discord message notify users, such as whoever is on call. Our messages contain names
+ * and logs that others control, so mentions are disabled by default and we only allow the listed IDs.
  */
 import { ComponentType } from 'discord.js'
 import type { Identity } from '../../core/roles.ts'
 import type { CardDrawing } from './drawings.ts'
 
-/** Together with a title, so many fit into the 2000 characters of a message. */
+/** This many mentions and a title still fit into a message's 2000 characters. */
 const maxMentions = 50
 
 interface MessageBody {
@@ -23,19 +23,19 @@ function readIds(identities: readonly Identity[]): { users: string[]; roles: str
 }
 
 /**
- * Mentions users and roles in a drawing. `allowed_mentions` lists exactly these, so no other text notifies anybody. An edit
- * needs the list too: Discord rebuilds the mentions of the message from it.
+ * Adds mentions of users and roles to a rendered card. `allowed_mentions` lists exactly these, so that no other text
+ * can notify anyone. Edits need the list too, because Discord rebuilds the message's mentions from it.
  */
 export function withMentions(drawing: CardDrawing<object>, identities: readonly Identity[] = []): CardDrawing<object> {
   const { users, roles } = readIds(identities)
-  const line = [...users.map((id) => `<@${id}>`), ...roles.map((id) => `<@&${id}>`)].join(' ')
-  if (line === '') return drawing
+  const mentionText = [...users.map((id) => `<@${id}>`), ...roles.map((id) => `<@&${id}>`)].join(' ')
+  if (mentionText === '') return drawing
 
   const body = { ...drawing.body, allowed_mentions: { parse: [], users, roles } }
   const { content, components = [] } = drawing.body as MessageBody
-  if (content !== undefined) return { ...drawing, body: { ...body, content: `${line} ${content}` } }
+  if (content !== undefined) return { ...drawing, body: { ...body, content: `${mentionText} ${content}` } }
 
-  // The first component has the mark by which the message is found again, so the mentions follow the card.
-  const display = { type: ComponentType.TextDisplay, content: line }
+  // Put the mentions last, because the first component has the marker ID that we use to find the message again.
+  const display = { type: ComponentType.TextDisplay, content: mentionText }
   return { ...drawing, body: { ...body, components: [...components, display] } }
 }

@@ -1,9 +1,9 @@
 /**
- * Shows one of Quorum's forms as a modal dialog of Discord, and reads the submitted values.
+ * Shows one of Quorum's forms as a Discord modal, and reads the submitted values.
  *
- * A modal has at most five fields and no buttons, and sending it cannot open another. So it shows the main fields, and
- * the others are picked beforehand, in the menu "More options" on the form's card. A field with over 25 options becomes a
- * text input.
+ * A modal has at most five fields and no buttons, and submitting it can't open another modal. So we show the main
+ * fields, and users can pick others beforehand from the "More options" menu on the form's card. A field with more than
+ * 25 options becomes a text input.
  */
 import {
   type APILabelComponent,
@@ -24,7 +24,7 @@ const maxFields = 5
 const maxOptions = 25
 const limits = { title: 45, label: 45, description: 100, option: 100, value: 2000 }
 
-/** A form as a dialog of Discord. `wantedNames`: fields to show before other optional ones, also if they are advanced. */
+/** Builds a form's modal. Fields in `wantedNames` take priority over other optional ones, even if advanced. */
 export function modal(
   title: string,
   customId: string,
@@ -38,48 +38,52 @@ export function modal(
   }
 }
 
-/** A phone shows the form that it first got under an id, so each opening adds the id of its interaction. */
+/** Makes a modal's `custom_id` unique, because phones keep showing the first form that they got with that ID. */
 export const withOpeningId = (customId: string, { id }: { id: string }): string =>
   `${customId}#${BigInt(id).toString(36)}`
 
 export const withoutOpeningId = (customId: string): string => customId.replace(/#\w+$/, '')
 
-/** Discord could read a secret, so it is entered elsewhere. */
-const isAsked = ({ type }: FormField): boolean => type !== 'secret'
+/** Returns whether a field may appear in a modal. Secrets are entered elsewhere, as Discord could read them. */
+const isAllowedInModal = ({ type }: FormField): boolean => type !== 'secret'
 
+/** Picks up to five fields for the modal. If there are more, required fields without a value come first. */
 function selectFields(fields: readonly FormField[], wantedNames: readonly string[]): FormField[] {
-  const asked = fields.filter(isAsked)
-  const shown = asked.filter(({ name, isAdvanced }) => !isAdvanced || wantedNames.includes(name))
-  // Discord refuses an empty modal.
-  if (shown.length === 0) return asked.slice(0, maxFields)
+  const allowedFields = fields.filter(isAllowedInModal)
+  const shown = allowedFields.filter(({ name, isAdvanced }) => !isAdvanced || wantedNames.includes(name))
+  // Fall back to the advanced fields, because Discord rejects an empty modal.
+  if (shown.length === 0) return allowedFields.slice(0, maxFields)
   if (shown.length <= maxFields) return shown
 
-  const byUrgency = new Set([
+  const byPriority = new Set([
     ...shown.filter(({ required, value }) => required && !value),
     ...shown.filter(({ name }) => wantedNames.includes(name)),
     ...shown.filter(({ required }) => required),
     ...shown.filter(({ value }) => value),
     ...shown,
   ])
-  return [...byUrgency].slice(0, maxFields)
+  return [...byPriority].slice(0, maxFields)
 }
 
-/** The menu of the fields that the dialog leaves out. Undefined if there are none, or the missing values fill the dialog. */
+/**
+ * Builds the "More options" menu of fields that the modal leaves out. Returns `undefined` if there are none, or if
+ * required fields without a value already fill the modal.
+ */
 export function buildMoreMenu(
   customId: string,
   fields: readonly FormField[],
   language: Language,
 ): APIStringSelectComponent | undefined {
   const shown = selectFields(fields, [])
-  const others = fields.filter((field) => isAsked(field) && !shown.includes(field)).slice(0, maxOptions)
-  const room = maxFields - shown.filter(({ required, value }) => required && !value).length
-  if (others.length === 0 || room === 0) return undefined
+  const others = fields.filter((field) => isAllowedInModal(field) && !shown.includes(field)).slice(0, maxOptions)
+  const freeSlots = maxFields - shown.filter(({ required, value }) => required && !value).length
+  if (others.length === 0 || freeSlots === 0) return undefined
 
   return {
     type: ComponentType.StringSelect,
     custom_id: customId,
     placeholder: interpolate(translate('moreOptions', [language]), { count: others.length }),
-    max_values: Math.min(room, others.length),
+    max_values: Math.min(freeSlots, others.length),
     options: others.map((field) => ({ value: field.name, ...describeField(field) })),
   }
 }
@@ -90,7 +94,7 @@ const buildLabelledInput = (field: FormField): APILabelComponent => ({
   component: isMenu(field) ? buildMenu(field) : buildTextInput(field),
 })
 
-/** A label that is cut is repeated as the description, unless the field has a hint. */
+/** Returns a field's label and description. If there is no hint, a truncated label is repeated as the description. */
 function describeField(field: FormField): { label: string; description?: string } {
   const text = plain(field.label).trim() || field.name
   const label = cut(text, limits.label)
@@ -118,7 +122,7 @@ function buildMenu(field: FormField): APILabelComponent['component'] {
       return listChosen(field).includes(value) ? { ...option, default: true } : option
     }),
   }
-  // Without this, the phone apps keep one option chosen.
+  // Without this, the mobile apps don't let the user deselect the last option.
   if (!field.required) menu.min_values = 0
   if (field.isMultiple) menu.max_values = unique.length
   return menu
@@ -142,7 +146,7 @@ interface Input {
   values?: readonly string[]
 }
 
-/** The values of a dialog by field; that of an empty field is an empty text. */
+/** Returns a submitted modal's values by field name. An empty field yields an empty string. */
 export function submittedValues({ components }: Pick<ModalSubmitInteraction, 'components'>): Record<string, string> {
   const inputs = components.flatMap((part): readonly Input[] => {
     if ('component' in part) return [part.component]

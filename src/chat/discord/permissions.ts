@@ -1,6 +1,6 @@
 /**
- * The permissions that the bot needs in a Discord server: the link that invites it with them, and a check of which ones
- * it has. Discord encodes a set of permissions as one integer, with a bit for each.
+ * Lists the permissions that the bot needs in a Discord server, builds the invite link that requests them, and checks
+ * which of them the bot has. Discord encodes a set of permissions as an integer with one bit for each.
  */
 import { PermissionFlagsBits, REST, Routes } from 'discord.js'
 import type { Secret } from '../../core/secret.ts'
@@ -17,7 +17,7 @@ const usedPermissions = {
 
 export interface BotAuth {
   token: Secret
-  /** Replaces Discord's own address, and ends in `/api`. */
+  /** Overrides Discord's API URL. Ends in `/api`. */
   apiUrl?: string | undefined
 }
 
@@ -27,8 +27,8 @@ export function createRest({ token, apiUrl }: BotAuth): REST {
 }
 
 /**
- * The link that adds the bot to a server with the permissions that it uses.
- * @throws DiscordAPIError with `status` 401 if Discord refuses the token
+ * Returns the link that adds the bot to a server with the permissions that it needs.
+ * @throws DiscordAPIError with `status` 401 if Discord rejects the token
  */
 export async function inviteLink(access: BotAuth): Promise<string> {
   const { id } = (await createRest(access).get(Routes.currentApplication())) as { id: string }
@@ -42,7 +42,7 @@ export const readServers = async (access: BotAuth) =>
 export const joinedServers = async (access: BotAuth): Promise<string[]> =>
   (await readServers(access)).map(({ id }) => id)
 
-/** The permissions that the bot has in all of the servers. A channel can still take some of them away. */
+/** Returns which permissions the bot has in every server that we serve. A channel can still deny some of them. */
 export async function inspectPermissions(
   access: BotAuth & { guilds: readonly string[] },
 ): Promise<{ held: string[]; wanted: string[] }> {

@@ -1,17 +1,17 @@
 /**
- * The text in which Quorum stores where a card was posted in Discord, such as `123/456` for message 456 in channel 123.
- * It stays in Redis across upgrades, so the format must not change.
+ * The string format in which we store where a card was posted in Discord, such as `123/456` for message 456 in channel
+ * 123. These strings stay in Redis across upgrades, so the format must not change.
  */
 
-/** Where a card is in Discord. It is stored with the card as `CHANNEL/MESSAGE`. */
+/** The location of a card's message, parsed from `CHANNEL/MESSAGE`. */
 export interface MessageLocation {
   channel: string
   message: string
-  /** The message is not the card, but says that a direct message was refused. */
+  /** True if the message isn't the card itself, but a notice that a direct message couldn't be delivered. */
   isNotice: boolean
 }
 
-/** Stands for the channel of a message that was shown to one person alone. */
+/** The placeholder channel for an ephemeral message, which only one user can see. */
 export const ephemeral = 'ephemeral'
 
 export const asNotice = (posted: string): string => `${posted}/notice`
@@ -23,9 +23,9 @@ export function parsePlace(posted: string): MessageLocation {
 
 const threadPrefix = 'discord-thread:'
 
-/** The thread or forum post in which a command was typed, in the form of a card's key. */
+/** Returns the key for a thread or forum post in which a command was typed. It's used in place of a card's key. */
 export const threadKey = (id: string): string => threadPrefix + id
 
-/** The inverse of `threadKey`; undefined for the thread of a card. */
+/** The inverse of `threadKey`. Returns `undefined` for a thread that belongs to a card. */
 export const threadIdOf = (thread: string | undefined): string | undefined =>
   thread?.startsWith(threadPrefix) ? thread.slice(threadPrefix.length) : undefined

@@ -1,12 +1,13 @@
 /**
- * Posts, edits and deletes messages in a channel, a thread or a person's direct messages, and opens the last two when
- * needed. sender.ts decides who may see a card, and where it goes after a refusal.
+ * Posts, edits and deletes messages in a channel, a thread or a user's direct messages, and creates the thread or
+ * direct message channel if needed. `sender.ts` decides who may see a card, and where it goes after a rejection.
  *
- * A post can succeed although its answer is lost, and the retry must not show the card twice. So each post has a nonce,
- * by which Discord recognises a repeat, and a retry first searches the last 50 messages for the card's marker id.
+ * A post can succeed even though we never get the response, and the retry must not show the card twice. So each post
+ * has a nonce that lets Discord detect a duplicate, and a retry first searches the last 50 messages for the card's
+ * marker ID (see `markerId`).
  *
- * Ids do not show their kind. A target is tried as a channel first, and as a person if Discord does not know that
- * channel.
+ * Channel IDs and user IDs look the same, so we try a target as a channel first, and as a user if Discord doesn't know
+ * that channel.
  */
 import { ChannelType, type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
@@ -21,18 +22,18 @@ import { cut, plain } from './texts.ts'
 const maxThreadNameLength = 100
 
 export interface PosterOptions {
-  /** With the bot token. It must neither retry nor wait for a rate limit: the delivery of cards does both. */
+  /** A client with the bot token. It must not retry or wait out rate limits, because card delivery does both. */
   rest: Pick<REST, 'get' | 'post' | 'patch' | 'delete'>
-  /** What a card says, for the name of its thread. */
+  /** Returns a card's current content, whose title we use to name its thread. */
   card(key: string): Promise<{ message: Message } | undefined>
 }
 
 export interface Post {
   card: ShownCard
-  /** The forms of the card, the richest first. If Discord refuses one, the next is sent. */
+  /** The renderings of the card, richest first. If Discord rejects one, we send the next. */
   drawings: CardDrawing<object>[]
   nonce: string
-  /** An earlier try may have posted it. */
+  /** True if an earlier attempt may already have posted the card. */
   isRetry: boolean
 }
 
@@ -40,24 +41,27 @@ const searchedMessageCount = 50
 
 export class DiscordPoster {
   readonly #options: PosterOptions
-  /** The channel of the direct messages with a person, by the person's id. */
+  /** Maps a user's ID to the ID of their direct message channel. */
   readonly #directMessages = new Map<string, string>()
 
   constructor(options: PosterOptions) {
     this.#options = options
   }
 
-  /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
+  /** Posts in the thread where the command was typed, or else in the root card's thread, or else to the target. */
   async postInPlace(post: Post, rootPosted?: string): Promise<string> {
     const commandThreadId = threadIdOf(post.card.thread)
     if (commandThreadId !== undefined) return this.postOnce(post, commandThreadId)
 
-    // An ephemeral message can head no thread, so its replies go to the target, like a card without a root.
+    // An ephemeral message can't start a thread, so post to the target as if the card had no root.
     const root = parsePlace(rootPosted ?? ephemeral)
     return root.channel === ephemeral ? this.postToTarget(post) : this.#postInThread(post, root)
   }
 
-  /** A thread has the id of the message that heads it, so "unknown channel" means that it has to be opened first. */
+  /**
+   * Posts in the thread of `root`. A thread has the same ID as its first message, so "unknown channel" means that we
+   * have to create the thread first.
+   */
   async #postInThread(post: Post, root: MessageLocation): Promise<string> {
     try {
       return await this.postOnce(post, root.message)
@@ -69,7 +73,7 @@ export class DiscordPoster {
       await this.#openThread(post.card, root)
     } catch (error) {
       if (!isGone(error)) throw error
-      // Discord refuses the thread for good, as in direct messages. The card quotes the root instead, if that still exists.
+      // Discord won't allow a thread here, as in direct messages. Quote the root message instead, if it still exists.
       return this.postOnce(post, root.channel, { message_id: root.message, fail_if_not_exists: false })
     }
 
@@ -85,6 +89,7 @@ export class DiscordPoster {
     })
   }
 
+  /** Posts to the card's target, which is either a channel or a user. */
   async postToTarget(post: Post): Promise<string> {
     const target = idOf(post.card.target)
     const directChannelId = this.#directMessages.get(target)
@@ -95,7 +100,7 @@ export class DiscordPoster {
 
       const body = { recipient_id: target }
       const directChannel = await this.#options.rest.post(Routes.userChannels(), { body }).catch((openError) => {
-        // The target is not a person either, so "unknown channel" is the error to report.
+        // The target isn't a user either, so report the original "unknown channel" error.
         throw isCode(openError, Code.invalidRecipient, Code.unknownUser) ? error : openError
       })
       const { id } = directChannel as { id: string }
@@ -104,6 +109,7 @@ export class DiscordPoster {
     }
   }
 
+  /** Posts the card unless an earlier attempt already did, and returns its location as `CHANNEL/MESSAGE`. */
   async postOnce(post: Post, channel: string, repliesTo?: object): Promise<string> {
     const existingId = post.isRetry ? await this.#findPosted(post.card, channel) : undefined
     if (existingId !== undefined) return `${channel}/${existingId}`
@@ -135,7 +141,10 @@ export class DiscordPoster {
     })
   }
 
-  /** sender.ts moves no full card out of a private thread into its channel. One that the bot may not see counts as private. */
+  /**
+   * Returns whether a channel is public, private or doesn't exist. One that the bot can't see counts as private.
+   * `sender.ts` uses this to avoid moving a full card from a private thread to the parent channel.
+   */
   async inspectChannel(channel: string): Promise<'public' | 'private' | 'absent'> {
     try {
       const { type } = (await this.#options.rest.get(Routes.channel(channel))) as { type: ChannelType }
@@ -146,7 +155,7 @@ export class DiscordPoster {
     }
   }
 
-  /** The id of the message with the mark of this card, if an earlier try has posted it. */
+  /** Returns the ID of a recent message with this card's marker, or `undefined` if no earlier attempt posted one. */
   async #findPosted({ key, replaced }: ShownCard, channel: string): Promise<string | undefined> {
     const query = new URLSearchParams({ limit: String(searchedMessageCount) })
     const messages = (await this.#options.rest.get(Routes.channelMessages(channel), { query })) as {
@@ -154,7 +163,7 @@ export class DiscordPoster {
       components?: { id?: number }[]
     }[]
 
-    // A message that could not be edited (`replaced`) has the same marker, and must not be mistaken for its replacement.
+    // Only consider messages newer than the one being replaced, because that one has the same marker.
     const afterId = BigInt(replaced ? parsePlace(replaced.posted).message : 0)
     return messages.find(({ id, components }) => BigInt(id) > afterId && components?.[0]?.id === markerId(key))?.id
   }

@@ -1,8 +1,8 @@
 /**
- * Sends "ephemeral" messages, which only one person sees, such as a refusal of their command.
+ * Sends ephemeral messages, which only one user can see, such as the rejection of their command.
  *
- * They go through the webhook of that person's interaction (their command or click), whose token lasts 15 minutes.
- * Without a usable token the result is `no-token`, and the caller must find another way to reach the person.
+ * We send them through the webhook of the user's interaction (their command or click), whose token is valid for 15
+ * minutes. Without a usable token, the result is `no-token`, and the caller must reach the user in another way.
  */
 import { MessageFlags, type REST, Routes } from 'discord.js'
 import { clickOn } from '../cards.ts'
@@ -28,7 +28,7 @@ export class PrivateReplies {
     this.#options = options
   }
 
-  /** Finds the interaction that a card answers, if its token can be used. */
+  /** Returns the interaction that a card responds to, or `undefined` if there is none with a usable token. */
   async findInteraction(cardKey: string): Promise<OpenInteraction | undefined> {
     const interaction = this.#options.tokens.find(cardKey)
     return interaction && (await interaction.acknowledged) ? interaction : undefined
@@ -45,19 +45,19 @@ export class PrivateReplies {
     }
   }
 
-  /** Edits the private message of a card, if a token still reaches it. */
+  /** Edits a card's ephemeral message. Does nothing if we no longer have a valid token. */
   edit(cardKey: string, messageId: string, drawings: CardDrawing<object>[]): Promise<void> {
     return this.#change(cardKey, messageId, (route) =>
       sendFirstAccepted(drawings, (drawing) => this.#options.rest.patch(route, { ...asEdit(drawing), auth: false })),
     )
   }
 
-  /** Removes the private message of a card, if a token still reaches it. */
+  /** Deletes a card's ephemeral message. Does nothing if we no longer have a valid token. */
   remove(cardKey: string, messageId: string): Promise<void> {
     return this.#change(cardKey, messageId, (route) => this.#options.rest.delete(route, { auth: false }))
   }
 
-  /** A click on the message has a newer token than the interaction that the message answers. */
+  /** Runs `request` on the message's webhook route. Prefers the token of a click on the message, which is newer. */
   async #change(cardKey: string, messageId: string, request: (route: `/${string}`) => Promise<unknown>): Promise<void> {
     const click = await this.findInteraction(clickOn(cardKey))
     const interaction = click ?? (await this.findInteraction(cardKey))
@@ -72,7 +72,7 @@ export class PrivateReplies {
     }
   }
 
-  /** Removes "is thinking…", when the answer is a message that everybody sees. */
+  /** Removes the "is thinking…" placeholder. Used when the reply is a public message instead. */
   removeThinking(cardKey: string, interaction: OpenInteraction | undefined): void {
     if (interaction?.kind !== 'reply') return
     const { rest, applicationId, tokens } = this.#options
@@ -83,7 +83,7 @@ export class PrivateReplies {
   #send({ body, files = [] }: CardDrawing, { kind, token }: OpenInteraction): Promise<unknown> {
     const { rest, applicationId } = this.#options
 
-    // A command was acknowledged with a private "is thinking…", which the answer replaces.
+    // A command was acknowledged with a private "is thinking…", so replace that with the reply.
     if (kind === 'reply')
       return rest.patch(Routes.webhookMessage(applicationId, token), { ...asEdit({ body, files }), auth: false })
 
