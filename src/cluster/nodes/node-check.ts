@@ -1,12 +1,10 @@
 /**
- * Checks nodes against the minimum and recommended requirements of Proxmox VE, for the command `node check`. It sends
- * no request: node-facts.ts reads the facts.
+ * Checks nodes against the minimum and recommended requirements of Proxmox VE, for the `node check` command. This file
+ * sends no requests; node-facts.ts collects the facts that it evaluates.
  *
- * Each topic has one function in `checks`, which gives a verdict and the keys of two texts in texts.ts: what was found,
- * and what to do. For example, a node with one network card gets `warn`, `cards` and `second-card`. What could not be
- * read is `unknown`, never `pass`.
- *
- * The topics `links` and `votes` are about corosync, which connects the nodes and needs a majority of their votes.
+ * Each topic has one function in `checks`. It returns a verdict and the keys of two texts in texts.ts: what was found
+ * and what to do about it. For example, a node with one network card gets the verdict `warn` and the keys `cards` and
+ * `second-card`. If a fact couldn't be read, the verdict is `unknown`, never `pass`.
  */
 
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
@@ -17,26 +15,28 @@ import { isQdeviceFaulty, listUnaskedNodes, type Qdevice } from '../hosts/quorum
 import { classifySmartHealth } from '../hosts/smart.ts'
 import type { hostsEn } from './texts.ts'
 
-/** `unknown`: the check could not run. It never counts as passed. */
+/** The outcome of a check. `unknown` means that the check couldn't run, and is never treated as a pass. */
 export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
 
 type Texts = typeof hostsEn
-type Found = keyof Texts['found']
-type Todo = keyof Texts['todo']
+type FoundTextKey = keyof Texts['found']
+type TodoTextKey = keyof Texts['todo']
 
 export interface NodeFinding {
   topic: CheckTopic
   node: string
   verdict: Verdict
-  /** Text of the measured value: a key of `found`. */
-  found: Found
+  /** The key in `hostsEn.found` of the text that describes what was measured. */
+  found: FoundTextKey
+  /** The values for the placeholders in both texts. */
   values: Record<string, string | number>
-  /** Text of the next step: a key of `todo`. */
-  todo?: Todo
+  /** The key in `hostsEn.todo` of the text that advises what to do next. */
+  todo?: TodoTextKey
 }
 
 interface Disk {
   devpath: string
+  /** For a partition, the path of the disk that it is on. */
   parent?: string
   type: string
   size: number
@@ -49,48 +49,52 @@ export interface NodeFacts {
   name: string
   online: boolean
   isCutOff?: boolean
-  /** Set for a host that is in no cluster: `measured`, or why it could not be. `no-worker`: none has root's password. */
+  /**
+   * Only set for a host that isn't in a cluster: either `measured`, or the reason why its facts couldn't be read.
+   * `no-worker` means that no worker has the host's root password.
+   */
   standalone?: 'measured' | 'no-worker' | 'no-login' | 'no-answer' | 'other-certificate' | 'other-host'
-  /** Facts that could not be read are absent. */
+  /** This field and the other optional facts are omitted if they couldn't be read. */
   status?: { machine?: string; flags: readonly string[]; memory: number; version: string }
   disks?: readonly Disk[]
   interfaces?: readonly { iface: string; type: string; active: boolean; cidr?: string }[]
+  /** PCI devices. The `cards` topic is about network cards and uses `interfaces` instead. */
   cards?: readonly { iommuGroup?: number }[]
   repositories?: readonly { handle: string; on?: boolean }[]
-  /** A worker of an earlier release measures a host without them. */
+  /** Omitted if the host was measured by a worker that runs an earlier release of Quorum. */
   aptSources?: AptSources
   subscription?: string
-  /** Its address in the cluster. */
+  /** The node's IP address in the cluster. */
   address?: string
-  /** Seconds that its clock is ahead of the median of all nodes; negative when it is behind. */
+  /** How many seconds the node's clock is ahead of the median of all nodes. Negative if it is behind. */
   clockOffset?: number
-  /** Total bytes of its Ceph and ZFS storages, which need memory on the node. */
+  /** The total size in bytes of the node's Ceph and ZFS storages, which determines how much memory they need. */
   served: number
-  /** Memory of its running guests, in bytes. */
+  /** The memory assigned to the node's running guests, in bytes. */
   promised: number
 }
 
-/** A host in no cluster, and why it could not be measured. */
+/** Builds placeholder facts for a standalone host that couldn't be measured. `standalone` is the reason. */
 export function notMeasured(name: string, standalone: NonNullable<NodeFacts['standalone']>): NodeFacts {
   return { name, online: false, standalone, served: 0, promised: 0 }
 }
 
 export interface ClusterFacts {
   hosts: readonly NodeFacts[]
-  /** Absent on a host without a cluster, or when it could not be read. */
+  /** The nodes in the corosync configuration. Omitted if there is no cluster or the list couldn't be read. */
   corosync?: readonly { name: string; votes: number; links: readonly string[] }[]
   qdevice?: Qdevice | 'unknown' | undefined
 }
 
 const GIB = 1024 ** 3
 const TIB = 1024 ** 4
-/** Disk vendors count in powers of ten. */
+/** A decimal gigabyte, because disk vendors state sizes in powers of ten. */
 const GB = 1e9
 const minBootDiskBytes = 32 * GB
 const minLifeLeftPercent = 10
-/** A node reports less memory than it has, since the kernel reserves some. */
+/** The share of the installed memory that we expect a node to report, given that the kernel reserves some. */
 const reportedMemoryRatio = 0.9
-/** With fewer votes, the loss of one node costs the majority. */
+/** The number of votes that a cluster needs to keep quorum when one node fails. */
 const minVoteCount = 3
 const clockOffsetSeconds = { warnAbove: 2, failAbove: 60 }
 
@@ -108,6 +112,7 @@ const checks = {
   },
   architecture({ status }) {
     if (!status) return notReadable
+    // If the node doesn't report its architecture, the CPU flag `lm` (long mode) identifies x86_64.
     const machine = status.machine ?? (status.flags.includes('lm') ? 'x86_64' : '')
     if (machine === '') return notReadable
     if (machine !== 'x86_64') return createResult('fail', 'machine', { machine }, 'other-host')
@@ -115,7 +120,7 @@ const checks = {
   },
   virtualization({ status }) {
     if (!status || status.flags.length === 0) return notReadable
-    const flag = status.flags.find((item) => item === 'vmx' || item === 'svm')
+    const flag = status.flags.find((cpuFlag) => cpuFlag === 'vmx' || cpuFlag === 'svm')
     if (flag) return createResult('pass', flag, {})
     return createResult('fail', 'no-virtualization', {}, status.flags.includes('hypervisor') ? 'nested' : 'bios')
   },
@@ -139,7 +144,7 @@ const checks = {
   },
   address: checkAddress,
   links({ name }, { corosync }) {
-    const links = corosync?.find((item) => item.name === name)?.links
+    const links = corosync?.find((member) => member.name === name)?.links
     if (!links || links.length === 0) return notReadable
     const values = { links: links.join(', ') }
     return links.length > 1
@@ -157,19 +162,19 @@ const checks = {
   version({ status }, { hosts }) {
     if (!status) return notReadable
     const values = { version: status.version }
-    const versions = new Set(hosts.flatMap(({ status: item }) => item?.version ?? []))
+    const versions = new Set(hosts.flatMap(({ status: hostStatus }) => hostStatus?.version ?? []))
     if (versions.size === 1) return createResult('pass', 'version', values)
-    const majors = new Set([...versions].map((item) => item.split('.')[0]))
+    const majors = new Set([...versions].map((version) => version.split('.')[0]))
     return createResult(majors.size > 1 ? 'fail' : 'warn', 'version', values, 'same-version')
   },
   updates: checkRepositories,
 } satisfies Record<CheckTopic, Check>
 
 export type CheckTopic = keyof Texts['topics']
-/** In the order in which they are shown. */
+/** All topics, in display order. */
 export const topics = Object.keys(checks) as CheckTopic[]
 
-/** All findings, in the order of `topics`. A node that is offline is checked for `reach` only. */
+/** Runs the checks and returns the findings in the order of `topics`. Offline nodes only get the `reach` check. */
 export function checkNodes(cluster: ClusterFacts): NodeFinding[] {
   return topics.flatMap((topic) =>
     cluster.hosts
@@ -179,10 +184,13 @@ export function checkNodes(cluster: ClusterFacts): NodeFinding[] {
   )
 }
 
-/** Topics that make no sense for a host without a cluster. */
+/** Topics that don't apply to a standalone host. */
 const clusterTopics: ReadonlySet<CheckTopic> = new Set(['links', 'votes'])
 
-/** A site with one host needs neither links nor votes. With a second, even one that has not joined yet, a cluster is being built. */
+/**
+ * Returns whether a finding is relevant to this installation. Corosync links and votes don't matter with a single host.
+ * They do once there is a second one, even if it hasn't joined yet, because a cluster is then being built.
+ */
 export const concernsSite = ({ topic }: NodeFinding, { hosts, corosync = [] }: ClusterFacts): boolean =>
   hasSecondNode(hosts) || hasSecondNode(corosync) || !clusterTopics.has(topic)
 
@@ -193,11 +201,11 @@ export const findWorstVerdict = (verdicts: readonly Verdict[]): Verdict =>
 
 const notReadable: Result = { verdict: 'unknown', found: 'unread', values: {} }
 
-/** The values that the texts of a result show. The card adds the node. */
-type ResultValues<FoundKey extends Found, TodoKey extends Todo> = NodeFinding['values'] &
+/** Requires a value for every placeholder in a result's two texts, except `{node}`, which the card fills in. */
+type ResultValues<FoundKey extends FoundTextKey, TodoKey extends TodoTextKey> = NodeFinding['values'] &
   Record<Exclude<Placeholders<Texts['found'][FoundKey] | Texts['todo'][TodoKey]>, 'node'>, string | number>
 
-function createResult<FoundKey extends Found, TodoKey extends Todo = never>(
+function createResult<FoundKey extends FoundTextKey, TodoKey extends TodoTextKey = never>(
   verdict: Verdict,
   found: FoundKey,
   values: NoInfer<ResultValues<FoundKey, TodoKey>>,
@@ -206,6 +214,7 @@ function createResult<FoundKey extends Found, TodoKey extends Todo = never>(
   return todo === undefined ? { verdict, found, values } : { verdict, found, values, todo }
 }
 
+/** Checks that the nodes and the QDevice (an external tie-breaker) have enough votes to survive a node failure. */
 export function checkVotes({ corosync, qdevice }: Pick<ClusterFacts, 'corosync' | 'qdevice'>): Result {
   if (!corosync || corosync.length === 0 || qdevice === 'unknown') return notReadable
   const deviceVotes = qdevice && !isQdeviceFaulty(qdevice) ? qdevice.votes : 0
@@ -216,10 +225,14 @@ export function checkVotes({ corosync, qdevice }: Pick<ClusterFacts, 'corosync' 
   return createResult(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
 }
 
+/** Returns whether a clock offset is large enough to warn about. */
 export const areClocksApart = (offsetSeconds: number): boolean =>
   Math.round(Math.abs(offsetSeconds)) > clockOffsetSeconds.warnAbove
 
-/** Proxmox VE needs 1 GB; recommended are 2 GB plus 1 GB for each TB of Ceph or ZFS. Guests need theirs in addition. */
+/**
+ * Checks the node's memory. Proxmox VE needs at least 1 GB, and recommends 2 GB plus 1 GB for each TB of Ceph or ZFS
+ * storage, on top of what the guests use.
+ */
 function checkMemory({ status, served, promised }: NodeFacts) {
   if (!status) return notReadable
   const recommendedBytes = 2 * GIB + Math.ceil(served / TIB) * GIB
@@ -247,14 +260,14 @@ function checkRepositories({ repositories, aptSources, subscription }: NodeFacts
     return createResult('fail', 'enterprise-unpaid', { repositories: names }, 'no-subscription')
   }
 
-  // A mirror has no handle.
+  // A mirror has no `handle` (the ID of a standard Proxmox repository), so fall back to showing the URIs.
   const values = { repositories: handles.join(', ') || sources.enabledUris.join(', ') }
   if (handles.some((handle) => handle.endsWith('test')))
     return createResult('warn', 'test-repository', values, 'no-test')
   return createResult('pass', subscription === 'active' ? 'enterprise' : 'unpaid', values)
 }
 
-/** Disks with a boot partition. */
+/** Returns the disks that have a boot partition. */
 function findBootDisks(disks: readonly Disk[]): Disk[] {
   const bootDevpaths = new Set(
     disks.filter(({ parent, used }) => parent && (used === 'EFI' || used === 'BIOS boot')).map(({ parent }) => parent),
@@ -292,12 +305,13 @@ function checkDisks({ disks }: NodeFacts, { corosync }: ClusterFacts) {
   return createResult('pass', 'disks', values)
 }
 
+/** Checks that the node's cluster address is in the same IP network as those of the other nodes. */
 function checkAddress({ name, ...host }: NodeFacts, { hosts }: ClusterFacts) {
-  const ownNetwork = findManagementNetwork(host)
-  if (!ownNetwork) return notReadable
-  const others = hosts.flatMap((other) => (other.name === name ? [] : (findManagementNetwork(other) ?? [])))
-  const values = { address: ownNetwork.cidr ?? '', network: ownNetwork.network }
-  const isSame = others.every(({ network }) => network === ownNetwork.network)
+  const nodeNetwork = findManagementNetwork(host)
+  if (!nodeNetwork) return notReadable
+  const otherNetworks = hosts.flatMap((other) => (other.name === name ? [] : (findManagementNetwork(other) ?? [])))
+  const values = { address: nodeNetwork.cidr ?? '', network: nodeNetwork.network }
+  const isSame = otherNetworks.every(({ network }) => network === nodeNetwork.network)
   return isSame ? createResult('pass', 'address', values) : createResult('warn', 'address', values, 'one-range')
 }
 

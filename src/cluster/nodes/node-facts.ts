@@ -1,9 +1,9 @@
 /**
- * Reads the hardware, network, repositories and clocks of the nodes, for the command `node check`.
+ * Reads the hardware, network, repositories and clocks of the nodes for the `node check` command.
  *
- * The command is most useful on a cluster with problems, so a failed read about one node only leaves that fact out, and
- * node-check.ts shows it as unknown. Clocks are compared with the median of all nodes, not with Quorum's own, because
- * it is the nodes that must agree with each other.
+ * That command is most useful when the cluster has problems, so a failed request to a node only omits that fact, which
+ * node-check.ts then reports as unknown. Clocks are compared with the median of all nodes instead of Quorum's own
+ * clock, because what matters is that the nodes agree with each other.
  */
 import { listAbsentNodes, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { markOfflineStorages } from '../../core/guests/find.ts'
@@ -13,25 +13,25 @@ import { omitUndefined } from '../../proxmox/replies/parse.ts'
 import { readQdevice } from '../hosts/voters.ts'
 import type { ClusterFacts } from './node-check.ts'
 
-/** Storage types that need memory on the node. */
+/** The ZFS and Ceph storage types, which increase the amount of memory that a node needs. */
 const memoryBoundTypes = new Set(['zfspool', 'zfs', 'rbd', 'cephfs'])
 
 /**
- * Reads what `checkNodes` needs, all requests in parallel. Facts that cannot be read are absent.
- * @param withDiskHealth the node whose disks report their health too, which takes longer
+ * Reads the facts that `checkNodes` needs, querying the nodes in parallel. Facts that can't be read are omitted.
+ * @param withDiskHealth The name of a node whose disk health should be read as well, which takes longer.
  */
 export async function readNodes(
   proxmox: ProxmoxPort,
   withDiskHealth: string | undefined,
   signal: AbortSignal,
 ): Promise<ClusterFacts> {
-  const statusReading = proxmox.clusterStatus({ signal })
-  const [{ nodes, guests, storages }, { members }, corosync, device, cutOffNodes] = await Promise.all([
+  const statusPromise = proxmox.clusterStatus({ signal })
+  const [{ nodes, guests, storages }, { members }, corosync, qdeviceReading, cutOffNodes] = await Promise.all([
     proxmox.resources({ signal }),
-    statusReading,
+    statusPromise,
     orUndefined(proxmox.corosyncNodes({ signal })),
-    observe(statusReading.then((status) => readQdevice(status, proxmox, { signal }))),
-    statusReading.then((status) => proxmox.cutOffNodes(listAbsentNodes(status.members), { signal })),
+    observe(statusPromise.then((status) => readQdevice(status, proxmox, { signal }))),
+    statusPromise.then((status) => proxmox.cutOffNodes(listAbsentNodes(status.members), { signal })),
   ])
 
   const onlineNames = listUpNodes(nodes)
@@ -59,7 +59,7 @@ export async function readNodes(
   })
 
   if (!corosync || corosync.length === 0) return { hosts }
-  return { hosts, corosync, qdevice: device.isKnown ? device.value : 'unknown' }
+  return { hosts, corosync, qdevice: qdeviceReading.isKnown ? qdeviceReading.value : 'unknown' }
 }
 
 async function readNode(
@@ -93,7 +93,10 @@ interface ClockSource {
   proxmox: Pick<ProxmoxPort, 'nodeTime'>
 }
 
-/** Reads the time of all nodes at the same moment, in seconds. It does so twice, because a slow answer distorts the time. */
+/**
+ * Reads the clocks of all nodes concurrently, in two rounds because a slow response distorts the result. Each round
+ * maps node names to times in seconds, and omits the nodes that didn't respond.
+ */
 export const readClocks = async (sources: readonly ClockSource[], signal: AbortSignal) => [
   await readTimes(sources, signal),
   await readTimes(sources, signal),
@@ -108,8 +111,8 @@ async function readTimes(sources: readonly ClockSource[], signal: AbortSignal) {
 }
 
 /**
- * Seconds between each clock and the median clock. Of several measurements the smallest counts, because a slow answer
- * only makes the difference larger.
+ * Returns how many seconds each node's clock is ahead of the median. We keep each node's smallest offset across the
+ * rounds, because a slow response only makes the difference look larger.
  */
 export function clockOffsets(rounds: readonly Readonly<Record<string, number>>[]): Record<string, number> {
   const smallestOffsets: Record<string, number> = {}
@@ -126,7 +129,7 @@ export function clockOffsets(rounds: readonly Readonly<Record<string, number>>[]
   return smallestOffsets
 }
 
-/** Each request gets a signal of its own, because Node.js warns about a signal with too many listeners. */
+/** Creates a child signal, because Node.js warns if too many requests listen to the same one. */
 const deriveSignal = (signal: AbortSignal) => AbortSignal.any([signal])
 
 const orUndefined = <T>(request: Promise<T>): Promise<T | undefined> =>

@@ -1,12 +1,13 @@
 /**
- * The shared definition of `node shutdown` and `node reboot`. It only plans; the worker `node-power` sends the command.
+ * The shared definition of the `node shutdown` and `node reboot` commands. It only builds the plan; the `node-power`
+ * worker sends the request.
  *
- * Before anybody confirms, the plan shows what else stops: whether the other nodes keep quorum (the majority of votes
- * that they need to work), and what high availability (HA) does with each guest, which depends on the cluster's
- * shutdown policy. It also warns if Quorum itself runs on the node, or if nothing could power the node on again.
+ * Before the user confirms, the plan shows whether the other nodes keep quorum and what HA will do with each guest,
+ * which depends on the cluster's shutdown policy. It also warns if Quorum itself runs on the node, or if there is no
+ * way to power the node on again.
  *
- * Of these consequences only a danger to the data in Ceph is refused. The others are warnings, since an admin may
- * intend them.
+ * Of these consequences, only a risk to the data in Ceph makes us reject the command. The others are just warnings,
+ * because an admin may intend them.
  */
 
 import { z } from 'zod'
@@ -41,7 +42,10 @@ import { isPlainRecovery, summarizeRecoveries } from './stop-summary.ts'
 
 type Action = 'shutdown' | 'reboot'
 
-/** Ceph cannot spare a second node, but it can stop as a whole. */
+/**
+ * The errors of `node shutdown`. The hint also suggests `cluster shutdown`, because Ceph can be stopped as a whole even
+ * when it can't safely lose another node.
+ */
 const shutdownErrors = defineTexts({
   en: {
     'ceph-unsafe': {
@@ -61,8 +65,9 @@ const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
 /**
- * Defines `node shutdown` or `node reboot`. The plan shows the effect on quorum and on each guest, and what cannot be undone
- * from the chat. `worker` is `node-power`.
+ * Builds the `node shutdown` or `node reboot` command. Its plan shows the effect on quorum and on each guest, and warns
+ * about anything that can't be undone from the chat.
+ * @param worker The `node-power` worker.
  */
 export function nodePowerCommand(
   worker: { job(order: { node: string; action: Action; lone: boolean }): JobRequest },
@@ -91,6 +96,7 @@ export function nodePowerCommand(
     async plan({ args, proxmox, cluster, services, caller, signal }) {
       const strings = services.strings[caller.language]
       const { power } = strings.hosts
+      // Start the requests that the prediction needs now, so that they run while we look up the node.
       readPlacementAhead(proxmox, signal)
       const { nodes } = await readResources(proxmox, signal)
       const node = findNode(nodes, args.node, cluster).name
@@ -103,9 +109,9 @@ export function nodePowerCommand(
       if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, caller.language)
 
       const { after, predictions } = impact
-      const own = await locateQuorumIn(snapshot, services.power, cluster)
-      const ownServices = listStoppedParts(own, impact).map((part) =>
-        part === 'bot' && own.kind === 'guest' ? own.guest.name : part,
+      const quorumLocation = await locateQuorumIn(snapshot, services.power, cluster)
+      const stoppedQuorumParts = listStoppedParts(quorumLocation, impact).map((part) =>
+        part === 'bot' && quorumLocation.kind === 'guest' ? quorumLocation.guest.name : part,
       )
       const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.powerDevices.powerControl(node))
       const hasOtherNodes = hasSecondNode(nodes)
@@ -123,8 +129,8 @@ export function nodePowerCommand(
       ]
       if (action === 'shutdown' && after.margin)
         quorumFields.push({ name: strings.hosts.spare.label, value: interpolate(strings.hosts.spare.offer, { node }) })
-      const managed = predictions.filter(({ sid }) => managedSids.has(sid))
-      const guestFields = managed.map((prediction) => describeOutcome(prediction, strings))
+      const haPredictions = predictions.filter(({ sid }) => managedSids.has(sid))
+      const guestFields = haPredictions.map((prediction) => describeOutcome(prediction, strings))
 
       const losesQuorum = objections.includes('quorum-lost')
       const usesLastSpareVote = after.quorate && after.margin === 0
@@ -136,7 +142,7 @@ export function nodePowerCommand(
       if (hasOtherNodes && !snapshot.options)
         warnings.push(interpolate(strings.ha.impact.card.unread, { what: 'datacenter.cfg' }))
       if (losesQuorum) warnings.push(power.quorumLost)
-      warnings.push(...warnOfSelfFencing({ impact, objections }, snapshot.ha, own, strings))
+      warnings.push(...warnOfSelfFencing({ impact, objections }, snapshot.ha, quorumLocation, strings))
       if (objections.includes('quorum-unknown'))
         warnings.push(after.assumedNodes ? power.quorumAssumed : power.quorumUnknown)
       if (qdeviceNote) warnings.push(qdeviceNote.text)
@@ -146,15 +152,19 @@ export function nodePowerCommand(
         warnings.push(
           interpolate(hasOtherNodes ? power.outside : power.stopping, { guests: listGuests(stoppedWithoutHa) }),
         )
-      if (ownServices.length > 0) warnings.push(interpolate(power.lives, { what: ownServices.join(', ') }))
-      if (own.kind === 'unknown') warnings.push(interpolate(strings.hosts.ownUnknown, { stated: own.stated }))
+      if (stoppedQuorumParts.length > 0)
+        warnings.push(interpolate(power.lives, { what: stoppedQuorumParts.join(', ') }))
+      if (quorumLocation.kind === 'unknown')
+        warnings.push(interpolate(strings.hosts.ownUnknown, { stated: quorumLocation.stated }))
       if (hasOtherNodes && staysOff) warnings.push(interpolate(power.noWake, { node }))
 
-      const replacedFields = guestFields.filter((_, index) => isPlainRecovery(managed[index]!))
-      // The warning about one more failure says the same.
+      // Collect the fields that the plan's short summary makes redundant.
+      const replacedFields = guestFields.filter((_, index) => isPlainRecovery(haPredictions[index]!))
+      // The `lastMargin` warning already says that one more failure would lose quorum.
       if (usesLastSpareVote && votes.tone === 'warning' && !hasLoweredVotes(impact.before)) replacedFields.push(votes)
 
       const clusterFields = snapshot.status.cluster ? [...quorumFields, ...lossFields(cephLoss, caller.language)] : []
+      // `lone` tells the worker that no other node is online to report this node's state.
       const job = planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
         title: interpolate(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
@@ -166,11 +176,15 @@ export function nodePowerCommand(
         },
         state: { policy, quorate: after.quorate, predictions: predictions.map(({ sid, outcome }) => [sid, outcome]) },
       })
-      return withSummary(job, { sentences: summarizeRecoveries(managed, strings, caller.language), replacedFields })
+      return withSummary(job, {
+        sentences: summarizeRecoveries(haPredictions, strings, caller.language),
+        replacedFields,
+      })
     },
   })
 }
 
+/** Builds the card field that shows the cluster's votes before and after the node stops. */
 function describeVotes({ before, after }: Impact, strings: Strings): Field {
   const { power } = strings.hosts
   if (before.unread) return { name: power.votes, value: describeQuorum(before, strings), tone: 'unknown' }
@@ -196,6 +210,7 @@ function describeOutcome(prediction: Prediction, strings: Strings): Field {
   }
 }
 
+/** Returns the warning about HA guests that have no other node to move to. */
 function warnOfStrandedGuests(node: string, predictions: readonly Prediction[], strings: Strings): string {
   const { power } = strings.hosts
   const text = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget

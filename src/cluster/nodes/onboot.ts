@@ -1,13 +1,13 @@
 /**
- * Shuts down guests that a node's boot has started although they were off on purpose.
+ * Shuts down guests that were deliberately off but got started when their node booted.
  *
- * When a node boots, Proxmox runs a task `startall`, which starts every guest with the option `onboot`. So a job that
- * reboots a node would bring back a VM that an admin had stopped. A guest is stopped again only if it was off before,
- * is still the same guest (VMIDs are reused), and was last started by root during that task. One that somebody has
- * started since stays on.
+ * When a node boots, Proxmox's `startall` task starts every guest that has the `onboot` option. A job that reboots a
+ * node would therefore bring back a VM that an admin had stopped. We stop a guest again only if it was off before, is
+ * still the same guest (VMIDs can be reused), and was last started by root during `startall`. If a user has started it
+ * since, it stays on.
  *
- * Each shutdown request is stored under a number made from the VMID, so a crash repeats none, whatever the order of the
- * list.
+ * Each shutdown request is recorded under an `iteration` number derived from the VMID, so it isn't repeated after a
+ * crash even if the guests are then listed in a different order.
  */
 import { findBootStart, isByRoot } from '../../core/evidence/node-boot.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
@@ -18,17 +18,17 @@ import { parseConfig } from '../guests/config/parse.ts'
 import { hasProcess, isStartTask, readGuests, readTasksSince } from '../guests/guest-states.ts'
 import { readBoot, waitForBoot } from './boot.ts'
 
-/** What the job that has caused the boot contributes. */
+/** The operations that this module needs from the job that booted the nodes. */
 export interface BootUndo {
   proxmox: Proxmox
   waitUntil(isMet: () => Promise<boolean>, timeoutMs: number): Promise<unknown>
-  /** Sends the request at most once for each iteration, and waits for its task. It never forces. */
+  /** Requests a graceful shutdown, at most once per `iteration`, and waits for the task. Never forces a stop. */
   shutDown(guest: GuestRef, request: { timeoutSeconds: number; iteration: number }): Promise<void>
-  /** Whether the job goes on after this error. */
+  /** Returns whether the error only affects a single guest, so that the job can continue. */
   concernsOneGuest(error: unknown): boolean
 }
 
-/** The guests that were off, and when that was read, on the clock of Proxmox. */
+/** The guests that were off before the boot, and when we saw that (in seconds on Proxmox's clock). */
 interface BeforeBoot {
   offVmids: readonly number[]
   seenAtSeconds: number
@@ -38,12 +38,12 @@ export interface UnwantedGuest extends GuestRef {
   name: string
 }
 
-/** A guest whose operating system is still booting does not notice the first request. */
+/** The timeout of each shutdown attempt. We try twice because a guest that is still booting ignores the first. */
 const shutdownTimeoutsSeconds = [60, 180]
 
 const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) => vmid)
 
-/** Asks the guests to shut down, a second time if that fails. The caller must check whether they have stopped. */
+/** Shuts the guests down, retrying once on failure. The caller must check whether they actually stopped. */
 export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly UnwantedGuest[]): Promise<void> {
   await requestEach(unwanted, async (guest) => {
     for (const [attempt, timeoutSeconds] of shutdownTimeoutsSeconds.entries()) {
@@ -59,7 +59,7 @@ export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly U
   })
 }
 
-/** Waits until the nodes have started their guests, and lists those that were off before. */
+/** Waits until the nodes have auto-started their guests, and returns the started guests that were off before. */
 export async function findUnwantedGuests(context: BootUndo, before: BeforeBoot): Promise<UnwantedGuest[]> {
   const { proxmox } = context
   const offGuests = [...(await readGuests(proxmox, before.offVmids)).values()]
@@ -81,23 +81,27 @@ export async function findUnwantedGuests(context: BootUndo, before: BeforeBoot):
   return running.filter((_, index) => verdicts[index]).map(({ vmid, kind, node, name }) => ({ vmid, kind, node, name }))
 }
 
-/** Waits until the node has started its guests, and returns those that nobody has started again since. */
+/**
+ * Waits for the node's `startall` task, and returns the VMIDs that it started and that nobody has restarted since.
+ * Returns an empty list if the node hasn't booted since `before`.
+ */
 async function readStartedByBoot(context: BootUndo, node: string, before: BeforeBoot): Promise<number[]> {
   const { proxmox } = context
   if ((await readBoot(proxmox, node)).atSeconds <= before.seenAtSeconds) return []
 
   const pollUntil = (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) =>
     context.waitUntil(async () => (await read()) !== undefined, timeoutMs)
-  // A boot that stalls may have started some guests. The watcher reports the stall.
+  // Continue even if the boot stalls, because some guests may have started. Quorum's watcher reports the stall.
   await waitForBoot({ proxmox, pollUntil }, node)
 
   const { atSeconds } = await readBoot(proxmox, node)
   const tasks = await readTasksSince(proxmox, node, atSeconds - 1)
-  const bootStart = findBootStart({ node, bootedAtSeconds: atSeconds, tasks })
-  if (!bootStart) return []
+  const startallTask = findBootStart({ node, bootedAtSeconds: atSeconds, tasks })
+  if (!startallTask) return []
 
-  const { starttime: beganAt, endtime: endedAt = Number.POSITIVE_INFINITY } = bootStart
+  const { starttime: beganAt, endtime: endedAt = Number.POSITIVE_INFINITY } = startallTask
   const starts = tasks.filter((task) => isStartTask(task) && hasSucceeded(task))
+  // Tasks are sorted oldest first, so the map keeps each guest's latest start.
   const lastStarts = [...new Map(starts.map((task) => [task.id, task])).values()]
   const bootStarts = lastStarts.filter(
     (task) => isByRoot(task) && task.starttime >= beganAt && task.starttime <= endedAt,

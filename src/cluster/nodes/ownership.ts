@@ -1,16 +1,16 @@
 /**
- * Decides which cluster an entry under `hosts`, `power` or `probes` in quorum.yaml belongs to.
+ * Determines which cluster an entry under `hosts`, `power` or `probes` in quorum.yaml belongs to.
  *
- * Node names and VMIDs are unique only within a cluster, and most clusters have a pve1 and a VM 100. So an entry can
- * name its cluster: `power: { test/pve2: … }`. One that does not is used only while no other cluster may have that
- * name. Otherwise it is ambiguous, and never used: it could lead to a machine of the other cluster.
+ * Node names and VMIDs are only unique within a cluster, and most clusters have a pve1 and a VM 100. An entry can
+ * therefore specify its cluster, as in `power: { test/pve2: … }`. An entry without a cluster is only used if no other
+ * cluster can have that name. Otherwise we reject it as ambiguous, because it could point to another cluster's machine.
  */
 
 import { UserError } from '../../core/errors.ts'
 import { defineTranslation } from '../../core/language.ts'
 
 export interface EntryName {
-  /** The name of a node, or a guest as `vm:100`. */
+  /** A node name, or a guest ID such as `vm:100`. */
   name: string
   cluster?: string | undefined
 }
@@ -20,16 +20,18 @@ export interface Ambiguity {
   name: string
   /** The cluster that wants to use the entry. */
   cluster: string
+  /** The other clusters that the entry might belong to. */
   rivals: readonly string[]
 }
 
-/** The configured clusters as one of them sees them. */
+/** The cluster for which entries are looked up, and a way to detect name clashes with the other clusters. */
 export interface ClusterScope {
   cluster: string
-  /** The other clusters that have this name, or whose names are unknown. */
+  /** Returns the other clusters that have a node or guest with this name, or whose names we don't know. */
   listRivals(name: string): string[]
 }
 
+/** The result of `findEntry`. `own` means that the entry belongs to the cluster in scope. */
 export type Lookup<Entry> =
   | { kind: 'own'; entry: Entry }
   | { kind: 'ambiguous'; entry: Entry; ambiguity: Ambiguity }
@@ -49,10 +51,10 @@ export function createScope(
   return { cluster, listRivals: (name) => clusters.filter((other) => other !== cluster && mayHave(other, name)) }
 }
 
-/** The scope of an installation that has no second cluster to confuse a name with. */
+/** The scope for an installation with a single cluster, where no name can be ambiguous. */
 export const onlyCluster: ClusterScope = { cluster: '', listRivals: () => [] }
 
-/** An entry that names the cluster comes before one that names none. */
+/** Finds the cluster's entry for `name`, preferring one that specifies the cluster over one that specifies none. */
 export function findEntry<Entry extends EntryName>(
   section: Ambiguity['section'],
   entries: readonly Entry[],
@@ -71,6 +73,7 @@ export function findEntry<Entry extends EntryName>(
   return { kind: 'ambiguous', entry, ambiguity: { section, name: entry.name, cluster, rivals } }
 }
 
+/** Returns the `hosts` entries that unambiguously belong to the cluster in scope. */
 export function listOwnHosts<Host extends EntryName>(hosts: readonly Host[], scope: ClusterScope): Host[] {
   return hosts.filter((host) => {
     const lookup = findEntry('hosts', hosts, host.name, scope)
@@ -78,13 +81,16 @@ export function listOwnHosts<Host extends EntryName>(hosts: readonly Host[], sco
   })
 }
 
-/** The line of quorum.yaml that gives an entry to a cluster. */
+/** Returns an example line for quorum.yaml that assigns the entry to `cluster`. */
 export function writeEntryLine({ section, name }: Pick<Ambiguity, 'section' | 'name'>, cluster: string): string {
   if (section === 'hosts') return `hosts: [{ name: ${name}, cluster: ${cluster}, … }]`
   return `${section}: { "${cluster}/${name}": … }`
 }
 
-/** It offers a line for each cluster, since only a person knows whose machine the entry leads to. */
+/**
+ * Builds the error for an ambiguous entry. It suggests one configuration line for this cluster and one for the first
+ * rival, because only the user knows which cluster the machine is in.
+ */
 export function toAmbiguityError(ambiguity: Ambiguity): UserError {
   const { section, name, cluster, rivals } = ambiguity
   return new UserError('ambiguous-entry', {

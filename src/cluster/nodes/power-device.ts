@@ -1,38 +1,48 @@
 /**
- * The interface and the errors of devices that switch a node's power. Proxmox itself cannot cut it, and can only try
- * Wake-on-LAN from another node to restore it. redfish.ts implements the interface for a BMC, the management controller
- * of a server, and power-webhook.ts for a smart plug.
+ * Defines the interface and errors of power devices, which Quorum uses to power a node on, to confirm that it is off,
+ * and to cut its power in a drill. Proxmox itself can't cut power, and can only try to restore it with Wake-on-LAN from
+ * another node.
  *
- * Quorum uses them to power a node on, to confirm that it is off, and to cut its power in a drill.
+ * There are two implementations: redfish.ts for a server's management controller (BMC), and power-webhook.ts for a
+ * smart plug.
  */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { type Ambiguity, toAmbiguityError } from './ownership.ts'
 
-/** `transitional`: the device reports another state, such as powering on, powering off or paused. The node has power then. */
+/**
+ * `transitional` covers any other reported state, such as powering on, powering off or paused. The node still has power
+ * in those states.
+ */
 export type PowerState = 'on' | 'off' | 'transitional' | 'unknown'
 
-/** Something that switches the power of one node. Its methods throw `PowerDeviceError`. */
+/** A device that switches the power of one node. Its methods throw a `PowerDeviceError` on failure. */
 export interface PowerDevice {
-  /** Checks as far as the device allows, while the node runs, that it could be switched. The node keeps running. */
+  /** Checks, as far as the device allows, that a running node could be switched. The node keeps running. */
   test(): Promise<void>
   readState(): Promise<PowerState>
   switchTo(state: 'on' | 'off'): Promise<void>
 }
 
-/** What Quorum can cut off from a node, and who powers the node on again. */
+/** Describes what Quorum can disconnect from a node, and how the node can be powered on again. */
 export interface PowerControl {
   canCutPower: boolean
   canCutNetwork: boolean
   canCutStorage: boolean
-  /** The lab, a power device, another node by Wake-on-LAN, or a person. */
+  /** What powers the node on: the lab (Quorum's simulated cluster), a power device, Wake-on-LAN or a person. */
   restore: 'lab' | 'redfish' | 'webhook' | 'wake' | 'person'
-  /** An entry of this name is not used, because it may be another cluster's. `restore` is what it offers. */
+  /**
+   * Set if quorum.yaml has an entry for this node name that we ignore because it may belong to another cluster. The
+   * nested `restore` is the method that the entry would provide.
+   */
   ambiguity?: Ambiguity & { restore: PowerControl['restore'] }
 }
 
-/** For a command that needs the power device of a node. @throws UserError `ambiguous-entry` */
+/**
+ * Throws if the node's `power` entry may belong to another cluster. For commands that need the power device.
+ * @throws UserError `ambiguous-entry`
+ */
 export function refuseAmbiguousDevice({ ambiguity }: PowerControl): void {
   if (ambiguity) throw toAmbiguityError(ambiguity)
 }
@@ -41,7 +51,7 @@ export const hasPowerDevice = ({ restore }: PowerControl): boolean => restore ==
 
 export interface PowerReader {
   powerControl(node: string): PowerControl
-  /** What the BMC of the node reports. Without one, or if it fails, the state is unknown. */
+  /** Returns the state that the node's BMC reports, or `unknown` if it has no BMC or the request fails. */
   readPower(node: string): Promise<PowerState>
 }
 
@@ -49,7 +59,7 @@ export const deviceTimeoutMs = 10_000
 
 type Reason = keyof Strings['hosts']['deviceErrors']
 
-/** `detail` is shown in the chat, so it never holds the address of a webhook or a login. */
+/** A power device failure. `detail` is shown in the chat, so it must never contain a webhook URL or credentials. */
 export class PowerDeviceError extends Error {
   override readonly name = 'PowerDeviceError'
   readonly reason: Reason
@@ -61,23 +71,24 @@ export class PowerDeviceError extends Error {
     this.detail = detail
   }
 
-  /** A device can switch, and then fail or lose its answer. */
+  /** Whether the power may have switched despite the error, because a device can act and then fail to respond. */
   get mayHaveTakenEffect(): boolean {
     return this.reason === 'unreachable' || this.reason === 'answered'
   }
 }
 
+/** Converts the HTTP status of a failed request into an error. */
 export function toPowerDeviceError(status: number): PowerDeviceError {
   return new PowerDeviceError(status === 401 || status === 403 ? 'login' : 'answered', String(status))
 }
 
-/** Why a device failed, as a part of a sentence. */
+/** Explains why a device failed, as a sentence fragment such as "it cannot be reached". */
 export function describeDeviceError(error: unknown, { hosts }: Strings): string {
   if (!(error instanceof PowerDeviceError)) return hosts.deviceErrors.unreachable
   return interpolate(hosts.deviceErrors[error.reason], { detail: error.detail })
 }
 
-/** For the `errors` of a worker that lets the error of `switchOnByDevice` end its job. */
+/** The error texts that a worker must include in its `errors` if it lets `switchOnByDevice` fail the job. */
 export const powerDeviceErrors = defineTexts({
   en: {
     'power-device': {
@@ -95,7 +106,10 @@ export const powerDeviceErrors = defineTexts({
 
 const deviceError = createErrorFactory(powerDeviceErrors.en)
 
-/** @throws UserError `power-device` */
+/**
+ * Powers the node on with its power device.
+ * @throws UserError `power-device` if the device fails.
+ */
 export async function switchOnByDevice(
   { powerDevices, strings }: { powerDevices: { switchPower(node: string, to: 'on'): Promise<void> }; strings: Strings },
   node: string,

@@ -1,8 +1,8 @@
 /**
- * Switches a node's power by posting JSON to a configured URL, behind which can be a smart plug or a script.
+ * Switches a node's power by posting JSON to a configured URL, such as that of a smart plug or a script.
  *
- * The URL may contain a login or a secret path, and errors are shown in the chat. So they never include the URL or the
- * underlying error, and redirects are not followed.
+ * The URL may contain credentials or a secret path. Since errors are shown in the chat, they never include the URL or
+ * the underlying error. We don't follow redirects either.
  */
 import { once } from 'node:events'
 import { connect, isIP } from 'node:net'
@@ -12,7 +12,7 @@ import { deviceTimeoutMs, type PowerDevice, PowerDeviceError, toPowerDeviceError
 
 const defaultPorts = { http: 80, https: 443 }
 
-/** An address that takes `{"power":"on"}` and `{"power":"off"}`. It has no way to report the state of the node. */
+/** Creates a device that posts `{"power":"on"}` or `{"power":"off"}` to the URL. It can't report the node's state. */
 export function openPowerWebhook(address: string): PowerDevice {
   return {
     test: () => testConnection(new URL(address)),
@@ -21,7 +21,7 @@ export function openPowerWebhook(address: string): PowerDevice {
   }
 }
 
-/** Sends a command as JSON. A login in the address becomes a header, since `fetch` refuses it there. */
+/** Posts a command as JSON. Credentials in the URL are moved to a header, because `fetch` rejects such URLs. */
 export async function postCommand(address: string, command: object): Promise<void> {
   const url = new URL(address)
   const headers = new Headers({ 'content-type': 'application/json' })
@@ -47,8 +47,9 @@ export async function postCommand(address: string, command: object): Promise<voi
   if (!response.ok) throw toPowerDeviceError(response.status)
 }
 
-/** No request is sent, because a simple adapter may switch the power on any request. */
+/** Checks that we can connect to the host. Sends no request, since a simple adapter may switch on any request. */
 async function testConnection({ protocol, hostname, port }: URL): Promise<void> {
+  // Strip the brackets from an IPv6 address such as `[::1]`.
   const host = hostname.replace(/^\[|\]$/g, '')
   const isTls = protocol === 'https:'
   const socket = isTls

@@ -1,13 +1,13 @@
 /**
- * A client for Redfish, the REST API of a server's BMC: the management controller that runs even while the server is
- * off.
+ * A power device for Redfish, the REST API of a server's BMC (the management controller that keeps running while the
+ * server is off).
  *
- * A BMC lists its servers under /redfish/v1/Systems. Each has a `PowerState` and the URL of a reset action, which takes
- * a type such as `{ "ResetType": "ForceOff" }`. Vendors differ in the types that they allow and in where they list
- * them, so both are read before each command.
+ * A BMC lists its servers under `/redfish/v1/Systems`. Each has a `PowerState` and the URL of a reset action, which
+ * accepts a body such as `{ "ResetType": "ForceOff" }`. Vendors differ in which reset types they allow and where they
+ * list them, so we look that up before each command.
  *
- * Switching is idempotent: a server that is in the wanted state gets no command, so a job may repeat the call after a
- * crash.
+ * Switching is idempotent. No command is sent to a server that is already in the desired state, so a job can safely
+ * repeat the call after a crash.
  */
 import { readFile } from 'node:fs/promises'
 import { Client } from 'undici'
@@ -24,7 +24,7 @@ import {
 } from './power-device.ts'
 
 interface RedfishSettings {
-  /** The BMC, or one of its systems: `https://bmc/redfish/v1/Systems/1`. */
+  /** The URL of the BMC, or of one of its systems, such as `https://bmc/redfish/v1/Systems/1`. */
   url: string
   user: string
   password: Secret
@@ -33,7 +33,7 @@ interface RedfishSettings {
 }
 
 const systemsPath = '/redfish/v1/Systems'
-const maxAnswerBytes = 1024 ** 2
+const maxResponseBytes = 1024 ** 2
 const maxRedirectCount = 2
 
 const collectionSchema = z.object({ Members: z.array(z.object({ '@odata.id': z.string() })) })
@@ -51,7 +51,10 @@ const actionInfoSchema = z.object({
   Parameters: z.array(z.object({ Name: z.string(), AllowableValues: z.array(z.string()).optional() })),
 })
 
-/** In order of preference. `PushPowerButton` is never used: sent twice, it would undo itself. */
+/**
+ * The reset types that we use, in order of preference. We avoid `PushPowerButton` because it toggles the power, so a
+ * repeated request would undo the first.
+ */
 const resetTypes = { on: ['On', 'ForceOn'], off: ['ForceOff'] } as const
 
 interface System {
@@ -60,7 +63,7 @@ interface System {
   allowedResetTypes: readonly string[]
 }
 
-/** Switches a server by its BMC (iDRAC, iLO, OpenBMC and others), with the action `ComputerSystem.Reset` of DMTF Redfish. */
+/** Switches a server through its BMC (iDRAC, iLO, OpenBMC, etc.) with Redfish's `ComputerSystem.Reset` action. */
 export class RedfishDevice implements PowerDevice {
   readonly #settings: RedfishSettings
 
@@ -70,9 +73,12 @@ export class RedfishDevice implements PowerDevice {
 
   async test(): Promise<void> {
     const system = await this.#readSystem()
+    // The node is running during a test, so a BMC that reports "off" must belong to a different server.
     if (system.state === 'off') throw new PowerDeviceError('other-server')
+    // This throws if the BMC has no reset type for powering off.
     chooseResetType(system, 'off')
-    // Only a command shows whether the account may switch. A server that is on ignores this one, or answers 400 or 409.
+    // The only way to test the account's permissions is to send a command, so send "on". A running server either
+    // ignores it or responds with 400 or 409.
     const status = await this.#reset(system, 'on')
     if (!isSuccess(status) && status !== 400 && status !== 409) throw toPowerDeviceError(status)
   }
@@ -118,20 +124,20 @@ export class RedfishDevice implements PowerDevice {
   }
 
   async #read<T>(path: string, schema: z.ZodType<T>): Promise<T> {
-    let answer = await this.#request('GET', path, null)
-    // Some BMCs redirect to the same path with a slash at its end.
-    for (let count = 0; count < maxRedirectCount && !isSuccess(answer.status) && answer.location !== ''; count++) {
-      answer = await this.#request('GET', answer.location, null)
+    let response = await this.#request('GET', path, null)
+    // Follow redirects, because some BMCs redirect to the same path with a trailing slash.
+    for (let count = 0; count < maxRedirectCount && !isSuccess(response.status) && response.location !== ''; count++) {
+      response = await this.#request('GET', response.location, null)
     }
-    if (!isSuccess(answer.status)) throw toPowerDeviceError(answer.status)
+    if (!isSuccess(response.status)) throw toPowerDeviceError(response.status)
     try {
-      return schema.parse(JSON.parse(answer.text))
+      return schema.parse(JSON.parse(response.text))
     } catch {
       throw new PowerDeviceError('not-redfish')
     }
   }
 
-  /** Only the path of `link` is used, so the login never goes to another host. */
+  /** Sends a request to the BMC. Only the path of `link` is used, so the credentials never go to another host. */
   async #request(
     method: 'GET' | 'POST',
     link: string,
@@ -140,7 +146,7 @@ export class RedfishDevice implements PowerDevice {
     const { url, user, password, tls } = this.#settings
     const ca = tls?.ca && (await readFile(tls.ca, 'utf8'))
     const connect = trustingConnector({ ca, fingerprints: tls?.fingerprints }, deviceTimeoutMs)
-    const client = new Client(new URL(url).origin, { connect, maxResponseSize: maxAnswerBytes })
+    const client = new Client(new URL(url).origin, { connect, maxResponseSize: maxResponseBytes })
     const headers = {
       authorization: `Basic ${Buffer.from(`${user}:${password.reveal()}`).toString('base64')}`,
       accept: 'application/json',

@@ -1,16 +1,16 @@
 /**
- * Lets a plan find out whether a job could log in as root on some nodes, before anybody confirms it.
+ * Lets a plan check that a job will be able to log in to some nodes as root, before the user confirms it.
  *
- * Plans are made in the bot process, but only the "root worker", a separate process, has the root passwords. So the bot
- * sends its question through a queue in Redis, and that worker tries the logins and answers. Both ends are in this
- * file.
+ * Plans are made in the bot process, but the root passwords are only known to a separate process, the root worker. The
+ * bot therefore sends a request through a Redis queue, and the root worker tries the logins and replies. This file
+ * contains both sides.
  */
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { answerQuestions, RemoteAnswers, type RemoteStore, type Topic } from '../../engine/messaging/remote-answers.ts'
 import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 
-/** Why the root worker cannot act on a node. `raw` is the text of the error. */
+/** The reason why the root worker can't log in to a node. `raw` is the original error message. */
 export interface RootProblem {
   node: string
   code: 'root-untrusted' | 'root-password' | 'root-login-second-factor' | 'root-other-host' | 'root-unreachable'
@@ -21,15 +21,15 @@ export type RootCheck = { kind: 'checked'; problems: RootProblem[] } | { kind: '
 
 const topic: Topic = { queue: 'root-checks', freshMs: 2000, waitMs: waitLimitsMs.routine + 1000, checkIntervalMs: 25 }
 
-interface Question {
+interface RootCheckRequest {
   cluster: string
   nodes: readonly string[]
 }
 
 /**
- * For the plan of a job that will log in as root on these nodes. If no root worker answers now, the plan goes on: the
- * root worker that takes the job plans it again before the first change.
- * @throws UserError with the code of the first `RootProblem`
+ * Throws if root login fails on any of the nodes. If no root worker responds, the check passes, because the root worker
+ * that eventually runs the job plans it again before changing anything.
+ * @throws UserError with the code of the first `RootProblem`.
  */
 export async function requireRootAccess(
   services: Pick<Services, 'checkRootAccess'>,
@@ -46,21 +46,21 @@ export async function requireRootAccess(
     throw new UserError(problem.code, { node: problem.node, place: problem.node, cluster }, { raw: problem.raw })
 }
 
-/** In a root worker: answers the questions of `openRootChecks`. */
+/** The root worker's side: starts responding to the requests that `openRootChecks` sends. */
 export function answerRootChecks(
   installation: RemoteStore,
   findProblems: (cluster: string, nodes: readonly string[]) => Promise<RootProblem[]>,
   onError: (error: Error) => void,
 ): { close(): Promise<void> } {
-  const answer = ({ cluster, nodes }: Question): Promise<RootProblem[]> => findProblems(cluster, nodes)
+  const answer = ({ cluster, nodes }: RootCheckRequest): Promise<RootProblem[]> => findProblems(cluster, nodes)
   return answerQuestions(topic, installation, answer, { concurrency: 4, onError })
 }
 
-/** The service `checkRootAccess`. */
+/** The bot's side: creates the `checkRootAccess` service, which sends requests to a root worker. */
 export function openRootChecks(
   installation: RemoteStore,
 ): Pick<Services, 'checkRootAccess'> & { close(): Promise<void> } {
-  const answers = new RemoteAnswers<Question, RootProblem[]>(topic, installation)
+  const answers = new RemoteAnswers<RootCheckRequest, RootProblem[]>(topic, installation)
   return {
     close: answers.close,
     async checkRootAccess(cluster, nodes, signal) {

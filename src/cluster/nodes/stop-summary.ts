@@ -1,7 +1,9 @@
 /**
- * Says who will be down when a node is stopped on purpose, for the questions of `node shutdown`, `node reboot` and a drill.
+ * Summarizes what happens to HA guests when a node is stopped on purpose, for the confirmation prompts of
+ * `node shutdown`, `node reboot` and drills.
  *
- * Only a plain recovery by HA gets a sentence. A guest with a doubt or an obstacle keeps its field, which has the reason.
+ * Only straightforward HA recoveries are summarized. A guest whose recovery is uncertain or blocked keeps its own field
+ * on the card, which explains why.
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -48,13 +50,16 @@ const plainCodes: readonly Prediction['code'][] = [
   'relocates',
 ]
 
+/** Returns whether HA is predicted to move the guest to another node with no caveats. */
 export function isPlainRecovery(prediction: Prediction): boolean {
   const { code, outcome, reason, tight, needsQdevice, replica, blocksShutdown } = prediction
   const isMoving = outcome === 'moves' || outcome === 'migrates' || outcome === 'relocates'
   return isMoving && plainCodes.includes(code) && !(reason || tight || needsQdevice || replica || blocksShutdown)
 }
 
-/** Guests that go the same way share a sentence. */
+/**
+ * Describes the plain recoveries, grouping guests that move in the same way and have the same target and failback node.
+ */
 export function summarizeRecoveries(
   predictions: readonly Prediction[],
   strings: Strings,

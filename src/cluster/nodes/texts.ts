@@ -1,5 +1,7 @@
+/** The English and Spanish texts for node checks, power commands, power devices and moving guests off a node. */
 import { defineTranslation } from '../../core/language.ts'
 
+/** The topics of `node check`, each with its minimum and recommended requirement. */
 const topics = {
   reach: { name: 'Online', minimum: 'yes', optimal: 'yes' },
   architecture: { name: 'Architecture', minimum: '64-bit (x86_64)', optimal: 'Intel EM64T or AMD64' },
@@ -25,7 +27,7 @@ const topics = {
   updates: { name: 'Updates', minimum: 'a working repository', optimal: 'a subscription' },
 } as const
 
-/** Results of `node check` that are the same in all languages. */
+/** The entries of `found` that are the same in all languages. */
 export const sameFound = {
   machine: '{machine}',
   vmx: 'Intel VT (vmx)',
@@ -38,7 +40,7 @@ export const sameFound = {
   'test-repository': '{repositories}',
 } as const
 
-/** Texts of the `node` commands. */
+/** The English texts of the `node` commands. `found` and `todo` hold the results and advice of `node check`. */
 export const hostsEn = {
   topics,
   labels: { topic: 'Check', result: 'Result', found: 'Found', wanted: 'Minimum / recommended', todo: 'What to do' },
@@ -105,7 +107,7 @@ export const hostsEn = {
     'no-test': 'Do not use the test repository in production.',
     'correct-repository': 'Correct the file on the node. For the error: health repositories',
   },
-  /** Replaces `todo` for a host that has not joined, since commands cannot change it. */
+  /** Overrides `todo` for a host that hasn't joined the cluster yet, because Quorum's commands can't change it. */
   todoBeforeJoin: {
     chrony: 'On the host: systemctl restart chrony',
     'no-subscription': 'After it has joined: node set {node} repository:no-subscription',
@@ -136,6 +138,7 @@ export const hostsEn = {
     },
   },
   drained: 'Node {node} is drained. To use it again: node undrain {node}',
+  /** Warnings for an action on the guest in which Quorum itself runs. */
   ownGuest: {
     stops:
       'Quorum itself runs in guest {vmid}. It stops too: no answers and no alerts until you start that guest in Proxmox.',
@@ -190,6 +193,7 @@ export const hostsEn = {
     blocked: 'an affinity rule keeps it apart from {sids}',
     failed: 'HA could not migrate it. See: why {guest}',
   },
+  /** Reasons why a guest can't be moved off its node. */
   stays: {
     template: 'it is a template',
     'local-disk': '{key} is on local storage. To copy it too: node drain {node} local:true',

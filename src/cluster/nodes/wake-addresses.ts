@@ -1,23 +1,26 @@
 /**
- * Remembers in Redis which nodes have a Wake-on-LAN address and which have none, so that the advice for a failed node
- * does not suggest a `node wake` that cannot work. A node that failed before it was read is in neither list.
+ * Remembers in Redis which nodes have a Wake-on-LAN address, so that the advice for a failed node doesn't suggest a
+ * `node wake` that can't work. A node that failed before we could check it is listed as neither present nor missing.
  *
- * Proxmox passes the request for a node's configuration on to that node, so it cannot be read when it matters: while
- * the node is off. `refresh` reads it beforehand, for a few nodes each time.
+ * Proxmox forwards the request for a node's configuration to that node, so we can't read it when we need it, while the
+ * node is off. `refresh` therefore reads it in advance, a few nodes at a time.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
-/** Reading all nodes of a cluster of 64 each minute would alone take more than one request a second. */
+/**
+ * How many known nodes one refresh reads again. Reading all of 64 nodes every minute would take more than one request
+ * per second.
+ */
 const maxRereadNodes = 4
 
 export class WakeAddresses {
   readonly #redis: Redis
   readonly #prefix: string
-  /** The nodes that this process has asked, the one that was asked longest ago first. */
-  readonly #askedByCluster = new Map<string, Set<string>>()
+  /** The nodes that this process has queried in each cluster, least recently queried first. */
+  readonly #queriedByCluster = new Map<string, Set<string>>()
 
   constructor(redis: Redis, prefix: string) {
     this.#redis = redis
@@ -27,16 +30,17 @@ export class WakeAddresses {
   #missingKey = (cluster: string): string => `${this.#prefix}:no-wake-address:${cluster}`
   #presentKey = (cluster: string): string => `${this.#prefix}:wake-address:${cluster}`
 
-  /** The nodes that had no address when they were last read. */
+  /** Returns the nodes that had no address when they were last read. */
   listMissing(cluster: string): Promise<string[]> {
     return this.#redis.smembers(this.#missingKey(cluster))
   }
 
-  /** The nodes that had an address when they were last read. */
+  /** Returns the nodes that had an address when they were last read. */
   listPresent(cluster: string): Promise<string[]> {
     return this.#redis.smembers(this.#presentKey(cluster))
   }
 
+  /** Records whether the node has an address. The address itself isn't stored. */
   async note(cluster: string, node: string, address: string | undefined): Promise<void> {
     const missingKey = this.#missingKey(cluster)
     const presentKey = this.#presentKey(cluster)
@@ -44,7 +48,10 @@ export class WakeAddresses {
     await Promise.all([this.#redis.srem(from, node), this.#redis.sadd(to, node)])
   }
 
-  /** Reads the online nodes that are new, and some of the others in turn. What is known of a node that does not answer is kept. */
+  /**
+   * Reads the addresses of online nodes that we haven't queried yet, plus a few others in rotation. If a node doesn't
+   * respond, we keep what we knew about it.
+   */
   async refresh(cluster: string, proxmox: Proxmox, signal: AbortSignal): Promise<void> {
     const { members } = await proxmox.clusterStatus({ signal })
     const online = listUpNodes(members)
@@ -58,15 +65,16 @@ export class WakeAddresses {
   }
 
   #chooseNodesToRead(cluster: string, online: readonly string[]): string[] {
-    const asked = this.#askedByCluster.get(cluster) ?? new Set<string>()
-    this.#askedByCluster.set(cluster, asked)
+    const queried = this.#queriedByCluster.get(cluster) ?? new Set<string>()
+    this.#queriedByCluster.set(cluster, queried)
 
-    const newNodes = online.filter((name) => !asked.has(name))
-    const longestAgo = [...asked].filter((name) => online.includes(name)).slice(0, maxRereadNodes)
-    const chosen = [...newNodes, ...longestAgo]
+    const newNodes = online.filter((name) => !queried.has(name))
+    const leastRecent = [...queried].filter((name) => online.includes(name)).slice(0, maxRereadNodes)
+    const chosen = [...newNodes, ...leastRecent]
+    // Move the chosen nodes to the end of the set's insertion order.
     for (const name of chosen) {
-      asked.delete(name)
-      asked.add(name)
+      queried.delete(name)
+      queried.add(name)
     }
     return chosen
   }

@@ -1,19 +1,20 @@
 /**
- * Powers on a node through its webhook, with one request.
+ * Powers a node on through its webhook, using a single request.
  *
- * A BMC and Wake-on-LAN do nothing to a node that is on, so jobs repeat them until the node answers. Behind a webhook,
- * a simple adapter may press the power button, and a second request would cut the node while it boots. The one request
- * therefore waits until the node must be off and the adapter can be reached.
+ * A BMC command or Wake-on-LAN packet has no effect on a running node, so jobs repeat those until the node responds. A
+ * webhook may simply press the power button, though, and a second request would then cut the power during the boot. So
+ * we hold back the one request until the node must be off and the adapter is reachable.
  *
- * After a crash that hid whether it was sent, it is sent again only if the node has not come up in five minutes.
+ * If a crash leaves it unclear whether the request was sent, we resend it only if the node isn't up within five
+ * minutes.
  */
 import type { Strings } from '../../core/ports.ts'
 import type { ChangeEffect } from '../../core/worker.ts'
 import { switchOnByDevice } from './power-device.ts'
 
-/** A webhook cannot tell whether its node is off. This long after the node has last answered, it is taken to be. */
+/** How long a node must be unresponsive before we assume that it is off, since a webhook can't report that. */
 export const offAfterMs = 2 * 60_000
-/** How long a node may take to come up after a request. */
+/** How long a node may take to boot after the request. */
 export const webhookBootMs = 5 * 60_000
 
 interface Context {
@@ -22,10 +23,10 @@ interface Context {
 }
 
 export interface PowerOnAttempt {
-  /** For how long the node has not answered. */
+  /** How long the node has been unresponsive. */
   silentMs: number
   isAwake(): Promise<boolean>
-  /** Sends the request, as a rule with the job's `applyOnce`. */
+  /** Runs the effect that sends the request, usually through the job's `applyOnce`. */
   apply(effect: ChangeEffect): Promise<unknown>
 }
 
@@ -38,8 +39,10 @@ export class WebhookSwitch {
   }
 
   /**
-   * Call it again and again while the node is silent.
-   * @throws PowerDeviceError while the adapter cannot be reached, and UserError `power-device` once the request has failed
+   * Sends the power-on request unless it was already sent. Call this repeatedly while the node is unresponsive. Returns
+   * `too-early` if the node hasn't been unresponsive for `offAfterMs` yet.
+   * @throws PowerDeviceError while the adapter is unreachable.
+   * @throws UserError `power-device` if the request has failed, now or in an earlier call.
    */
   async powerOn(context: Context, { silentMs, isAwake, apply }: PowerOnAttempt): Promise<'called' | 'too-early'> {
     const node = this.#node
@@ -55,7 +58,7 @@ export class WebhookSwitch {
       await apply({ call: `power ${node} on`, id: node, isDone: isAwake, send, appearTimeoutMs: webhookBootMs })
     }
 
-    // If nothing was sent, an earlier run has sent it or the node is up.
+    // If `apply` didn't call `send`, then an earlier run of the job sent the request, or the node is already up.
     this.#request ??= Promise.resolve()
     await this.#request
     return 'called'
