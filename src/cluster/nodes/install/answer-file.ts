@@ -1,12 +1,12 @@
 /**
- * Writes the answer file with which Proxmox's automatic installer sets up a host without a person at its console.
+ * Builds the answer file that lets Proxmox's automatic installer set up a host unattended.
  *
- * The file is TOML, and names the host, its root password hash, its network and the disk to erase. The installer
- * fetches it when it boots, and reports to the webhook in the file when it has finished.
+ * This TOML file specifies the host's name, root password hash and network, and the disk to erase. The installer
+ * fetches it on boot, and calls the webhook listed in it when the installation has finished.
  *
- * The spelling of the keys depends on the installer's release (hyphens from 9.0, underscores before), and it
- * stops at a key that it does not accept. So every file is checked against the schema at the end of this module before
- * it is sent.
+ * The installer aborts on any key that it doesn't accept, and the spelling of keys depends on its release (hyphens
+ * since 9.0, underscores before). We therefore validate every file against the schema at the end of this module before
+ * serving it.
  */
 import { stringify } from 'smol-toml'
 import { z } from 'zod'
@@ -17,8 +17,11 @@ import type { InstallSettings } from './install.ts'
 import { hasInstallerZone, isInstallerCountry, toInstallerZone } from './places.ts'
 import { installEn } from './texts.ts'
 
-/** These errors are shown in the message about the installation, which has no next step. */
-const misfitError = createErrorFactory({
+/**
+ * Creates the errors for an answer file that the installer can't use. They have no hint, because they are shown in the
+ * installation's status message, which doesn't suggest a next step.
+ */
+const answerFileError = createErrorFactory({
   'installer-too-old': { says: installEn.why['installer-too-old'] },
   'answer-misfit': { says: installEn.why['answer-misfit'] },
   'partial-wwn': { says: installEn.why['partial-wwn'] },
@@ -30,31 +33,31 @@ export interface Install extends InstallSettings {
   passwordHash: Secret
   filesystem: Filesystem
   disk: { serial: string } | { wwn: string }
-  /** MAC of the network interface that gets the address. */
+  /** The MAC address of the network interface that gets the IP address. */
   mac: string
 }
 
-/** Where the host reports that its installation has ended. */
+/** The webhook that the host calls when its installation has finished. */
 interface ReportTarget {
   url: string
   fingerprint: string | undefined
 }
 
 /**
- * The answer file for Proxmox's automatic installer, with the keys of its release. The disk is selected by its serial
- * number or WWN and the network interface by its MAC, so that a host with other hardware reports an error instead of
+ * Returns the answer file as TOML, with the keys spelled for the installer's release. It selects the disk by serial
+ * number or WWN and the network interface by MAC address, so that a host with different hardware fails instead of
  * erasing the wrong disk.
- * @param release absent if the installer does not report it
- * @throws UserError `installer-too-old`, `partial-wwn`, and `answer-misfit` for a value that this release does not accept
+ * @param release Omitted if the installer doesn't report its release.
+ * @throws UserError `installer-too-old`, `partial-wwn`, or `answer-misfit` if this release doesn't accept a value.
  */
 export function buildAnswerFile(
   install: Install,
   reportTo: ReportTarget,
   release: Release = { major: 8, minor: 3 },
 ): string {
-  // Older installers do not accept a password hash, but only the password itself, which Quorum never sends.
+  // Older installers only accept the plain password instead of a hash, and Quorum never sends that.
   if (release.major < 8 || (release.major === 8 && release.minor < 3)) {
-    throw misfitError('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
+    throw answerFileError('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
   }
 
   const { fqdn, keyboard, country, timezone, mailto, passwordHash } = install
@@ -76,9 +79,9 @@ export function buildAnswerFile(
   const validation = answerSchema(release).safeParse(answer)
   if (validation.success) return stringify(answer)
 
-  // The refusal names only the key, because the value may be the password hash.
+  // Mention only the key in the error, because the value might be the password hash.
   const [issue] = validation.error.issues
-  throw misfitError('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
+  throw answerFileError('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
 }
 
 type Section = Record<string, unknown>
@@ -89,8 +92,8 @@ function buildNetworkSection({ cidr, gateway, dns, mac }: Install): Section {
 }
 
 /**
- * `filter-match` keeps its default, `any`. With `all`, an installation on ZFS or Btrfs also erases every disk that lacks
- * the filter's property, such as a USB disk without a WWN.
+ * Builds the `disk-setup` section. We leave `filter-match` at its default, `any`. With `all`, a ZFS or Btrfs
+ * installation would also erase every disk that doesn't have the filter's property, such as a USB disk without a WWN.
  */
 function buildDiskSection({ filesystem, disk }: Install): Section {
   const [type, raid] = filesystem.split('-') as [string, string | undefined]
@@ -102,17 +105,17 @@ function buildDiskSection({ filesystem, disk }: Install): Section {
   return section
 }
 
-/** The installer compares with udev's value, which is in lower case. */
+/** Builds the udev filter that selects the disk. A WWN is lowercased, because that is how udev reports it. */
 function buildDiskFilter(disk: Install['disk']): Record<string, string> {
   if ('serial' in disk) return { ID_SERIAL_SHORT: disk.serial }
 
-  if (!isWholeWwn(disk.wwn)) throw misfitError('partial-wwn', { wwn: disk.wwn })
+  if (!isWholeWwn(disk.wwn)) throw answerFileError('partial-wwn', { wwn: disk.wwn })
   return { ID_WWN_WITH_EXTENSION: disk.wwn.toLowerCase() }
 }
 
 /**
- * A WWN that begins with 6 has 32 digits, and others have 16. Of the 32, udev's `ID_WWN` has only the first half, which
- * all volumes of a RAID controller or an array may share.
+ * Returns whether a WWN (a disk's World Wide Name) is complete: 32 hex digits if it starts with 6, otherwise 16. udev's
+ * `ID_WWN` only has the first half of a long WWN, which all volumes of a RAID controller or array may share.
  */
 export const isWholeWwn = (wwn: string): boolean => /^0x(?:[\da-f]{32}|(?!6)[\da-f]{16})$/i.test(wwn)
 
@@ -133,7 +136,7 @@ export interface Release {
   minor: number
 }
 
-/** Since 9.0 keys are written with hyphens, before with underscores. */
+/** Spells a key for the given installer release: with hyphens since 9.0, and with underscores before. */
 export const keyFor = (key: string, release: Release): string => (release.major >= 9 ? key : key.replaceAll('-', '_'))
 
 const address = z.union([z.ipv4(), z.ipv6()])
@@ -141,8 +144,8 @@ const udevProperties = z.record(z.string().regex(/^[A-Z][A-Z0-9_]*$/), z.string(
 const singleDisk = z.strictObject({ raid: z.literal('raid0') })
 
 /**
- * The keys that Quorum writes into the answer file of Proxmox's automatic installer, by section, with their documented
- * values (pve.proxmox.com/wiki/Automated_Installation). The installer stops at anything else, so a file is checked first.
+ * The keys that Quorum writes to an answer file, by section, with the values that Proxmox documents for them
+ * (pve.proxmox.com/wiki/Automated_Installation). The installer aborts on anything else.
  */
 export const answerKeys = {
   global: {
@@ -182,6 +185,7 @@ export function answerSchema(release: Release): z.ZodType {
   return z.strictObject({
     global: buildSectionSchema(answerKeys.global),
     network: z.union([z.strictObject({ source: z.literal('from-dhcp') }), buildSectionSchema(answerKeys.network)]),
+    // The `zfs` and `btrfs` options must each be present if and only if that file system is selected.
     'disk-setup': buildSectionSchema(answerKeys['disk-setup']).refine((disk) =>
       ['zfs', 'btrfs'].every((name) => (disk[name] !== undefined) === (disk.filesystem === name)),
     ),

@@ -1,10 +1,10 @@
 /**
- * The HTTP server for Proxmox's automatic installer. A booting installer posts its serial number and MAC addresses to
- * get its answer file (the settings of the installation), and posts again when it has finished.
+ * The HTTP endpoints for Proxmox's automatic installer. On boot, an installer posts its serial number and MAC addresses
+ * to get its answer file (the installation settings). It posts again when it has finished.
  *
- * The answer file makes the host erase a disk and contains a password hash. So the URL carries a secret token, and the
- * file is served only during a "window" that an admin has opened for that host. This file parses the requests and
- * chooses the status codes; the functions in `InstallPorts` decide.
+ * The answer file contains a password hash and makes the host erase a disk. The URL therefore includes a secret token,
+ * and the file is only served during a time window that an admin has opened for that host. This module parses the
+ * requests and picks the status codes, while the `InstallPorts` callbacks make the decisions.
  */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
@@ -16,17 +16,17 @@ import type { Release } from './answer-file.ts'
 export interface Machine {
   serial: string
   macs: string[]
-  /** Release of the installer. Absent when it does not report it. */
+  /** The installer's release. Undefined if it doesn't report one. */
   release?: Release | undefined
 }
 
-/** `misfit`: this installer does not support the answer file. */
+/** Why a request got no answer file. `misfit` means that we can't build a file that this installer supports. */
 export type Refusal = 'no-window' | 'wrong-machine' | 'served-before' | 'misfit'
 
 export interface InstallPorts {
-  /** Returns the answer file once, to the right host only. */
+  /** Handles a request for the answer file, which is returned only once and only to the right host. */
   ask(token: string, machine: Machine, from: string): Promise<{ answer: string } | { refused: Refusal }>
-  /** The installation has ended. False when none was expected. */
+  /** Handles the report that an installation has finished. Returns `false` if we weren't expecting one. */
   installed(token: string, machine: Machine, address: string | undefined): Promise<boolean>
   log: Pick<Log, 'error'>
 }
@@ -36,8 +36,8 @@ const maxSerialLength = 128
 const maxInterfaceCount = 64
 
 /**
- * The HTTP endpoints that Proxmox's installer calls: one for the answer file, one for its report. Without an open
- * window they answer 404, like any unknown path.
+ * Creates the app with the installer's two endpoints, one for the answer file and one for the final report. Outside an
+ * installation window they respond with 404, like any unknown path.
  */
 export function installListener({ ask, installed, log }: InstallPorts): Hono {
   const app = new Hono()
@@ -64,7 +64,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
 
   app.notFound((c) => c.body(null, 404))
   app.onError((error, c) => {
-    // The path is not logged, because it contains the token.
+    // Don't log the path, because it contains the token.
     log.error({ error: error.name }, 'an installer could not be answered')
     return c.body(null, 503)
   })
@@ -86,7 +86,10 @@ const interfacesSchema = z.array(
   }),
 )
 
-/** Requests for an answer file name the network interfaces with an underscore, reports at the end with a hyphen. */
+/**
+ * The body of both requests. The answer file request uses `network_interfaces`, and the final report uses
+ * `network-interfaces`.
+ */
 const messageSchema = z
   .object({
     dmi: z.object({ system: z.object({ serial: z.string() }) }),
@@ -96,7 +99,10 @@ const messageSchema = z
     z.union([z.object({ network_interfaces: interfacesSchema }), z.object({ 'network-interfaces': interfacesSchema })]),
   )
 
-/** Parses an installer's message, and ignores any other. `address` is that of the management interface. */
+/**
+ * Parses an installer's request body, or returns `undefined` if it is invalid. `address` is the IP address of the
+ * management interface.
+ */
 function parseMachine(json: unknown): (Machine & { address: string | undefined }) | undefined {
   const { data } = messageSchema.safeParse(json)
   if (!data) return undefined
@@ -115,7 +121,7 @@ async function readJson(request: { json(): Promise<unknown> }): Promise<unknown>
   try {
     return await request.json()
   } catch {
-    // Anybody on the network can send a bad body, so it is refused without a line in the log.
+    // Anyone on the network can send a malformed body, so we reject it without logging.
     return undefined
   }
 }

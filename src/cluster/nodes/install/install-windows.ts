@@ -1,21 +1,24 @@
 /**
- * Stores in Redis when a host may be installed.
+ * Stores installation windows in Redis. A window is a limited period in which one host may fetch its answer file.
  *
- * Proxmox's automatic installer erases a disk as soon as it gets its answer file. A host that boots from the
- * installation medium again would thus be erased twice. So an admin opens a "window" of limited time for one host, in
- * which its file is served once. The window then lasts until the host reports the end of its installation, or for six
+ * Proxmox's automatic installer erases a disk as soon as it gets that file, so a host that boots from the installation
+ * medium again would be wiped a second time. To prevent that, an admin has to open a window, during which the file is
+ * served only once. After that, the window stays open until the host reports that it is installed, for at most six
  * hours.
  *
- * Several processes can get requests at once, so opening and serving are Lua scripts, which Redis runs atomically.
+ * Several processes can handle requests concurrently, so opening and serving are Lua scripts, which Redis runs
+ * atomically.
  */
 import type { Keyspace, RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Window } from './install.ts'
 
-/** After fetching the answer file, a host has this long to report its installation, in ms. */
+/** How long a host has to report a finished installation after fetching the answer file. */
 const installTimeoutMs = 6 * 3600_000
 
 /**
- * Returns 1 for the first request only, and extends the window until the host reports its installation.
+ * Marks the answer file as served, and extends the window so that the host has time to report back. Returns 1 for the
+ * first request in an open window, and 0 otherwise.
+ *
  * KEYS: served, window. ARGV: the extension in ms.
  */
 const serveScript = `
@@ -25,8 +28,10 @@ redis.call('PEXPIRE', KEYS[2], ARGV[1])
 return 1`
 
 /**
- * Opens a window. A repeated request changes nothing.
- * KEYS: request, window, served, refusals. ARGV: the signed window, its duration in ms, how long the request is remembered in ms.
+ * Opens a window, unless this request has already been handled.
+ *
+ * KEYS: request, window, served, refusals. ARGV: the signed window, its duration in ms, and how long to remember the
+ * request in ms.
  */
 const openScript = `
 if not redis.call('SET', KEYS[1], '1', 'NX', 'PX', ARGV[3]) then return 0 end
@@ -37,14 +42,16 @@ return 1`
 /** KEYS: window, served. */
 const closeScript = `return redis.call('DEL', KEYS[1], KEYS[2])`
 
-/** The token on the installation medium. It is derived from `QUORUM_KEY` and never stored in Redis. */
+/**
+ * Returns the secret token for a host's installation medium. It's derived from `QUORUM_KEY`, and not stored in Redis.
+ */
 export const installToken = (recordCrypto: RecordCrypto, name: string): string => recordCrypto.name(['install', name])
 
 export type WindowState = { window: Window; served: boolean }
 
 /**
- * The windows in which a host may fetch its answer file, stored in Redis. They are signed together with their end, so
- * that nobody with access to Redis can open or extend one.
+ * The installation windows in Redis, by host name. Each is signed together with its end time, so access to Redis isn't
+ * enough to open or extend one.
  */
 export class InstallWindows {
   readonly #options: Keyspace & { now: () => number }
@@ -71,7 +78,7 @@ export class InstallWindows {
     await this.#options.redis.eval(openScript, keys.length, ...keys, sealed, remainingMs, installTimeoutMs)
   }
 
-  /** Undefined when no window is open and no installation is running. */
+  /** Returns the host's window, or `undefined` if no window is open and no installation is in progress. */
   async state(name: string): Promise<WindowState | undefined> {
     const [raw, served] = await this.#options.redis.mget(this.#windowKey(name), this.#servedKey(name))
     const window = this.#options.recordCrypto.unwrap<Window>('install window', name, raw ?? undefined)
@@ -81,7 +88,7 @@ export class InstallWindows {
     return wasServed || window.until > this.#options.now() ? { window, served: wasServed } : undefined
   }
 
-  /** True for only one request in each window. */
+  /** Claims the right to serve the answer file. Returns `true` for only one request per window. */
   async serve(name: string): Promise<boolean> {
     const reply = await this.#options.redis.eval(
       serveScript,
@@ -93,7 +100,7 @@ export class InstallWindows {
     return reply === 1
   }
 
-  /** Counts a refused request, and returns their number in this window. */
+  /** Counts a rejected request, and returns how many there have been in this window. */
   async countRefusal(name: string): Promise<number> {
     const key = this.#refusalsKey(name)
     const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installTimeoutMs).exec()) ?? []

@@ -1,27 +1,27 @@
-/** The types of an unattended installation, in which Proxmox's installer fetches its settings from Quorum. */
+/** Types for unattended installations, in which Proxmox's installer fetches its settings (answer file) from Quorum. */
 import type { Identity } from '../../../core/roles.ts'
 
-/** Settings that may be missing in quorum.yaml; they are then given when the window is opened. */
+/** Settings that can either be in quorum.yaml or be provided when the installation `Window` is opened. */
 export interface InstallSettings {
   fqdn: string
   /** One of `keyboards`. */
   keyboard: string
-  /** A country code of two letters. */
+  /** A two-letter country code. */
   country: string
   timezone: string
   mailto: string
-  /** Default: DHCP. Needs `gateway` and `dns`. */
+  /** A static address, which also requires `gateway` and `dns`. If omitted, the host uses DHCP. */
   cidr?: string | undefined
   gateway?: string | undefined
   dns?: string | undefined
 }
 
-/** A host with installation settings in quorum.yaml, without its password hash. */
+/** A host that has installation settings in quorum.yaml. The password hash is left out. */
 export interface Installable {
   name: string
-  /** DMI serial number. */
+  /** The host's DMI serial number. */
   serial: string
-  /** Lower case, with colons. */
+  /** The MAC address, in lowercase and with colons. */
   mac: string
   /** The disk to erase, by its serial number or WWN. */
   disk: { serial: string } | { wwn: string }
@@ -29,9 +29,9 @@ export interface Installable {
   settings: { [K in keyof InstallSettings]?: InstallSettings[K] | undefined }
 }
 
-/** The time in which a host's installer may fetch its answer file. */
+/** The period during which a host's installer may fetch its answer file. */
 export interface Window {
-  /** Milliseconds since the epoch. */
+  /** When the window closes, in milliseconds since the epoch. */
   until: number
   by: Identity
   /** The channel for messages about the installation. */
@@ -40,14 +40,14 @@ export interface Window {
   settings: InstallSettings
 }
 
-/** Unattended installation, as commands use it. */
+/** The service through which commands manage unattended installations. */
 export interface Installs {
-  /** Undefined when `http.install` is not configured. */
+  /** The base URL for installers. Undefined if `http.install` isn't configured or gives no usable address. */
   readonly url: string | undefined
   list(): Installable[]
   /**
-   * Opens a window for one host, or restarts the one that is open.
-   * @param once the id of the request. The same request again changes nothing, so that a file is not sent twice.
+   * Opens a window for one host, replacing any that is already open.
+   * @param once A request ID. Repeating a call with the same ID has no effect, so the file isn't served twice.
    */
   open(name: string, window: Window, once: string): Promise<void>
   close(name: string): Promise<void>

@@ -1,8 +1,9 @@
 /**
- * The time zones and countries that Proxmox's installer accepts: `UTC` and the zones of zone.tab, and the codes of
- * ISO 3166-1. It stops at any other, after it has used up its answer file.
+ * Validates time zones and country codes for Proxmox's installer, which accepts `UTC`, the zones in zone.tab and the
+ * ISO 3166-1 codes. It aborts on anything else, and by then it has used up its one-time answer file.
  *
- * Node knows more names, such as `US/Eastern` and `uk`, and calls some zones by their old names.
+ * We can't rely on Node.js alone, because it accepts more names (such as `US/Eastern` and `uk`) and still uses the old
+ * names of some zones.
  */
 
 const renamedZones = new Map(
@@ -32,20 +33,21 @@ const renamedZones = new Map(
 
 export const toInstallerZone = (zone: string): string => renamedZones.get(zone) ?? zone
 
-/** Whether the installer accepts the zone once `toInstallerZone` has spelled it. */
+/** Returns whether the installer accepts the time zone, after conversion by `toInstallerZone`. */
 export function hasInstallerZone(zone: string): boolean {
   const zones = Intl.supportedValuesOf('timeZone').filter((name) => !name.startsWith('Etc/'))
   return ['UTC', ...zones.map(toInstallerZone)].includes(toInstallerZone(zone))
 }
 
-/** Regions that Node knows, and to which ISO 3166-1 has assigned no code. */
-const otherRegions = 'ac cp cq dg ea eu ez ic qo ta un xa xb xk zz'.split(' ')
+/** Region codes that Node.js knows but that aren't officially assigned in ISO 3166-1. */
+const nonIsoRegions = 'ac cp cq dg ea eu ez ic qo ta un xa xb xk zz'.split(' ')
 
 export function isInstallerCountry(code: string): boolean {
-  if (!/^[a-z]{2}$/.test(code) || otherRegions.includes(code)) return false
+  if (!/^[a-z]{2}$/.test(code) || nonIsoRegions.includes(code)) return false
 
   const region = code.toUpperCase()
   const isKnown = new Intl.DisplayNames('en', { type: 'region', fallback: 'none' }).of(region) !== undefined
+  // `Intl.Locale` replaces aliases and obsolete codes, such as `UK` with `GB`.
   const isCurrentCode = new Intl.Locale(`und-${region}`).region === region
   return isKnown && isCurrentCode
 }

@@ -1,3 +1,4 @@
+/** The English and Spanish chat messages about unattended installations. */
 import { defineTranslation } from '../../../core/language.ts'
 
 export const installEn = {

@@ -1,10 +1,8 @@
 /**
- * Words a verdict, which is what a node's log says about why it went down: one sentence for lists, and for a card also
- * the details, the advice and the log lines that it rests on.
+ * Formats a verdict, which is our conclusion from a node's log about why the node went down. Lists show a one-sentence
+ * summary, while cards add details, advice and the supporting log lines.
  *
- * "Fenced" means that the node lost quorum (the majority of the cluster's votes) and that the watchdog of high
- * availability reset it, so that its guests could safely start elsewhere. The wording keeps a proven cause apart from a
- * likely one.
+ * The texts distinguish between a proven cause and one that is only likely.
  */
 import { asDetail } from '../../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
@@ -24,13 +22,13 @@ interface VerdictContext extends Locale {
 
 type Texts = typeof verdictTexts.en
 
-/** One sentence without its full stop: `pve3 was rebooted in an orderly way by Ana through Quorum`. */
+/** Returns a sentence without a final period, such as `pve3 was rebooted in an orderly way by Ana through Quorum`. */
 export function summarizeVerdict(verdict: LogVerdict, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
   const { node, cause, nic, fencing, requester } = verdict
   const texts = verdictTexts[context.language]
 
   const isLikelyFenced = cause === 'self-fenced' && fencing === 'likely'
-  // judge.ts gives the cause `hung-nic` only with a card, and no other cause shows it.
+  // judge.ts always sets `nic` for the cause `hung-nic`, and no other text uses it, so the `?` is never shown.
   let sentence = interpolate(isLikelyFenced ? texts.likelyFenced : texts.causes[cause], { node, nic: nic ?? '?' })
   if (requester) sentence += ` ${describeRequester(requester, context)}`
   if (nic !== undefined && cause !== 'hung-nic') sentence += interpolate(texts.afterHang, { nic })
@@ -47,7 +45,7 @@ function describeRequester(requester: PowerRequester, context: Pick<VerdictConte
   return interpolate(requesters[requester.via])
 }
 
-/** The sentences that follow the summary. There may be none. */
+/** Returns the explanatory sentences that follow the summary, if any. */
 export function listVerdictDetails(verdict: LogVerdict, locale: Locale): string[] {
   const { cause, fencing, requester, wasCutOff, endedAtSeconds } = verdict
   const { details, lastLine } = verdictTexts[locale.language]
@@ -71,7 +69,7 @@ export function listVerdictDetails(verdict: LogVerdict, locale: Locale): string[
   return sentences
 }
 
-/** Whether the kernel has reported trouble that the cause does not name. */
+/** Returns whether the kernel logged a problem that the verdict's cause doesn't already mention. */
 const hasOtherKernelTrouble = ({ cause, evidence }: LogVerdict): boolean =>
   cause !== 'kernel-panic' && cause !== 'out-of-memory' && evidence.some(kernelTrouble)
 
@@ -87,11 +85,14 @@ const adviceByCause: Partial<Record<OutageCause, Exclude<keyof Texts['advice'], 
   unread: 'readLog',
 }
 
-/** What to do so that it does not happen again, with the command that shows more. Undefined if there is nothing to do. */
+/**
+ * Returns advice on preventing a repeat, usually with a command that shows more of the log. Returns `undefined` if
+ * there is nothing to do.
+ */
 export function adviseOn(verdict: LogVerdict, { language }: Locale): string | undefined {
   const { node, cause, nic, wasCutOff, evidence } = verdict
 
-  // A node also loses quorum when corosync is stopped, and then its cable is fine.
+  // Only blame the network if links went down. A node also loses quorum when corosync is simply stopped.
   const hasLostLinks = evidence.some((line) => signs.linkDown(line) ?? signs.peersLost(line))
 
   let key = adviceByCause[cause]
@@ -105,13 +106,13 @@ export function adviseOn(verdict: LogVerdict, { language }: Locale): string | un
   return cause === 'no-log' ? advice : `${advice}\n\`/pve ${suggestLogCommand(verdict)}\``
 }
 
-/** The command that shows more of the log than the verdict does. */
+/** Returns the `node log` command that shows more of the relevant log. */
 export function suggestLogCommand(verdict: LogVerdict): string {
   const selection = hasRebooted(verdict) ? 'boot:previous' : 'service:corosync since:1d'
   return `node log ${verdict.node} ${selection}`
 }
 
-/** The lines that the verdict rests on, or the privilege that is needed to read them. */
+/** Returns the card content that shows the verdict's evidence, or the privilege that we need to read the log. */
 export function describeBasis({ evidence, token }: LogVerdict, locale: Locale): { fields: Field[]; log?: string[] } {
   if (token !== undefined) return { fields: describeMissingPrivilege(token, locale.language) }
   if (evidence.length === 0) return { fields: [] }
@@ -123,7 +124,7 @@ export function describeBasis({ evidence, token }: LogVerdict, locale: Locale): 
   }
 }
 
-/** The verdict as a message of its own, for the thread of an incident. */
+/** Builds a standalone message for the verdict, to be posted in an incident's thread. */
 export function verdictMessage(verdict: LogVerdict, context: VerdictContext): Message {
   const advice = adviseOn(verdict, context)
   const basis = describeBasis(verdict, context)

@@ -1,6 +1,6 @@
 /**
- * Finds the person behind a node's shutdown or reboot in Quorum's audit trail. The node's own log shows at most that
- * the request came through Proxmox's API, not who sent it, so the call is matched by its node and its time.
+ * Searches Quorum's audit trail for the user who shut down or rebooted a node. At best, the node's own log shows that
+ * the request came through the Proxmox API, but not who sent it. So we match the audit record by node and time.
  */
 import type { AuditRecord, AuditTrail } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
@@ -8,14 +8,17 @@ import type { Identity } from '../../../core/roles.ts'
 interface PowerRequest {
   cluster: string
   node: string
-  /** When the shutdown or reboot began, on our clock. */
+  /** When the shutdown or reboot began, on Quorum's clock. */
   atMs: number
 }
 
-/** The call is recorded seconds before the node begins to shut down. The rest of this time allows for differing clocks. */
+/**
+ * How far the record's time may be from the start of the shutdown. The real gap is a few seconds, and the rest allows
+ * for clock skew.
+ */
 const toleranceMs = 120_000
 
-/** The person for whom Quorum itself told the node to shut down or reboot at that time, if it did. */
+/** Returns the user on whose behalf Quorum stopped the node at that time, or `undefined` if there is no such record. */
 export async function findRequester(
   trail: Pick<AuditTrail, 'list'>,
   { cluster, node, atMs }: PowerRequest,
@@ -25,7 +28,7 @@ export async function findRequester(
     Math.abs(Date.parse(record.at) - atMs) <= toleranceMs &&
     record.effect?.types[0]?.split(' ', 2).join(' ') === `POST /nodes/${node}/status`
 
-  // The trail is read from its end, and the first entry that is too old stops the search.
+  // The trail is read newest first. Also match records that are too old, so that the search stops at the first one.
   const isTooOld = ({ at }: AuditRecord): boolean => Date.parse(at) < atMs - toleranceMs
   const [entry] = await trail.list((record) => isPowerCall(record) || isTooOld(record), 1)
 

@@ -1,19 +1,19 @@
 /**
- * Finds events in the log of one boot that can explain its end: a shutdown and who asked for it, the expiry of the
- * watchdog, a loss of quorum, and a hung network card. signs.ts recognizes single lines; this file relates them in
- * time.
+ * Finds the events in one boot's log that could explain why it ended: a shutdown and who requested it, a watchdog
+ * expiry, a loss of quorum or a hung network card. signs.ts recognizes individual lines, and this file correlates them
+ * by time.
  *
- * A node with guests under high availability (HA) must keep updating a watchdog. When it loses quorum, the majority of
- * the cluster's votes, it stops doing so and is reset about a minute later.
+ * A node with HA guests has to keep updating a watchdog. When the node loses quorum it stops doing so, and the watchdog
+ * resets it about a minute later.
  *
- * Trouble from which the node recovered is left out. For example, a watchdog warning counts only if no update followed
+ * Problems that the node recovered from are ignored. For example, a watchdog warning only matters if no update followed
  * it.
  */
 import type { LogLine } from './parse-log.ts'
 import { signs } from './signs.ts'
 import type { PowerRequester } from './verdict.ts'
 
-/** Something that happened, with the lines that show it. */
+/** An event, with the log lines that are evidence of it. */
 interface LogEvent {
   atSeconds: number
   lines: LogLine[]
@@ -29,9 +29,10 @@ interface ShutdownRequest {
   lines: LogLine[]
 }
 
+/** A loss of quorum. */
 export interface Isolation extends LogEvent {
   hasLostLinks: boolean
-  /** The line with which HA's service lost its lock. From then on it does not update its watchdog. */
+  /** The line in which the HA service reported losing its lock. From then on it no longer updates the watchdog. */
   lostLock: LogLine | undefined
 }
 
@@ -39,15 +40,21 @@ export interface NicHang extends LogEvent {
   nic: string
 }
 
-/** The hardware watchdog resets the node 10 s after the last update, and the warning comes 10 s before that. */
+/**
+ * How far before the end of the log we look for watchdog lines. The hardware watchdog resets the node 10 s after its
+ * last update, and the warning is logged 10 s before that.
+ */
 const resetWithinSeconds = 60
-/** Guests can delay a shutdown for long. One that began earlier than this is not taken for the cause of the end. */
+/** The longest shutdown that we accept as the reason for the log's end. Guests can delay one for a long time. */
 const maxShutdownSeconds = 3600
-/** Proxmox waits 2 s before it runs `reboot`. */
+/** How long before a shutdown we look for its request. Proxmox waits 2 s before it runs `reboot`. */
 const requestWithinSeconds = 10
-/** A lost link costs quorum within this time, also with the long token timeout of a large cluster. */
+/** The longest time from a lost link to the loss of quorum, even with a large cluster's long corosync token timeout. */
 const quorumLossWithinSeconds = 60
-/** The kernel reports a transmit queue only after it has stood still for 5 to 15 s, which can be after corosync did. */
+/**
+ * How late the kernel may report a hung network card. It waits until the transmit queue has been stuck for 5 to 15 s,
+ * so corosync can notice first.
+ */
 const hangReportSeconds = 15
 
 const filterByTime = (lines: readonly LogLine[], fromSeconds: number, toSeconds: number): LogLine[] =>
@@ -55,7 +62,7 @@ const filterByTime = (lines: readonly LogLine[], fromSeconds: number, toSeconds:
 
 export const compactLines = (...lines: (LogLine | undefined)[]): LogLine[] => lines.filter((line) => line !== undefined)
 
-/** The expiry of HA's watchdog, or its warning if no update followed. */
+/** Finds the expiry of the HA watchdog at the end of the log, or a warning about it that no update followed. */
 export function findWatchdog(lines: readonly LogLine[], endSeconds: number): LogEvent | undefined {
   const lastLines = filterByTime(lines, endSeconds - resetWithinSeconds, endSeconds)
   const sinceAverted = lastLines.slice(lastLines.findLastIndex(signs.watchdogAverted) + 1)
@@ -83,6 +90,7 @@ export function findShutdown(lines: readonly LogLine[], endSeconds: number): Shu
   }
 }
 
+/** Works out who requested the shutdown that began at `atSeconds`, falling back to a user who was logged in. */
 function findRequest(lines: readonly LogLine[], atSeconds: number): ShutdownRequest | undefined {
   const justBefore = filterByTime(lines, atSeconds - requestWithinSeconds, atSeconds)
 
@@ -106,7 +114,7 @@ function findRequest(lines: readonly LogLine[], atSeconds: number): ShutdownRequ
   return { requester: { via: 'shell', user }, lines: compactLines(login, caller) }
 }
 
-/** The newest login that had not ended before the shutdown, which ends them all. */
+/** Finds the latest login that was still open just before the shutdown, which itself closes all sessions. */
 function findOpenShell(lines: readonly LogLine[], atSeconds: number): ShutdownRequest | undefined {
   const endedSessions = new Set(filterByTime(lines, 0, atSeconds - 1).map((line) => signs.sessionEnd(line)?.[1]))
   const logins = filterByTime(lines, 0, atSeconds).filter(signs.session)
@@ -115,11 +123,11 @@ function findOpenShell(lines: readonly LogLine[], atSeconds: number): ShutdownRe
   return login && { requester: { via: 'open-shell', user: signs.session(login)![2]! }, lines: [login] }
 }
 
-/** The loss of quorum that lasted to the end of these lines, or was over only after `stillAtSeconds`. */
+/** Finds a loss of quorum that lasted until the end of `lines`, or at least until `stillAtSeconds`. */
 export function findIsolation(lines: readonly LogLine[], stillAtSeconds = Infinity): Isolation | undefined {
-  const lastReturn = lines.findLastIndex((line) => signs.quorumBack(line) && line.atSeconds < stillAtSeconds)
-  const sinceReturn = lines.slice(lastReturn + 1)
-  const loss = sinceReturn.find(signs.quorumLost)
+  const lastRecoveryIndex = lines.findLastIndex((line) => signs.quorumBack(line) && line.atSeconds < stillAtSeconds)
+  const sinceRecovery = lines.slice(lastRecoveryIndex + 1)
+  const loss = sinceRecovery.find(signs.quorumLost)
   if (!loss) return undefined
 
   const justBefore = filterByTime(lines, loss.atSeconds - quorumLossWithinSeconds, loss.atSeconds)
@@ -127,19 +135,22 @@ export function findIsolation(lines: readonly LogLine[], stillAtSeconds = Infini
   return {
     atSeconds: loss.atSeconds,
     hasLostLinks: link !== undefined,
-    lostLock: sinceReturn.find(signs.haLockLost),
+    lostLock: sinceRecovery.find(signs.haLockLost),
     lines: compactLines(link, loss),
   }
 }
 
-/** A hang of a network card that began just before the cluster lost the node. A log that is cut may begin later than that. */
+/**
+ * Finds a network card hang around the time when the cluster lost the node. If the log was truncated and starts after
+ * that time, a hang in its first seconds is accepted too.
+ */
 export function findNicHang(lines: readonly LogLine[], lostAtSeconds: number): NicHang | undefined {
   const latestSeconds = Math.max(lostAtSeconds, lines[0]?.atSeconds ?? 0) + hangReportSeconds
   const hang = filterByTime(lines, lostAtSeconds - quorumLossWithinSeconds, latestSeconds).find(signs.nicHang)
   return hang && { atSeconds: hang.atSeconds, nic: signs.nicHang(hang)![1]!, lines: [hang] }
 }
 
-/** Whether the driver has reset the card after its last hang. */
+/** Returns whether the card's link came back up after the last hang, which means that the driver has reset it. */
 export function hasNicRecovered(lines: readonly LogLine[], nic: string): boolean {
   const sinceHang = lines.slice(lines.findLastIndex(signs.nicHang))
   return sinceHang.some((line) => signs.nicUp(line)?.[1] === nic)

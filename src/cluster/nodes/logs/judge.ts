@@ -1,13 +1,13 @@
 /**
- * Decides why a node went down, from the log of the boot that ended and from what the other nodes logged when it left.
+ * Determines why a node went down, from the log of the boot that ended and from what the other nodes logged when it
+ * left the cluster.
  *
- * The last seconds of a log often never reach the disk, so the cause is inferred from signs and their times. The main
- * case is fencing: a node with guests under high availability (HA) that loses quorum, the majority of the cluster's
- * votes, stops updating its watchdog and is reset a minute later. That is `proven` by the watchdog's own line, and
- * `likely` if only the times fit.
+ * The last seconds of a log often never reach the disk, so we infer the cause from known messages (see signs.ts) and
+ * their timing. The main case is fencing: a node with HA guests loses quorum, stops updating its watchdog and is reset
+ * a minute later. Fencing is `proven` if the watchdog logged it, and `likely` if only the timing fits.
  *
- * A log that simply stops, as in a power cut, gives `log-ends`. Two independent explanations give `ambiguous`, not a
- * choice.
+ * If the log just stops, as it does in a power cut, the cause is `log-ends`. If there are two independent explanations,
+ * we report `ambiguous` instead of picking one.
  */
 import {
   compactLines,
@@ -27,23 +27,24 @@ import type { LogFinding } from './verdict.ts'
 
 interface EndedBoot {
   node: string
-  /** The end of its log, oldest first. */
+  /** The last lines of the boot's log, oldest first. */
   lines: readonly LogLine[]
   /** When the node booted again. */
   nextBootSeconds: number
+  /** How and when the node left the cluster, according to the other nodes' logs. */
   departure: Departure | undefined
 }
 
 interface Facts {
   lastLine: LogLine
   shutdown: Shutdown | undefined
-  /** The lines of HA's watchdog, if it reset the node. */
+  /** The HA watchdog's log lines, if it reset the node. */
   watchdogLines: LogLine[]
   fencing: LogFinding['fencing']
   isolation: Isolation | undefined
-  /** A hang that cost the node its place in the cluster. */
+  /** A network card hang that made the node drop out of the cluster. */
   nicHang: NicHang | undefined
-  /** A hang shortly before the end that may have had no effect. */
+  /** A network card hang shortly before the end of the log, which may have been harmless. */
   lateHang: LogLine | undefined
   memoryKill: LogLine | undefined
   panic: LogLine | undefined
@@ -51,19 +52,23 @@ interface Facts {
 
 type Conclusion = Omit<LogFinding, 'evidence'> & { lines: LogLine[] }
 
-/** A node that runs for longer than this after a sign was not brought down by it. */
+/** If a node keeps running for longer than this after a problem, that problem didn't bring it down. */
 const survivedAfterSeconds = 60
-/** What the kernel has reported this long before the end of a log is still shown. */
+/** How far back from the end of the log we collect kernel problems as evidence. */
 const kernelTroubleSeconds = 3600
-/** HA's watchdog expires this long after its last update. */
+/** How long after its last update the HA watchdog expires. */
 const watchdogSeconds = 60
-/** The last update of the watchdog can precede the loss of quorum by a round of HA and corosync's timeouts. */
+/**
+ * The shortest plausible time from losing quorum to the next boot after fencing. It is under a minute because the last
+ * watchdog update can precede the loss by one HA cycle plus corosync's timeouts.
+ */
 const minResetSeconds = 40
-/** A node that resets itself boots at once, and servers need minutes for that. */
+/** The longest plausible time to that next boot. A fenced node restarts immediately, but servers boot slowly. */
 const maxResetSeconds = 900
-/** Without one of these the node loses quorum, or its watchdog gets no update. */
+/** The processes that a node needs in order to keep quorum and to update its watchdog. */
 const clusterServices = ['corosync', 'pmxcfs', 'pve-ha-lrm', 'pve-ha-crm', 'watchdog-mux']
 
+/** Returns the reason why a boot ended, with the supporting log lines in chronological order. */
 export function judgeEndedBoot(boot: EndedBoot): LogFinding {
   const lastLine = boot.lines.at(-1)
   const seenByOthers = boot.departure?.evidence.slice(-1) ?? []
@@ -75,14 +80,17 @@ export function judgeEndedBoot(boot: EndedBoot): LogFinding {
   if (conclusion.cause === 'log-ends' && mayHaveCrashed) conclusion.cause = 'ambiguous'
 
   const selectedLines = [...lines, ...trouble]
-  const ownEvidence = boot.lines
+  const nodeEvidence = boot.lines
     .filter((line) => selectedLines.includes(line))
     .map((line) => toEvidence(boot.node, line))
-  const evidence = [...ownEvidence, ...seenByOthers].toSorted((a, b) => a.atSeconds - b.atSeconds)
+  const evidence = [...nodeEvidence, ...seenByOthers].toSorted((a, b) => a.atSeconds - b.atSeconds)
   return { ...conclusion, evidence }
 }
 
-/** A fault often repeats for pages, so this gives the first and the last line, and the worst ones between them. */
+/**
+ * Returns a sample of the kernel's recent error lines, since a fault often repeats for pages: the first, the last and
+ * the most serious ones in between.
+ */
 function findKernelTrouble(lines: readonly LogLine[]): LogLine[] {
   const sinceSeconds = (lines.at(-1)?.atSeconds ?? 0) - kernelTroubleSeconds
   const troubleLines = lines.filter((line) => line.atSeconds >= sinceSeconds && kernelTrouble(line))
@@ -95,11 +103,12 @@ function findKernelTrouble(lines: readonly LogLine[]): LogLine[] {
   return troubleLines.filter((line) => selectedLines.includes(line))
 }
 
-/** For a node that did not reboot: what its log shows of the time when it was away. */
+/** Collects the evidence about a node that was out of the cluster for a while but didn't reboot. */
 export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<LogFinding, 'nic' | 'evidence'> {
   const isolation = findIsolation(lines.slice(0, lines.findLastIndex(signs.quorumLost) + 1))
 
-  // A card that hangs fills the log within minutes, so that the loss of quorum is no longer among the lines that were read.
+  // A hung network card floods the log within minutes, so the lines that we read may not include the loss of quorum. In
+  // that case, use the time of the first line.
   const lostAtSeconds = isolation?.atSeconds ?? lines[0]?.atSeconds ?? 0
   const nicHang = findNicHang(lines, lostAtSeconds)
   const trouble = findKernelTrouble(lines)
@@ -112,12 +121,13 @@ export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<LogF
 }
 
 function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine: LogLine): Facts {
-  // A quiet log can end long before its node does. The survivors know until when it was a member.
+  // A quiet log can end long before the node goes down, so also use the time when the other nodes saw it leave.
   const endSeconds = Math.max(lastLine.atSeconds, departure?.atSeconds ?? 0)
   const shutdown = findShutdown(lines, endSeconds)
   const watchdog = findWatchdog(lines, endSeconds)
 
-  // Every shutdown stops corosync. Quorum that returns in the last minute can come too late for the watchdog.
+  // Ignore a loss of quorum during a shutdown, because every shutdown stops corosync. Also ignore a recovery in the
+  // minute before the watchdog fired, because it can come too late to prevent the reset.
   const linesBeforeShutdown = lines.filter(({ atSeconds }) => !shutdown || atSeconds < shutdown.atSeconds)
   const isolation = findIsolation(linesBeforeShutdown, watchdog && watchdog.atSeconds - watchdogSeconds)
 
@@ -125,7 +135,7 @@ function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine
   if (watchdog) fencing = 'proven'
   else if (!shutdown && isolation && fitsFencing(isolation, endSeconds, nextBootSeconds)) fencing = 'likely'
 
-  // A watchdog expires a minute after the trouble began.
+  // Estimate when the problem began. If the node was fenced, that was a minute before the end.
   const troubleSeconds = shutdown?.atSeconds ?? (fencing ? endSeconds - watchdogSeconds : endSeconds)
   const lastLines = lines.filter(({ atSeconds }) => atSeconds >= troubleSeconds - survivedAfterSeconds)
 
@@ -142,7 +152,10 @@ function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine
   }
 }
 
-/** Before version 9 the watchdog gives no warning, and its last line is often lost in the reset. */
+/**
+ * Returns whether the timing suggests that the node was fenced. We need this because the watchdog logs no warning
+ * before Proxmox VE 9, and its last line is often lost in the reset.
+ */
 function fitsFencing({ atSeconds, lostLock }: Isolation, endSeconds: number, nextBootSeconds: number): boolean {
   const hasEndedInTime = endSeconds - atSeconds <= watchdogSeconds + survivedAfterSeconds
   const secondsToBoot = nextBootSeconds - atSeconds
@@ -151,6 +164,7 @@ function fitsFencing({ atSeconds, lostLock }: Isolation, endSeconds: number, nex
   )
 }
 
+/** Finds a network card hang that cut the node off from the cluster. */
 function findFatalHang(
   lines: readonly LogLine[],
   isolation: Isolation | undefined,
@@ -159,7 +173,8 @@ function findFatalHang(
   if (isolation) return findNicHang(lines, isolation.atSeconds)
   if (departure?.manner !== 'vanished') return undefined
 
-  // The node must have gone on logging after the others lost it. Otherwise it may have lost power just after a harmless hang.
+  // Require that the node still logged hangs after the others lost it. Otherwise it may have lost power just after a
+  // harmless hang.
   const hang = findNicHang(lines, departure.atSeconds)
   const hangsLater = lines.some((line) => line.atSeconds > departure.atSeconds && signs.nicHang(line))
   return hang && hangsLater && !hasNicRecovered(lines, hang.nic) ? hang : undefined
@@ -167,6 +182,7 @@ function findFatalHang(
 
 const killsClusterService = (line: LogLine): boolean => clusterServices.includes(signs.outOfMemory(line)?.[1] ?? '')
 
+/** Picks the cause from the collected facts, checking the possible causes in order of precedence. */
 function conclude(facts: Facts, departure: Departure | undefined): Conclusion {
   const { lastLine, shutdown, watchdogLines, fencing, isolation, nicHang, lateHang, memoryKill, panic } = facts
   const endedAtSeconds = lastLine.atSeconds
@@ -194,14 +210,15 @@ function conclude(facts: Facts, departure: Departure | undefined): Conclusion {
   if (fencing && isolation?.hasLostLinks) return { cause: 'self-fenced', fencing, lines }
   if (fencing === 'proven') return { cause: 'watchdog', fencing, lines }
 
-  // Neither lost quorum nor a hang takes a node down, and a node that announces its departure has not simply lost power.
+  // Report `log-ends` only if nothing else is suspicious. A loss of quorum or a hang alone doesn't take a node down,
+  // and a node that announced that it was leaving didn't simply lose power.
   const hasUnexplainedSign = lines.length > 0 || departure?.manner === 'announced'
   return { cause: hasUnexplainedSign ? 'ambiguous' : 'log-ends', endedAtSeconds, lines }
 }
 
-/** Whether the log shows two things that can each explain the end, and neither follows from the other. */
+/** Returns whether the log shows two possible causes, neither of which follows from the other. */
 function hasContradiction({ shutdown, fencing, isolation, nicHang, lateHang, memoryKill, panic }: Facts): boolean {
-  // People reboot a node whose card has hung, so that shutdown follows from the hang.
+  // Treat a hang and a shutdown as one cause, because admins reboot a node whose network card has hung.
   const causes = [shutdown ?? nicHang ?? lateHang, memoryKill, panic].filter((cause) => cause !== undefined)
   if (causes.length > 1) return true
   if (fencing && (shutdown || panic)) return true

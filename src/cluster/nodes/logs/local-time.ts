@@ -1,14 +1,15 @@
 /**
- * Converts between Unix time and a node's local time, in which `journalctl` takes and prints all times, without an
+ * Converts between Unix time and a node's local time, which `journalctl` uses for both input and output, without a UTC
  * offset.
  *
- * A local time is held as the seconds that it would be in UTC, as Proxmox does with `localtime`. The way back is
- * ambiguous when summer time ends: in Berlin, 02:30 occurs twice that night, so `listMoments` returns both.
+ * We represent a local time as the Unix timestamp that the same date and time would have in UTC, like Proxmox's
+ * `localtime` field. Converting back is ambiguous when daylight saving time ends. In Berlin, 02:30 occurs twice that
+ * night, so `listMoments` returns both.
  */
 import type { NodeClock } from '../../../proxmox/port.ts'
 
 const daySeconds = 86_400
-/** Every zone changes its offset at a full quarter of an hour. */
+/** The granularity of the offset cache. Time zones only change their offset on a quarter hour. */
 const quarterSeconds = 900
 
 export class LocalTime {
@@ -19,7 +20,7 @@ export class LocalTime {
   constructor(clock: NodeClock) {
     this.#clock = clock
 
-    // The node's rules for its zone can be newer than ours. Then only its present offset is known.
+    // The node may have newer time zone rules than we do. If they disagree, use its current offset for all times.
     const format = createOffsetFormat(clock.timeZone)
     const agreesWithNode = format !== undefined && readOffsetSeconds(format, clock.nowSeconds) === clock.offsetSeconds
     this.#format = agreesWithNode ? format : undefined
@@ -29,7 +30,7 @@ export class LocalTime {
     return atSeconds + this.#findOffsetSeconds(atSeconds)
   }
 
-  /** The moments that have this local time, the earlier first. In the hour that repeats when summer time ends there are two. */
+  /** Returns the Unix times for a local time, earliest first. There are two in the hour that repeats when DST ends. */
   listMoments(localSeconds: number): number[] {
     const offsets = new Set([-daySeconds, daySeconds].map((shift) => this.#findOffsetSeconds(localSeconds + shift)))
     const candidates = [...offsets].map((offsetSeconds) => localSeconds - offsetSeconds)
@@ -39,8 +40,8 @@ export class LocalTime {
   }
 
   /**
-   * A time window as `journalctl` takes it. Nothing says which of two equal local times it picks, so an edge in the repeated
-   * hour is moved outwards, past that hour.
+   * Formats a time range for `journalctl`. We don't know which occurrence it picks for a local time in the repeated
+   * hour, so a boundary in that hour is moved outwards to widen the range.
    */
   formatWindow(sinceSeconds: number, untilSeconds: number): { since: string; until: string } {
     const localSince = this.toLocal(sinceSeconds)
@@ -51,6 +52,7 @@ export class LocalTime {
     }
   }
 
+  /** Returns the time between the two occurrences of a local time, or 0 if it only occurs once. */
   #measureRepeatSeconds(localSeconds: number): number {
     const moments = this.listMoments(localSeconds)
     return Math.max(...moments) - Math.min(...moments)
@@ -66,7 +68,7 @@ export class LocalTime {
   }
 }
 
-/** Undefined for a zone that this version of Node.js does not know. */
+/** Creates a formatter that prints the zone's UTC offset, or returns `undefined` if Node.js doesn't know the zone. */
 function createOffsetFormat(timeZone: string): Intl.DateTimeFormat | undefined {
   try {
     return new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })

@@ -1,9 +1,9 @@
 /**
- * Turns the output of `journalctl -o short` into lines that are dated, and safe to store and to show.
+ * Parses the output of `journalctl -o short` into timestamped lines that are safe to store and display.
  *
- * A row looks like `Dec 27 18:58:47 pve3 systemd-logind[111]: …`. It has neither a year nor a time zone, so both are
- * worked out from the node's clock and the window that was read. Any program on the node can write to the log, and the
- * lines end up in a chat, so recognizable secrets and control characters are removed, and long lines are cut.
+ * A row looks like `Dec 27 18:58:47 pve3 systemd-logind[111]: …`. It has no year or time zone, so we derive both from
+ * the node's clock and the requested time range. Any program on the node can write to the log, and the lines end up in
+ * a chat, so we remove control characters and recognizable secrets, and truncate long lines.
  */
 import { stripVTControlCharacters } from 'node:util'
 import { redactedPlaceholder, redactLogLine } from '../../../core/redact.ts'
@@ -11,19 +11,19 @@ import type { NodeClock } from '../../../proxmox/port.ts'
 import { LocalTime } from './local-time.ts'
 
 export interface LogLine {
-  /** On the node's clock. */
+  /** Unix time, according to the node's clock. */
   atSeconds: number
-  /** `kernel`, `systemd`, `pve-ha-lrm`. */
+  /** The program that logged the line, such as `kernel`, `systemd` or `pve-ha-lrm`. */
   program: string
-  /** The kernel has none. Any process can call itself `kernel` or `systemd`, but the journal adds its true id. */
+  /** Omitted for the kernel. Any process can call itself `kernel` or `systemd`, but the journal adds its real PID. */
   pid?: number
-  /** One line without secrets and control characters. */
+  /** The message as a single line, with secrets and control characters removed. */
   text: string
-  /** The node has booted between the line before and this one. */
+  /** Set if the node booted between the previous line and this one. */
   startsBoot?: true
 }
 
-/** A message as the journal prints it, with its further lines. */
+/** A journal message before sanitizing, with its continuation lines appended. */
 interface Entry {
   month: number
   day: number
@@ -35,25 +35,26 @@ interface Entry {
 }
 
 const maxTextCharacters = 400
-/** More is searched than is kept, so that a secret which the cut would divide is still recognised. */
+/** How much of a message we scan for secrets. It's more than we keep, to catch a secret that spans the cutoff. */
 const maxSearchedCharacters = 1_000
 const maxProgramCharacters = 40
-/** Programs date their own messages, so the order of the journal is not exactly that of the times. */
+/** How far out of order lines may be. Programs timestamp their own messages, so the journal isn't strictly sorted. */
 const disorderSeconds = 60
 const daySeconds = 86_400
 
-/** Proxmox runs `journalctl` without a locale, so the months are English. */
+/** Month names are always English, because Proxmox runs `journalctl` without a locale. */
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 const entryPattern = new RegExp(
   String.raw`^(${months.join('|')}) ([ \d]\d) (\d\d):(\d\d):(\d\d) \S+ (.*?)(?:\[(\d+)\])?:(?: (.*))?$`,
   's',
 )
-/** Older versions of systemd do not name the boot. */
+/** Matches the marker between two boots. Older systemd versions print `-- Reboot --` instead of a boot ID. */
 const bootPattern = /^-- (?:Boot [\da-f]+|Reboot) --$/
 
 /**
- * @param rows oldest first; notes such as `-- No entries --` are left out
- * @param untilSeconds the end of the window that was read, which gives the lines their year
+ * Parses journal output, skipping notes such as `-- No entries --`.
+ * @param rows The raw rows, oldest first.
+ * @param untilSeconds The end of the requested time range, which determines the year of each line.
  */
 export function parseLog(rows: readonly string[], clock: NodeClock, untilSeconds: number): LogLine[] {
   const entries = splitEntries(rows)
@@ -63,7 +64,7 @@ export function parseLog(rows: readonly string[], clock: NodeClock, untilSeconds
   const localUntil = localTime.toLocal(untilSeconds)
   const lines: LogLine[] = []
 
-  // In the hour that repeats, only the line that follows tells which of the two times is meant.
+  // Go backwards, because in the hour that repeats when DST ends, only the next line shows which time is meant.
   let nextSeconds = clock.nowSeconds
   for (const entry of entries.toReversed()) {
     const moments = localTime.listMoments(addYear(entry, localUntil))
@@ -91,7 +92,7 @@ function splitEntries(rows: readonly string[]): Entry[] {
     } else if (bootPattern.test(row)) {
       startsBoot = true
     } else if (previous && row.startsWith(' ')) {
-      // The journal indents the further lines of a message, so none of them can pass for a message of its own.
+      // Append a continuation line. The journal indents these, so they can't be mistaken for separate messages.
       previous.message = `${previous.message} ${row.trim().replace(/ +/g, ' ')}`.slice(0, maxSearchedCharacters)
     }
   }
@@ -99,7 +100,10 @@ function splitEntries(rows: readonly string[]): Entry[] {
   return entries
 }
 
-/** A service that prints a private key makes a message of each line, and the last one is too short to look like a secret. */
+/**
+ * Redacts PEM blocks in place. When a service prints a private key, each line becomes a separate message, and the last
+ * one is too short to be recognized as a secret by itself.
+ */
 function hideKeyBlocks(entries: readonly Entry[]): void {
   const programsInBlock = new Set<string>()
 
@@ -111,7 +115,7 @@ function hideKeyBlocks(entries: readonly Entry[]): void {
   }
 }
 
-/** The local time of an entry, in the last year that does not put it after the end of the window. */
+/** Returns the entry's local time, using the latest year that doesn't put it more than a day after `localUntil`. */
 function addYear({ month, day, secondOfDay }: Entry, localUntil: number): number {
   const latestSeconds = localUntil + daySeconds
   const year = new Date(latestSeconds * 1000).getUTCFullYear()
@@ -131,7 +135,10 @@ function toLine(entry: Entry, atSeconds: number): LogLine {
   return line
 }
 
-/** Invisible characters go first, since one inside the word `password` would keep its value from being found. */
+/**
+ * Cleans up, redacts and truncates a text. Invisible characters are removed first, because one inside the word
+ * `password` would prevent its value from being redacted.
+ */
 function sanitize(text: string, maxCharacters: number): string {
   const visible = stripVTControlCharacters(text)
     .replace(/[\t\n\r\p{Zl}\p{Zp}]/gu, ' ')

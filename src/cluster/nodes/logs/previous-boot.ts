@@ -1,9 +1,9 @@
 /**
- * Finds the log of a boot that has ended. Proxmox's API selects lines only by time, not by boot.
+ * Reads the log of an earlier boot. The Proxmox API can only select lines by time, not by boot.
  *
- * So the lines before the present boot are read and split at the journal's boot markers. Nothing tells how long the
- * node was off, so the window grows from an hour to a day and then to 30 days, until it holds the end of the wanted
- * boot.
+ * So we read the lines before the current boot and split them at the journal's boot markers. Since we don't know how
+ * long the node was off, we widen the time window from an hour to a day and then to 30 days, until it contains the end
+ * of the boot that we want.
  */
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -12,25 +12,25 @@ import { type LogSource, type NodeLog, readNodeLog } from './read-log.ts'
 import { signs } from './signs.ts'
 
 export interface BootTime {
-  /** Both on the node's clock. */
+  /** When the current boot began. Like `nowSeconds`, this is Unix time according to the node's clock. */
   bootedAtSeconds: number
   nowSeconds: number
 }
 
 interface BootQuery {
-  /** The present boot. */
+  /** When the current boot began. */
   bootedAtSeconds: number
-  /** The boot that was running at this time is wanted. Without it, the last one before the present one. */
+  /** Selects the boot that was running at this time. If omitted, selects the one before the current boot. */
   runningAtSeconds?: number | undefined
   service?: string | undefined
 }
 
 const hourSeconds = 3600
-/** Nothing tells for how long the node was off. The node reads all of a window to count its lines, so a short one is tried first. */
+/** The window sizes to try. We start small, because the node reads the entire window just to count its lines. */
 const windowsSeconds = [hourSeconds, 24 * hourSeconds, 30 * 24 * hourSeconds]
-/** A window must reach this far back from the last line of the boot. */
+/** How much of the log we want before the boot's last line. If the window covers less, we try a larger one. */
 const minContextSeconds = 900
-/** The first lines of a boot are dated by the hardware clock, which can be behind. */
+/** How early a boot's first lines may be dated. Their times come from the hardware clock, which can be behind. */
 const bootToleranceSeconds = 60
 
 export async function readBootTime(
@@ -45,7 +45,7 @@ export async function readBootTime(
   return { bootedAtSeconds: nowSeconds - uptime, nowSeconds }
 }
 
-/** The last lines of an earlier boot. It reads at most three windows. */
+/** Returns the last log lines of an earlier boot, reading at most three time windows. */
 export async function readEndedBoot(
   proxmox: LogSource,
   node: string,
@@ -72,20 +72,24 @@ export async function readEndedBoot(
   return result
 }
 
+/** Returns the lines of the boot that was running at `runningAtSeconds`, leaving out the current boot. */
 function chooseBoot(lines: readonly LogLine[], bootedAtSeconds: number, runningAtSeconds: number): LogLine[] {
   const boots = splitBoots(lines)
 
   const newestStart = boots.at(-1)?.[0]
-  const isPresentBoot =
+  const isCurrentBoot =
     newestStart !== undefined &&
     beginsBoot(newestStart) &&
     newestStart.atSeconds >= bootedAtSeconds - bootToleranceSeconds
-  if (isPresentBoot) boots.pop()
+  if (isCurrentBoot) boots.pop()
 
   return boots.findLast(([first]) => first!.atSeconds <= runningAtSeconds) ?? boots[0] ?? []
 }
 
-/** The journal marks a boot only between two lines, so one that begins with the window is known by the kernel's first line. */
+/**
+ * Returns whether a line is the first of a boot. The journal only prints boot markers between two lines, so a boot at
+ * the very start of the window is recognized by the kernel's first message.
+ */
 const beginsBoot = (line: LogLine): boolean => line.startsBoot === true || signs.boot(line) !== null
 
 function splitBoots(lines: readonly LogLine[]): LogLine[][] {

@@ -1,9 +1,10 @@
 /**
- * Reads a time window of a node's system log. A node that is down and a missing privilege are outcomes, not errors.
+ * Reads a time window of a node's system log. An unreachable node or a missing privilege is returned as an outcome
+ * instead of being thrown.
  *
- * It uses Proxmox's `syslog` call and not `journal`, which takes a window or a number of lines but not both, so that
- * its answer could have any size. `syslog` pages from the oldest line while the newest ones matter: for 5,000 lines and
- * a limit of 2,000, the first request learns the total, and a second one starts at line 3,000.
+ * We use Proxmox's `syslog` endpoint, because `journal` accepts either a time window or a line limit but not both, so
+ * its response could be arbitrarily large. `syslog` paginates from the oldest line, whereas we want the newest. With
+ * 5,000 lines and a limit of 2,000, the first request tells us the total and a second one starts at line 3,000.
  */
 import { BadReply, PveError, Unreachable } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -11,30 +12,30 @@ import type { Proxmox } from '../../../proxmox/port.ts'
 import { LocalTime } from './local-time.ts'
 import { type LogLine, parseLog } from './parse-log.ts'
 
-/** Seconds on the node's clock. A window without an end reaches to the present. */
+/** A time range in seconds on the node's clock. Without `untilSeconds` it extends to the present. */
 type LogWindow = { sinceSeconds: number; untilSeconds?: number } | { lastSeconds: number }
 
 export type LogQuery = LogWindow & {
   /** A systemd unit, such as `corosync`. The kernel is not a unit. */
   service?: string | undefined
-  /** @default maxLogLines, which is also the limit */
+  /** The maximum number of lines to return. Defaults to `maxLogLines`, and can't exceed it. */
   maxLines?: number
 }
 
 export type NodeLog =
-  /** Oldest first. `isCut`: the window has earlier lines than these. */
+  /** The lines, oldest first. `isCut` means that earlier lines in the window were dropped because of the limit. */
   | { outcome: 'read'; lines: LogLine[]; isCut: boolean }
   | { outcome: 'empty' }
-  /** The token lacks `Sys.Syslog` on the node. */
+  /** The API token is missing the `Sys.Syslog` privilege on the node. */
   | { outcome: 'no-privilege' }
-  /** The node is down, too slow, or answers with an error. */
+  /** The node is down, timed out or responded with an error. */
   | { outcome: 'no-answer' }
 
 export type LogSource = Pick<Proxmox, 'nodeClock' | 'syslog'>
 
 export const maxLogLines = 2_000
 
-/** The last lines of the window, in at most three requests whatever the size of the log. */
+/** Returns the last lines in the time window, using at most three requests however large the log is. */
 export async function readNodeLog(
   proxmox: LogSource,
   node: string,
@@ -56,18 +57,18 @@ export const isProxmoxFailure = (error: unknown): boolean =>
 async function readWindow(proxmox: LogSource, node: string, query: LogQuery, options?: CallOptions): Promise<NodeLog> {
   const clock = await proxmox.nodeClock(node, options)
   const { sinceSeconds, untilSeconds } = resolveWindow(query, clock.nowSeconds)
-  // journalctl fails on a window that ends before it begins.
+  // `journalctl` fails if the window ends before it begins.
   if (sinceSeconds > untilSeconds) return { outcome: 'empty' }
 
   const limit = Math.min(query.maxLines ?? maxLogLines, maxLogLines)
-  // journalctl stops at the beginning of the last second.
+  // Add one second to the end, because `journalctl` stops at the beginning of the last second.
   const request = {
     ...new LocalTime(clock).formatWindow(sinceSeconds, untilSeconds + 1),
     service: query.service,
     limit,
   }
 
-  // Pages count from the oldest line, and only an answer tells how many lines there are.
+  // Fetch the first page to learn the total. If there are more lines than the limit, fetch the last page instead.
   const firstPage = await proxmox.syslog(node, { ...request, start: 0 }, options)
   const isCut = firstPage.total > limit
   const lastPage = isCut

@@ -1,12 +1,12 @@
 /**
- * Finds out why a node was away, once it is back. It reads the node's log and those of two other nodes, in a bounded
- * number of requests, and lets judge.ts give the verdict.
+ * Works out why a node was out of the cluster, once it is back. This reads the logs of the node and of up to two
+ * others, in a bounded number of requests, and passes them to judge.ts for the verdict.
  *
- * The first question is whether the node rebooted. If it booted after the cluster lost it, the end of the previous boot
- * is judged. Otherwise it probably kept running while cut off, and its present log is read. But a loss can be noticed
- * late, so a node that booted shortly before is checked for having had quorum (the cluster's majority) since.
+ * The first question is whether the node rebooted. If it booted after the cluster lost it, we analyze the end of the
+ * previous boot. Otherwise it probably kept running while cut off, and we read its current log. A loss can be noticed
+ * late, however, so if the node booted shortly before, we also check whether it has had quorum since that boot.
  *
- * The absence is dated by another clock than the log, so its times are first shifted to the node's.
+ * The absence was timed by a different clock than the node's log, so we first convert its times to the node's clock.
  */
 import type { AuditTrail } from '../../../core/audit.ts'
 import { isTimeout } from '../../../core/observed.ts'
@@ -29,14 +29,14 @@ export interface VerdictSources {
   options?: CallOptions
 }
 
-/** A time in which the cluster was without a node, or had no quorum. */
+/** A period during which a node was missing from the cluster (`node`), or the cluster had no quorum (`cluster`). */
 export interface Absence {
   of: 'node' | 'cluster'
   lostAtSeconds: number
   backAtSeconds: number
 }
 
-/** The clock that dated an absence need not agree with that of the node, so it comes with that clock's present time. */
+/** An absence plus the current time on the clock that recorded it, which may differ from the node's clock. */
 type DatedAbsence = Absence & { nowSeconds: number }
 
 type VerdictReading =
@@ -48,16 +48,19 @@ interface VerdictContext extends VerdictSources {
   boot: BootTime
 }
 
-/** The cluster and the watcher notice a loss at most this late, unless the watcher was stopped. */
+/** The longest that the cluster and Quorum's watcher take to notice a lost node, unless the watcher was stopped. */
 const lateNoticeSeconds = 120
-/** A node can stay away for long before it is reset, and after that before it joins again. */
+/** The longest absence that we search for. A node can be gone long before it is reset, and long after that too. */
 const maxAbsenceSeconds = 86_400
-/** Without its log, a node that booted this shortly before it was missed is not said to have kept running. */
+/** If we may not read its log and a node booted less than this long before it was lost, we assume that it rebooted. */
 const recentBootSeconds = 1800
-/** A node whose hardware clock has lost its time boots with a date that is far off, until NTP sets it. */
+/**
+ * Thresholds for detecting a node whose hardware clock was reset, so that its date is far off until NTP corrects it: a
+ * difference of more than `offBySeconds` within `forSeconds` of the boot.
+ */
 const unsetClock = { offBySeconds: 3600, forSeconds: 600 }
 
-/** Why the node was away during `absence`. Without one, why it last rebooted. */
+/** Explains why the node was gone during `absence` or, if that is omitted, why it last rebooted. */
 export async function readVerdict(
   sources: VerdictSources,
   node: string,
@@ -80,10 +83,10 @@ async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsenc
   const { proxmox, node, boot, options } = context
 
   const aheadSeconds = boot.nowSeconds - datedAbsence.nowSeconds
-  const isStarting = boot.nowSeconds - boot.bootedAtSeconds < unsetClock.forSeconds
-  if (isStarting && Math.abs(aheadSeconds) > unsetClock.offBySeconds) return describeUnread(context)
+  const hasJustBooted = boot.nowSeconds - boot.bootedAtSeconds < unsetClock.forSeconds
+  if (hasJustBooted && Math.abs(aheadSeconds) > unsetClock.offBySeconds) return describeUnread(context)
 
-  // From here on all times are on the node's clock.
+  // Convert the times to the node's clock, which is used from here on.
   const lostAtSeconds = datedAbsence.lostAtSeconds + aheadSeconds
   const backAtSeconds = datedAbsence.backAtSeconds + aheadSeconds
   const absence = { of: datedAbsence.of, lostAtSeconds, backAtSeconds }
@@ -94,16 +97,17 @@ async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsenc
   if (log.outcome === 'no-answer') return describeUnread(context)
 
   const withoutReboot = describeAbsence(context, absence, log.outcome === 'read' ? log.lines : [])
-  const showsOwnLoss = withoutReboot.evidence.some((line) => !kernelTrouble(line))
-  if (!showsOwnLoss && (await mayHaveBootedWhileAway(context, absence))) return explainReboot(context, absence)
+  const logShowsDisconnect = withoutReboot.evidence.some((line) => !kernelTrouble(line))
+  if (!logShowsDisconnect && (await mayHaveBootedWhileAway(context, absence))) return explainReboot(context, absence)
 
   if (log.outcome === 'no-privilege' && absence.of === 'node') withoutReboot.token = tokenIdOf(proxmox)
   return withoutReboot
 }
 
 /**
- * A loss can be noticed after the node has booted again, and minutes after that if Quorum itself ran on the node. Then its
- * present boot had not been in the cluster yet.
+ * Returns whether the current boot may not have joined the cluster yet when the node was reported lost. That happens
+ * because a loss can be noticed after the node has already booted again, even minutes later if Quorum itself was
+ * running on the node.
  */
 async function mayHaveBootedWhileAway(
   { proxmox, node, boot, options }: VerdictContext,
@@ -120,10 +124,12 @@ async function mayHaveBootedWhileAway(
   return log.outcome === 'read' && !log.isCut && !log.lines.some(signs.quorumBack)
 }
 
+/** Returns a provisional verdict for a node whose log we can't read or date yet. */
 function describeUnread({ node, boot }: VerdictContext): LogVerdict {
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause: 'unread', evidence: [] }
 }
 
+/** Returns the verdict for an absence during which the node didn't reboot. */
 function describeAbsence({ node, boot }: VerdictContext, absence: Absence, lines: readonly LogLine[]): LogVerdict {
   const cause = absence.of === 'node' ? 'cut-off' : 'kept-running'
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause, ...judgeAbsence(node, lines) }
@@ -143,7 +149,7 @@ async function explainReboot(context: VerdictContext, absence?: Absence): Promis
   const lastLineSeconds = lines.at(-1)?.atSeconds
   if (absence?.of === 'node' && hasReturnedInSameBoot(lines, absence)) return describeAbsence(context, absence, lines)
 
-  // If the node has booted more than once, a later departure belongs to a later boot.
+  // Ignore departures after this absence. If the node has booted more than once, they belong to a later boot.
   const noticedBySeconds = absence && Math.max(absence.lostAtSeconds, lastLineSeconds ?? 0) + lateNoticeSeconds
   const window = {
     sinceSeconds: (lastLineSeconds ?? bootedAtSeconds) - maxAbsenceSeconds,
@@ -154,16 +160,20 @@ async function explainReboot(context: VerdictContext, absence?: Absence): Promis
 
   const departure = findDeparture(survivors, nodeId)
   const finding = judgeEndedBoot({ node, lines, nextBootSeconds: bootedAtSeconds, departure })
-  return addPerson(context, { ...finding, node, bootedAtSeconds })
+  return addRequestingUser(context, { ...finding, node, bootedAtSeconds })
 }
 
-/** Whether an ended boot shows the node's return, so that the reboot came later and is not what the absence was. */
+/** Returns whether the node rejoined the cluster within this boot, so that the reboot didn't cause the absence. */
 function hasReturnedInSameBoot(lines: readonly LogLine[], { lostAtSeconds, backAtSeconds }: Absence): boolean {
   const hasReturned = lines.some((line) => line.atSeconds > lostAtSeconds && signs.quorumBack(line))
   return hasReturned && lines.at(-1)!.atSeconds > backAtSeconds
 }
 
-async function addPerson({ proxmox, trail, node, boot }: VerdictContext, verdict: LogVerdict): Promise<LogVerdict> {
+/** Adds the user who requested the shutdown or reboot, if the audit trail shows that it was done through Quorum. */
+async function addRequestingUser(
+  { proxmox, trail, node, boot }: VerdictContext,
+  verdict: LogVerdict,
+): Promise<LogVerdict> {
   const { requester, requestedAtSeconds } = verdict
   const mayBeByQuorum = lacksRequester(verdict) || requester?.via === 'proxmox'
   if (requestedAtSeconds === undefined || !mayBeByQuorum) return verdict

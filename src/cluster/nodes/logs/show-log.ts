@@ -1,4 +1,4 @@
-/** The parts of a card that show lines of a node's log, or say why there are none. */
+/** Builds the parts of a card that show a node's log lines, or explain why we can't read them. */
 import { asDetail } from '../../../core/cards/marks.ts'
 import { defineTexts, interpolate, type Language, type Locale } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
@@ -22,9 +22,11 @@ const texts = defineTexts({
   },
 })
 
-/** For `Message.log`, which every chat shows as a code block. A line with `node` says whose log it is from. */
+/**
+ * Formats lines for `Message.log`, which every chat shows as a code block. Includes each line's `node`, if it is set.
+ */
 export function formatLogLines(lines: readonly (LogLine & { node?: string })[], { tz }: Pick<Locale, 'tz'>): string[] {
-  // Swedish writes dates as ISO 8601 does, which reads the same in both languages.
+  // The Swedish locale formats dates like ISO 8601, which works for both English and Spanish readers.
   const format = new Intl.DateTimeFormat('sv-SE', { timeZone: tz, dateStyle: 'short', timeStyle: 'medium' })
 
   return lines.map(({ atSeconds, node, program, text }) => {
@@ -33,11 +35,11 @@ export function formatLogLines(lines: readonly (LogLine & { node?: string })[], 
   })
 }
 
-/** A code block cannot show times in each reader's zone, so its card names the zone. */
+/** Returns a field that states the log's time zone, because a code block can't show times in each reader's own zone. */
 export const describeLogZone = ({ language, tz }: Locale): Field =>
   asDetail({ name: texts[language].timeZone, value: tz })
 
-/** Names the privilege that a token of an earlier release lacks, with the lines that add it. */
+/** Returns fields that explain how to grant the log privilege, which tokens from earlier releases don't have. */
 export function describeMissingPrivilege(token: string, language: Language): Field[] {
   const { missing, lacks, asRoot } = texts[language]
   return [

@@ -1,15 +1,16 @@
 /**
- * The log messages ("signs") that tell why a node went down, as the programs' source has them for Proxmox VE 7 to 9.
+ * Matchers for the log messages that indicate why a node went down, which we call signs. The patterns are taken from
+ * the source code of the programs in Proxmox VE 7 to 9.
  *
- * Most come from four places: the watchdog with which high availability (HA) resets a node that has lost quorum;
- * corosync, which connects the nodes and counts their votes; the kernel; and systemd, which logs an orderly shutdown.
+ * Most messages come from the HA watchdog, corosync, the kernel, or systemd, which logs an orderly shutdown.
  *
- * Each is matched from the start of a line of its own program, so that a user name or a cron job that quotes one means
- * nothing. For example, `signs.nicHang(line)?.[1]` is the name of the network card if the kernel reports that it hangs.
+ * Each pattern is tied to one program and anchored at the start of the message, so it can't be triggered by a user name
+ * or cron job that quotes the text. Capture groups provide details: for example, `signs.nicHang(line)?.[1]` is the name
+ * of the network card that hung.
  */
 import type { LogLine } from './parse-log.ts'
 
-/** Gives the parts of the message if the line is this sign. */
+/** Tests a log line, and returns the regular expression's match or `null`. */
 export type Sign = (line: LogLine) => RegExpExecArray | null
 
 const fromProgram =
@@ -17,13 +18,15 @@ const fromProgram =
   (line) =>
     line.program === program ? pattern.exec(line.text) : null
 
-/** `logger -t kernel` has the name too, but also a process id. */
+/** Matches real kernel messages. A line from `logger -t kernel` has the same program name, but also has a PID. */
 const fromKernel =
   (pattern: RegExp): Sign =>
   (line) =>
     line.pid === undefined ? fromProgram('kernel', pattern)(line) : null
 
-/** The systemd of a user reaches its own shutdown target at every logout. */
+/**
+ * Matches messages from systemd as PID 1. A user's systemd instance reaches its own shutdown target at every logout.
+ */
 const fromInit =
   (pattern: RegExp): Sign =>
   (line) =>
@@ -35,7 +38,7 @@ const anyOf =
     alternatives.find((sign) => sign(line))?.(line) ?? null
 
 export const signs = {
-  // pve-ha-manager: watchdog-mux.c and LRM.pm. The warning came with version 9.0, the process id later.
+  // From pve-ha-manager (watchdog-mux.c, LRM.pm). The warning was added in version 9.0, and the PID later.
   watchdogWarning: fromProgram('watchdog-mux', /^client (?:\(PID \d+\) )?watchdog is about to expire/),
   watchdogAverted: fromProgram('watchdog-mux', /^client (?:\(PID \d+\) )?watchdog was updated before expiring/),
   watchdogExpired: fromProgram(
@@ -44,7 +47,7 @@ export const signs = {
   ),
   haLockLost: fromProgram('pve-ha-lrm', /^(?:lost lock 'ha_agent_|status change \w+ => lost_agent_lock)/),
 
-  // kronosnet: links.c and host.c. corosync: totemsrp.c and vsf_quorum.c. pve-cluster: status.c.
+  // From kronosnet (links.c, host.c), corosync (totemsrp.c, vsf_quorum.c) and pve-cluster (status.c).
   linkDown: fromProgram('corosync', /^\[KNET *\] link: host: (\d+) link: \d+ is down/),
   peersLost: fromProgram(
     'corosync',
@@ -62,7 +65,7 @@ export const signs = {
     fromProgram('pmxcfs', /^\[status\] notice: node has quorum/),
   ),
 
-  // Linux: e1000e/netdev.c and its relatives, and sch_generic.c, which has named the card first since 6.8.
+  // From Linux (e1000e/netdev.c and related drivers, and sch_generic.c, which has put the card's name first since 6.8).
   nicHang: anyOf(
     fromKernel(
       /^\w+ \S+ ([\w.-]{1,15}): (?:Detected (?:Hardware|Tx) Unit Hang|NETDEV WATCHDOG: CPU: \d+: transmit queue)/,
@@ -71,14 +74,16 @@ export const signs = {
   ),
   nicUp: fromKernel(/^\w+ \S+ ([\w.-]{1,15}): (?:\S+ )?(?:NIC )?Link is Up/),
 
-  // Linux: oom_kill.c and panic.c. `Memory cgroup out of memory` is about the limit of one guest or service.
+  // From Linux (oom_kill.c, panic.c). We skip `Memory cgroup out of memory`, which only means that one guest or service
+  // hit its own limit.
   outOfMemory: anyOf(
     fromKernel(/^Out of memory(?: \(oom_kill_allocating_task\))?: Killed process \d+ \((.*?)\)/),
     fromKernel(/^Out of memory and no killable processes/),
     fromKernel(/^Kernel panic - not syncing: (?:Out of memory|System is deadlocked on memory)/),
   ),
   panic: fromKernel(/^Kernel panic - not syncing: /),
-  // A fault of the kernel or the hardware that a node can survive. `traps: …` and `segfault at` are crashes of programs.
+  // Kernel or hardware faults that a node can survive. We skip `traps: …` and `segfault at`, which are crashes of
+  // ordinary programs.
   kernelFault: anyOf(
     fromKernel(/^(?:Oops\b|BUG: |kernel BUG at |general protection fault|Unable to handle kernel |PANIC\b)/),
     fromKernel(/^(?:invalid opcode|divide error|double fault|stack segment): \w+ \[#\d+\]/),
@@ -91,7 +96,7 @@ export const signs = {
   ),
   boot: fromKernel(/^Linux version \d/),
 
-  // systemd: logind-dbus.c, logind-button.c and logind-session.c. That of Proxmox VE 7 and 8 never names the caller.
+  // From systemd (logind-dbus.c, logind-button.c, logind-session.c). On Proxmox VE 7 and 8 it never logs the caller.
   shutdownBegins: anyOf(
     fromProgram('systemd-logind', /^System is (?:rebooting|powering down|halting|shutting down)/),
     fromProgram('systemd-logind', /^The system will (?:reboot|power off|halt) now/),
@@ -113,6 +118,7 @@ export const signs = {
     'systemd-logind',
     /^(?:reboot|poweroff|halt|kexec) requested from client PID \d+ .*\(unit ([\w@.-]{1,80})\)\.*$/i,
   ),
+  // Captures the session ID and the user, as in `New session 12 of user root.`
   session: fromProgram('systemd-logind', /^New session '?(\w+)'? of user '?(\w[\w.-]{0,31}?)(?:'|\.$)/),
   sessionEnd: fromProgram('systemd-logind', /^(?:Removed session|Session) '?(\w+)'?(?:\.$| logged out)/),
   sudoShutdown: fromProgram(
@@ -121,5 +127,5 @@ export const signs = {
   ),
 } satisfies Record<string, Sign>
 
-/** What the kernel says of its own trouble. A verdict shows it even where it proves no cause. */
+/** Matches any kernel error. A verdict shows these lines even if they don't prove a cause. */
 export const kernelTrouble: Sign = anyOf(signs.kernelFault, signs.outOfMemory, signs.panic)
