@@ -1,12 +1,14 @@
 /**
- * Compares the fixed IP addresses that a guest is to get with those of nodes, other guests and unfinished jobs.
+ * Checks whether the static IP addresses that a guest is about to get are already used by a node, another guest or a
+ * guest that a job is still creating. Commands that create guests or edit network cards call this while planning.
  *
- * Proxmox accepts any address and has no list of them: each guest takes requests of its own. So only some guests are
- * read, and the card says how many were not.
+ * Proxmox accepts any address and keeps no list of them, so each guest costs extra requests. We therefore read at most
+ * 20 guests, and tell the user how many we didn't compare.
  *
- * The address of a node needs a confirmation, and so does one that two guests would use at once on the same bridge and
- * VLAN. Other matches are only named, because a replacement or an isolated lab has them on purpose. The findings are
- * fields, since the card of a job's result drops the plan's warnings.
+ * The user must confirm if the address is a node's, or if two guests would use it at the same time on the same bridge
+ * and VLAN. Other matches are only listed, because they may be intentional, as with a replacement VM or an isolated
+ * lab. We add the findings as fields instead of warnings, since the message with the job's result omits the plan's
+ * warnings.
  */
 import type { CommonPlanContext, Plan, RunPlan } from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -50,24 +52,24 @@ const texts = defineTexts({
   },
 })
 
-const maxReadGuests = 20
+const maxGuestsToRead = 20
 
-/** A node, guest or job with the addresses that it is known to have. */
-interface Owner {
+/** A node, guest or job, with the addresses that we know it uses. */
+interface AddressOwner {
   name: string
   kind: 'node' | 'running' | 'stopped'
-  /** Without a bridge, the network is unknown. */
+  /** If an address has no `bridge`, its network is unknown and we assume that it could conflict. */
   addresses: (Connection & { cidr: string })[]
-  /** It has no other addresses. */
+  /** Whether `addresses` is known to be the full list. */
   isComplete: boolean
 }
 
 interface AddressChange {
   addresses: readonly FixedAddress[]
   isRunningAfter: boolean
-  /** The configuration of the template, or of the guest before the change. */
+  /** The guest's configuration before the change, or the template's if the guest is new. */
   before?: GuestConfig
-  /** The guest, if it exists already. */
+  /** The guest's VMID, if it already exists. */
   vmid?: number
 }
 
@@ -75,7 +77,10 @@ type CheckedPlan = Pick<RunPlan, 'fields' | 'risk'> & Partial<Pick<RunPlan, 'sta
 
 const withoutPrefix = (cidr: string): string => cidr.split('/')[0]!.toLowerCase()
 
-/** Adds the findings to a plan. Without a fixed address it sends no request. */
+/**
+ * Returns the plan with the findings added, and with a higher risk if there is a conflict, so that the user must
+ * confirm. Makes no requests if there are no static addresses.
+ */
 export async function checkAddresses<T extends CheckedPlan>(
   context: CommonPlanContext,
   plan: T,
@@ -90,13 +95,21 @@ export async function checkAddresses<T extends CheckedPlan>(
   let hasConflict = false
   for (const { cidr, bridge, vlan, gateway = '' } of change.addresses) {
     const address = withoutPrefix(cidr)
-    const router: Owner = { name: text.ownGateway, kind: 'running', addresses: [{ cidr: gateway }], isComplete: true }
+    // Treat the gateway as another owner, to catch a guest that is given its own gateway's address.
+    const gatewayOwner: AddressOwner = {
+      name: text.ownGateway,
+      kind: 'running',
+      addresses: [{ cidr: gateway }],
+      isComplete: true,
+    }
 
-    for (const { name, kind, addresses } of [...owners, router]) {
-      const same = addresses.filter((other) => withoutPrefix(other.cidr) === address)
-      if (same.length === 0) continue
+    for (const { name, kind, addresses } of [...owners, gatewayOwner]) {
+      const matchingAddresses = addresses.filter((other) => withoutPrefix(other.cidr) === address)
+      if (matchingAddresses.length === 0) continue
 
-      const sharesNetwork = same.some((other) => !other.bridge || (other.bridge === bridge && other.vlan === vlan))
+      const sharesNetwork = matchingAddresses.some(
+        (other) => !other.bridge || (other.bridge === bridge && other.vlan === vlan),
+      )
       hasConflict ||= kind === 'node' || (kind === 'running' && change.isRunningAfter && sharesNetwork)
       matches.push(interpolate(text.owner, { address, owner: name }))
     }
@@ -109,10 +122,11 @@ export async function checkAddresses<T extends CheckedPlan>(
   fields.push({ name: text.notCompared, value: notCompared.join('; ') })
 
   if (!hasConflict) return { ...plan, fields }
+  // Add the conflict to `state`, since a confirmation is only valid while the plan's state stays the same.
   return { ...plan, fields, risk: 'endangers', state: { state: plan.state ?? null, hasConflict } }
 }
 
-/** The same for the addresses that changes of a guest's cards add, or move to another network. */
+/** Runs `checkAddresses` on the addresses that these configuration changes add or move to another network. */
 export async function checkChangedAddresses(
   context: CommonPlanContext,
   plan: Plan,
@@ -122,33 +136,39 @@ export async function checkChangedAddresses(
   if (plan.kind !== 'run') return plan
 
   const after = { ...config, ...Object.fromEntries(changes.map(({ key, value = '' }) => [key, value])) }
-  const present = parseFixedAddresses(config).map((address) => JSON.stringify(address))
-  const addresses = parseFixedAddresses(after).filter((address) => !present.includes(JSON.stringify(address)))
+  const existingAddresses = parseFixedAddresses(config).map((address) => JSON.stringify(address))
+  const addresses = parseFixedAddresses(after).filter((address) => !existingAddresses.includes(JSON.stringify(address)))
   const isRunningAfter = state.status !== 'stopped'
   return checkAddresses(context, plan, { addresses, isRunningAfter, before: config, vmid: guest.vmid })
 }
 
+/**
+ * Returns a warning for each address whose gateway is outside its subnet. If the change leaves an address without a
+ * gateway, checks the previous gateway instead and reports that it was dropped.
+ */
 function describeGateways({ caller }: CommonPlanContext, { addresses, before = {} }: AddressChange): string[] {
-  return addresses.flatMap(({ key, cidr, gateway: kept }) => {
-    const gateway = kept ?? parseOptions(before[key.replace('net', 'ipconfig')] ?? before[key]).gw
+  return addresses.flatMap(({ key, cidr, gateway: newGateway }) => {
+    const gateway = newGateway ?? parseOptions(before[key.replace('net', 'ipconfig')] ?? before[key]).gw
     if (gateway === undefined || isInNetwork(gateway, cidr) !== false) return []
-    return interpolate(texts[caller.language][kept ? 'outside' : 'dropped'], { gateway, cidr })
+    return interpolate(texts[caller.language][newGateway ? 'outside' : 'dropped'], { gateway, cidr })
   })
 }
 
+/** Collects the addresses in use, along with descriptions of what couldn't be checked. */
 async function readOwners(
   context: CommonPlanContext,
   ownVmid: number | undefined,
-): Promise<{ owners: Owner[]; notCompared: string[] }> {
+): Promise<{ owners: AddressOwner[]; notCompared: string[] }> {
   const text = texts[context.caller.language]
   const resources = await readResources(context.proxmox, context.signal)
-  const others = resources.guests.filter(({ vmid, template }) => !template && vmid !== ownVmid)
+  const otherGuests = resources.guests.filter(({ vmid, template }) => !template && vmid !== ownVmid)
   const online = new Set(resources.nodes.filter(isUp).map(({ name }) => name))
-  // A repeated line is the likeliest cause, so the newest of the running guests come first.
-  const sample = others
+  // Prefer running guests, newest (highest VMID) first, because a repeated command is the likeliest cause of a
+  // duplicate.
+  const sample = otherGuests
     .filter(({ node }) => online.has(node))
     .sort((a, b) => Number(a.status === 'stopped') - Number(b.status === 'stopped') || b.vmid - a.vmid)
-    .slice(0, maxReadGuests)
+    .slice(0, maxGuestsToRead)
 
   const [nodes, guests, jobs] = await Promise.all([
     readNodeOwners(context, resources.nodes),
@@ -158,14 +178,14 @@ async function readOwners(
 
   const notCompared: string[] = []
   const unreadNodes = nodes.filter(({ isComplete }) => !isComplete).map(({ name }) => name)
-  const count = others.length - guests.filter(({ isComplete }) => isComplete).length
+  const count = otherGuests.length - guests.filter(({ isComplete }) => isComplete).length
   if (unreadNodes.length > 0) notCompared.push(interpolate(text.nodes, { nodes: unreadNodes.join(', ') }))
-  if (count > 0) notCompared.push(interpolate(text.guests, { count, total: others.length }))
+  if (count > 0) notCompared.push(interpolate(text.guests, { count, total: otherGuests.length }))
   return { owners: [...nodes, ...guests, ...jobs], notCompared: [...notCompared, text.devices] }
 }
 
-/** The cluster's status has one address of each node, also of one that is offline. */
-async function readNodeOwners({ proxmox, signal }: CommonPlanContext, nodes: readonly Node[]): Promise<Owner[]> {
+/** Reads the nodes' addresses. Also uses the cluster status, which has one address even for an offline node. */
+async function readNodeOwners({ proxmox, signal }: CommonPlanContext, nodes: readonly Node[]): Promise<AddressOwner[]> {
   const readInterfaces = async (node: Node) =>
     isUp(node) ? observe(proxmox.addresses(node.name, { signal, wait: 'urgent' })) : undefined
   const [status, readings] = await Promise.all([
@@ -183,7 +203,7 @@ async function readNodeOwners({ proxmox, signal }: CommonPlanContext, nodes: rea
   })
 }
 
-async function readGuestOwner(context: CommonPlanContext, guest: Guest): Promise<Owner> {
+async function readGuestOwner(context: CommonPlanContext, guest: Guest): Promise<AddressOwner> {
   const { proxmox, signal } = context
   const name = nameForCaller(context, guestTitle(guest), guest.pool)
   const kind = guest.status === 'stopped' ? 'stopped' : 'running'
@@ -191,22 +211,27 @@ async function readGuestOwner(context: CommonPlanContext, guest: Guest): Promise
   if (!config.isKnown) return { name, kind, addresses: [], isComplete: false }
 
   const fixed = parseFixedAddresses(config.value)
-  const otherCards = parseNics(config.value).filter(({ key }) => !fixed.some((address) => address.key === key))
-  const owner: Owner = { name, kind, addresses: fixed, isComplete: otherCards.length === 0 }
+  const nicsWithoutFixedAddress = parseNics(config.value).filter(
+    ({ key }) => !fixed.some((address) => address.key === key),
+  )
+  const owner: AddressOwner = { name, kind, addresses: fixed, isComplete: nicsWithoutFixedAddress.length === 0 }
   if (owner.isComplete || kind === 'stopped' || !hasAgent({ guest, config: config.value })) return owner
 
-  // Only the guest knows an address from DHCP, or one that was set inside it.
+  // Ask the guest agent, since only the guest knows an address that came from DHCP or was set inside it.
   const reported = await observe(proxmox.guestAddresses(guest, { signal, wait: 'urgent' }))
   if (!reported.isKnown) return owner
 
-  const current = reported.value.flatMap((cidr) => otherCards.map(({ bridge, vlan }) => ({ cidr, bridge, vlan })))
-  return { ...owner, addresses: [...fixed, ...current], isComplete: true }
+  // We don't know which card has which address, so pair each address with every card that has no static one.
+  const reportedAddresses = reported.value.flatMap((cidr) =>
+    nicsWithoutFixedAddress.map(({ bridge, vlan }) => ({ cidr, bridge, vlan })),
+  )
+  return { ...owner, addresses: [...fixed, ...reportedAddresses], isComplete: true }
 }
 
-/** The guests that earlier jobs are still creating. */
-async function readJobOwners(context: CommonPlanContext): Promise<Owner[]> {
+/** Returns the addresses of the guests that earlier jobs are still creating. */
+async function readJobOwners(context: CommonPlanContext): Promise<AddressOwner[]> {
   const jobs = await context.services.work.listCurrent(context.cluster)
-  return jobs.flatMap(({ placement, endedAt, payload, values: { ip, bridge, vlan, pool } }): Owner[] => {
+  return jobs.flatMap(({ placement, endedAt, payload, values: { ip, bridge, vlan, pool } }): AddressOwner[] => {
     if (!placement || endedAt !== undefined || ip === undefined) return []
 
     const kind = (payload as { start?: boolean }).start ? 'running' : 'stopped'
@@ -215,6 +240,6 @@ async function readJobOwners(context: CommonPlanContext): Promise<Owner[]> {
   })
 }
 
-/** A role that is limited to pools does not learn the names of other guests. */
+/** Returns the guest's name, or "another guest" if the user's role is limited to pools that the guest isn't in. */
 const nameForCaller = ({ caller }: CommonPlanContext, name: string, pool = ''): string =>
   caller.pools === undefined || caller.pools.includes(pool) ? name : texts[caller.language].otherGuest

@@ -1,7 +1,8 @@
 /**
- * Helpers for the CD-ROM drives of a VM. A drive is a key of the configuration, such as `ide2`, whose value names the
- * disc. Inserting an ISO image does not make the VM boot from it: the drive must also be in the option `boot`, as in
- * `order=scsi0;ide2`.
+ * Helpers for `vm cdrom`, which inserts and ejects a VM's discs.
+ *
+ * A CD-ROM drive is a configuration key such as `ide2`, whose value specifies the disc. Inserting an ISO image isn't
+ * enough to boot from it: the drive must also be listed in the `boot` option, as in `order=scsi0;ide2`.
  */
 import type { GuestConfig } from '../../proxmox/port.ts'
 import { isDriversIso } from '../storage/iso.ts'
@@ -11,27 +12,36 @@ import { parseConfig } from './config/parse.ts'
 export const noDisc = 'none'
 
 /**
- * The disc in a CD-ROM drive: a volume id, `none`, or `cdrom` for the drive of the node. Undefined when the VM has no
- * such drive.
+ * Returns the disc in a CD-ROM drive: a volume ID, `none`, or `cdrom` for the node's physical drive. Returns
+ * `undefined` if the VM has no such drive.
  */
 export function discIn(config: Readonly<Record<string, string>>, key: string): string | undefined {
   return parseConfig(config).cdroms.find((drive) => drive.key === key)?.disc
 }
 
-/** The web interface uses ide2 first. A q35 machine does not support ide1 and ide3, so they come last. */
+/**
+ * Slots for a new drive, best first. The Proxmox UI starts with `ide2`, and q35 machines don't support `ide1` or
+ * `ide3`.
+ */
 const cdromSlots = ['ide2', 'ide0', 'sata0', 'sata1', 'sata2', 'sata3', 'sata4', 'sata5', 'ide1', 'ide3']
 
 export const findFreeCdromSlot = (config: Readonly<Record<string, string>>): string | undefined =>
   cdromSlots.find((key) => config[key] === undefined)
 
-/** A VM boots only from the devices in its boot order. One without an order tries its CD-ROM drive anyway. */
+/**
+ * Returns whether the disc may be bootable but its drive isn't in the VM's boot order, so the VM wouldn't boot from it.
+ * A VM with no boot order tries its CD-ROM drive anyway.
+ */
 export function isMissingFromBootOrder(config: GuestConfig, key: string, disc: string): boolean {
   const { bootOrder } = parseConfig(config)
   const mayBeBootable = disc !== noDisc && !isDriversIso(disc)
   return mayBeBootable && bootOrder.length > 0 && !bootOrder.includes(key)
 }
 
-/** The value of `boot` with this drive after the last disk, so that an installed system still boots first. */
+/**
+ * Returns a `boot` value with this drive placed after the last disk, so that an installed system still boots first. For
+ * example, `order=scsi0;net0` becomes `order=scsi0;ide2;net0`.
+ */
 export function bootOrderWith(config: GuestConfig, key: string): string {
   const { bootOrder, disks, hostPaths, devices } = parseConfig(config)
   const diskKeys = [...disks, ...hostPaths, ...devices].map((device) => device.key)

@@ -1,8 +1,9 @@
 /**
- * The argument `day` of the commands that return to a snapshot or a backup, as in `vm rollback web1 day:yesterday`.
+ * Handles the `day` argument of the commands that go back to a snapshot or backup, as in
+ * `vm rollback web1 day:yesterday`.
  *
- * Days are those of the person's time zone. Another day is never taken instead: the refusal names the nearest snapshots or
- * backups, each with the person's own command for it.
+ * Days are interpreted in the user's time zone. If nothing was saved on that day, we never substitute another. Instead,
+ * the error lists the nearest snapshots or backups, each with a ready-made command that uses it.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -12,13 +13,14 @@ import { writeDueMoment } from '../../core/values/due-moment.ts'
 type Context = CommonPlanContext<{ day?: string | undefined }>
 
 /** A snapshot or a backup. */
-interface Dated {
-  /** What people type to choose it. */
+interface RestorePoint {
+  /** The name that the user types to select it. */
   name: string
   atSeconds: number
 }
 
 export class ChosenDay {
+  /** The day as `YYYY-MM-DD`, so comparing strings compares dates. */
   readonly #date: string
   readonly #context: Context
 
@@ -28,8 +30,8 @@ export class ChosenDay {
   }
 
   /**
-   * Undefined if no day is given.
-   * @throws UserError `bad-argument` for a date such as `3/4` in English
+   * Parses the `day` argument. Returns `undefined` if the user didn't give one.
+   * @throws UserError `bad-argument` if it isn't a valid day, such as the ambiguous `3/4` in English
    */
   static read(context: Context): ChosenDay | undefined {
     const given = context.args.day
@@ -41,51 +43,53 @@ export class ChosenDay {
   }
 
   includes(atSeconds: number): boolean {
-    return this.#writeDay(atSeconds) === this.#date
+    return this.#formatDay(atSeconds) === this.#date
   }
 
-  /** @throws UserError `not-of-day` if what the person has named is of another day */
-  requireIncludes(named: Dated, vmid: number): void {
+  /** Throws the user error `not-of-day` if the snapshot or backup that the user named is from a different day. */
+  requireIncludes(named: RestorePoint, vmid: number): void {
     if (this.includes(named.atSeconds)) return
 
     throw new UserError('not-of-day', {
-      ...this.#describe(),
+      ...this.#getErrorValues(),
       name: named.name,
-      time: this.#writeTime(named),
-      byName: this.#writeLine(vmid, named.name),
-      byDay: this.#writeLine(vmid, `day:${this.#date}`),
+      time: this.#formatTime(named),
+      byName: this.#formatCommand(vmid, named.name),
+      byDay: this.#formatCommand(vmid, `day:${this.#date}`),
     })
   }
 
-  /** The refusal for a day that has none of `all`. It names the last one before that day and the first one after it. */
-  refuse(code: 'no-snapshot-of-day' | 'no-backup-of-day', all: readonly Dated[], vmid: number): UserError {
+  /**
+   * Builds the error for a day without any of `all`. It suggests the last one before that day and the first one after.
+   */
+  refuse(code: 'no-snapshot-of-day' | 'no-backup-of-day', all: readonly RestorePoint[], vmid: number): UserError {
     const oldestFirst = all.toSorted((a, b) => a.atSeconds - b.atSeconds)
-    const isEarlier = ({ atSeconds }: Dated): boolean => this.#writeDay(atSeconds) < this.#date
+    const isEarlier = ({ atSeconds }: RestorePoint): boolean => this.#formatDay(atSeconds) < this.#date
     const nearest = [oldestFirst.findLast(isEarlier), oldestFirst.find((dated) => !isEarlier(dated))]
 
     const choices = nearest
       .filter((dated) => dated !== undefined)
-      .map((dated) => `\`${this.#writeLine(vmid, dated.name)}\` (${this.#writeTime(dated)})`)
-    return new UserError(code, { ...this.#describe(), vmid, nearest: choices.join(', ') })
+      .map((dated) => `\`${this.#formatCommand(vmid, dated.name)}\` (${this.#formatTime(dated)})`)
+    return new UserError(code, { ...this.#getErrorValues(), vmid, nearest: choices.join(', ') })
   }
 
-  #describe(): { day: string; tz: string } {
+  #getErrorValues(): { day: string; tz: string } {
     return { day: this.#date, tz: this.#context.caller.tz }
   }
 
-  #writeDay(atSeconds: number): string {
+  #formatDay(atSeconds: number): string {
     return writeDay(atSeconds * 1000, this.#context.caller.tz)
   }
 
-  #writeTime({ atSeconds }: Dated): string {
+  #formatTime({ atSeconds }: RestorePoint): string {
     return writeDueMoment(atSeconds * 1000, this.#context.caller.tz)
   }
 
   /**
-   * Builds the line that a refusal suggests: the same command and guest, with another snapshot or backup. `repairHint`
-   * later adds the other arguments that were typed.
+   * Builds the command that an error suggests: the same command and guest, with another snapshot or backup.
+   * `repairHint` later adds the other arguments that the user typed.
    */
-  #writeLine(vmid: number, choice: string): string {
+  #formatCommand(vmid: number, choice: string): string {
     return `${this.#context.path} ${vmid} ${choice}`
   }
 }

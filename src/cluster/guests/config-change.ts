@@ -1,11 +1,12 @@
 /**
- * The common plan of the commands that edit a guest's configuration, such as its memory, disks or network cards.
+ * Shared planning for the commands that edit a guest's configuration, such as its memory, disks or network cards.
  *
- * A command lists the keys that it wants, such as `memory` = `4096`. Those that the guest has already are dropped, and
- * the rest become one job. Proxmox keeps a change that a running guest cannot take as "pending" until its next start,
- * so "already set" may still need a reboot.
+ * A command lists the values that it wants, such as `memory` = `4096`. We drop those that the guest already has, and
+ * queue the rest as a single job. If a running guest can't apply a change, Proxmox keeps it as "pending" until the next
+ * start, so a value that is already set may still need a reboot.
  *
- * The job carries the `digest`, Proxmox's checksum of the configuration that the plan was made from.
+ * The job includes the `digest`, Proxmox's checksum of the configuration that we planned from, so that Proxmox can
+ * detect edits made in the meantime.
  */
 import { z } from 'zod'
 import { answer, type Plan } from '../../core/command.ts'
@@ -21,18 +22,21 @@ import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
 
 export const ConfigChange = z.object({
   key: z.string(),
-  /** The value as it is sent to Proxmox. Without one the key is removed. */
+  /** The value to send to Proxmox. If omitted, the key is removed. */
   value: z.string().optional(),
-  /** A new disk or network card: Proxmox stores it with the volume or the MAC address that it chooses. */
+  /** Set for a new disk or network card, whose stored value differs because Proxmox picks the volume or MAC address. */
   isNewDevice: z.boolean().optional(),
-  /** For the card: `Memory`, `2 GiB`, `4 GiB`. */
+  /** `label`, `before` and `after` are shown to the user, for example as `Memory`, `2 GiB` and `4 GiB`. */
   label: z.string(),
   before: z.string(),
   after: z.string(),
 })
 export type ConfigChange = z.output<typeof ConfigChange>
 
-/** Whether a configuration, with its pending values, has this change. Proxmox sorts the options within a value. */
+/**
+ * Returns whether a configuration (including its pending values) already has this change. Ignores the order of the
+ * options within a value, because Proxmox sorts them.
+ */
 export function hasChange(config: GuestConfig, { key, value, isNewDevice }: ConfigChange): boolean {
   if (isNewDevice) return config[key] !== undefined
 
@@ -50,8 +54,8 @@ export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
 }
 
 /**
- * Plans the changes that the guest does not have yet, or answers that there are none.
- * @param worker `guest-config`
+ * Plans a job for the changes that the guest doesn't have yet, or replies that everything is already set.
+ * @param worker the `guest-config` worker
  */
 export async function planConfigChanges<Name extends string = never>(
   context: WithStrings<PlanTextKey, 'guest' | 'newValues' | NoInfer<Name>>,
@@ -80,9 +84,10 @@ export async function planConfigChanges<Name extends string = never>(
   })
 }
 
+/** How many numbered keys Proxmox allows for each kind of device, such as `scsi0` to `scsi30`. */
 const slotCounts = { scsi: 31, virtio: 16, sata: 6, ide: 4, mp: 256, net: 32 }
 
-/** The first unused key of a kind, such as `scsi1`. @throws UserError `no-free-slot` */
+/** Returns the first unused key of a kind, such as `scsi1`. Throws the user error `no-free-slot` if all are taken. */
 export function freeSlot({ config, guest }: GuestFacts, bus: keyof typeof slotCounts): string {
   const slot = Array.from({ length: slotCounts[bus] }, (_, index) => `${bus}${index}`).find(
     (key) => config[key] === undefined,

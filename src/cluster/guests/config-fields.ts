@@ -1,6 +1,8 @@
 /**
- * Shows a guest's configuration as the fields of the card of `vm show`. Terse values such as
- * `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` become a model, a MAC address, a bridge and a VLAN.
+ * Formats a guest's configuration as labelled fields for the reply to `vm show`.
+ *
+ * For example, `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` is shown as
+ * `virtio on vmbr0, BC:24:11:00:00:01, VLAN 20`.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { createTranslate, defineTexts, type Translate } from '../../core/language.ts'

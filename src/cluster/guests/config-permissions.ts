@@ -1,9 +1,9 @@
 /**
- * The privileges that Proxmox requires to set or remove each key of a guest's configuration.
+ * Lists the privileges that Proxmox requires to set or remove each key of a guest's configuration.
  *
- * One API call edits all keys, but Proxmox checks each by its kind: `memory` needs VM.Config.Memory, and `net0` needs
- * VM.Config.Network. Commands declare the keys that they change, so that a token, or a person who is granted the rights
- * for one command, gets no more than that command needs.
+ * A single API call edits all keys, but Proxmox checks each key separately: `memory` needs `VM.Config.Memory`, while
+ * `net0` needs `VM.Config.Network`. Commands declare which keys they change, so that a token or user who is granted the
+ * rights for one command gets no more than that command needs.
  */
 import { narrowWorker, type Permission } from '../../core/permissions.ts'
 import type { Worker } from '../../core/worker.ts'
@@ -11,7 +11,9 @@ import { diskPermissions } from './guest-job.ts'
 
 const onGuest = (privilege: string): Permission => ({ path: '/vms/{vmid}', privileges: [privilege] })
 
-/** Numbered keys are listed without their number: `net` stands for `net0`, `net1` and so on. */
+/**
+ * The privileges for each key. Numbered keys are listed without their number, so `net` covers `net0`, `net1` and so on.
+ */
 export const permissionsByConfigKey = {
   cores: [onGuest('VM.Config.CPU')],
   cpu: [onGuest('VM.Config.CPU')],
@@ -21,20 +23,21 @@ export const permissionsByConfigKey = {
   name: [onGuest('VM.Config.Options')],
   tags: [onGuest('VM.Config.Options')],
   onboot: [onGuest('VM.Config.Options')],
-  // For a VM Proxmox also asks for Sys.Modify on `/`. It is not listed: `access grant` would hand it to all who may use `vm set`.
+  // For VMs, Proxmox also requires `Sys.Modify` on `/`. We leave that out, because `access grant` would give it to
+  // everyone who may use `vm set`.
   startup: [onGuest('VM.Config.Options')],
   agent: [onGuest('VM.Config.Options')],
   protection: [onGuest('VM.Config.Options')],
-  // qemu-server counts the boot order among the disk options, and the simulator among the general ones.
+  // List both, because qemu-server treats the boot order as a disk option and our simulator as a general one.
   boot: [onGuest('VM.Config.Disk'), onGuest('VM.Config.Options')],
 
   ciuser: [onGuest('VM.Config.Cloudinit')],
   sshkeys: [onGuest('VM.Config.Cloudinit')],
 
-  // The name of a container is a network setting for Proxmox.
+  // Proxmox treats a container's name as a network setting.
   hostname: [onGuest('VM.Config.Network')],
   ipconfig: [onGuest('VM.Config.Network')],
-  // Proxmox also checks the bridge of a card that is removed.
+  // Proxmox checks access to the bridge even when a card is being removed.
   net: [onGuest('VM.Config.Network'), { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 }],
 
   scsi: diskPermissions,
@@ -52,9 +55,9 @@ export type ConfigKey = keyof typeof permissionsByConfigKey
 export const dataDiskKeys: readonly ConfigKey[] = ['scsi', 'virtio', 'sata', 'ide', 'mp']
 
 /**
- * An entry for the `workers` of a command that changes only these keys. Without it, the command is said to need the
- * privileges for all keys.
- * @param worker `guest-config`
+ * Narrows a worker's permissions to those for `keys`, for use in a command's `workers` list. Without this, the command
+ * would be reported as needing the privileges for all keys.
+ * @param worker the `guest-config` worker
  */
 export function limitToKeys(
   worker: Pick<Worker, 'permissions'>,

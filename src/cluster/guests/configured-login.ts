@@ -1,8 +1,9 @@
 /**
- * Shows the address and the user in a guest's configuration, as fields of the card of `vm show`.
+ * Formats the IP address and login user from a guest's configuration for the reply to `vm show`.
  *
- * Only a guest agent can report a VM's real address, and many cloud images have none. The configuration says what
- * cloud-init was told to set, which the system inside may have changed since. So the fields are marked as configured.
+ * Only a guest agent can report a VM's real address, and many cloud images don't have one. The configuration shows what
+ * cloud-init was told to set, but that may since have been changed inside the guest, so we label the fields
+ * "configured".
  */
 import { defineTexts, type Language } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
@@ -28,17 +29,22 @@ const texts = defineTexts({
 
 type Facts = Pick<GuestFacts, 'guest' | 'config'>
 
-/** Returns the fixed addresses of the guest's network cards, without their prefix lengths. */
+/**
+ * Returns the static addresses of the guest's network cards, without prefix lengths (`10.0.0.5`, not `10.0.0.5/24`).
+ */
 export function listConfiguredAddresses(facts: Facts): string[] {
   const { guest, config } = facts
   if (guest.template) return []
-  if (guest.kind === 'qemu' && !reachesCloudInit(facts, 'network')) return []
+  if (guest.kind === 'qemu' && !usesCloudInitSettings(facts, 'network')) return []
 
-  const ofExistingCards = parseFixedAddresses(config).filter(({ key }) => config[key] !== undefined)
-  return ofExistingCards.map(({ cidr }) => cidr.slice(0, cidr.indexOf('/')))
+  const addressesOfExistingNics = parseFixedAddresses(config).filter(({ key }) => config[key] !== undefined)
+  return addressesOfExistingNics.map(({ cidr }) => cidr.slice(0, cidr.indexOf('/')))
 }
 
-/** Builds the fields. `reported` has the addresses that the guest itself reports, which replace the configured ones. */
+/**
+ * Builds the address field and either an `ssh` command or the user name. `reported` holds the addresses that the guest
+ * itself reports. If there are any, the configured address field is omitted.
+ */
 export function describeConfiguredLogin(facts: Facts, reported: readonly string[], language: Language): Field[] {
   const { guest, config } = facts
   const labels = texts[language]
@@ -46,24 +52,26 @@ export function describeConfiguredLogin(facts: Facts, reported: readonly string[
   const fields = optionalField(labels.address, reported.length === 0 && configured.join(', '))
 
   const user = config.ciuser
-  if (user === undefined || guest.template || !reachesCloudInit(facts, 'user')) return fields
+  if (user === undefined || guest.template || !usesCloudInitSettings(facts, 'user')) return fields
 
-  // An agent also reports addresses that are useless outside the guest, such as Docker's, so the login never uses
-  // those.
+  // Use a configured address for the login, and only one that the guest confirms if it reports any. An agent also
+  // reports addresses that are useless from outside, such as Docker's.
   const address = configured.find((candidate) => reported.length === 0 || reported.includes(candidate))
   const isWindows = config.ostype?.startsWith('w') === true
   if (address === undefined || isWindows) return [...fields, { name: labels.user, value: user }]
   return [...fields, { name: labels.login, value: `\`ssh ${quoteForShell(`${user}@${address}`)}\`` }]
 }
 
-/** Says why a guest whose node is off shows no address. Quorum keeps no copy of a guest's configuration. */
+/** Explains why no address is shown while the guest's node is offline: Quorum doesn't cache guest configurations. */
 export const describeUnreadAddress = (language: Language): Field => ({
   name: texts[language].address,
   value: texts[language].nodeOffline,
 })
 
-/** Returns whether these settings reach the VM. They need a cloud-init drive, and a snippet replaces them. */
-function reachesCloudInit({ config }: Facts, part: 'user' | 'network'): boolean {
+/**
+ * Returns whether these cloud-init settings take effect. They need a cloud-init drive, and a snippet overrides them.
+ */
+function usesCloudInitSettings({ config }: Facts, part: 'user' | 'network'): boolean {
   const { cloudInit, snippets } = parseConfig(config)
   return cloudInit !== undefined && !snippets.some((snippet) => snippet.part === part)
 }

@@ -1,8 +1,9 @@
 /**
- * Compares the CPUs of nodes for live migrations, whether Quorum or HA makes them.
+ * Compares the CPUs of two nodes to predict whether a live migration, by Quorum or by HA, will work.
  *
- * A VM with the CPU type `host` sees all features of its node's CPU. If the target node lacks one of them, the
- * migration fails or the VM crashes. A restart on that node is harmless, because the VM then boots with the new CPU.
+ * A VM with the CPU type `host` sees all the features of its node's CPU. If the target node is missing any of them, the
+ * migration fails or the VM crashes. Restarting the VM on that node is harmless, because it then boots with the new
+ * CPU.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { observe } from '../../core/observed.ts'
@@ -10,14 +11,16 @@ import { requestEach } from '../../core/parallel.ts'
 import type { GuestConfig, Node, Proxmox } from '../../proxmox/port.ts'
 import { parseConfig } from './config/parse.ts'
 
-/** The CPU flags of each node that could be read. */
+/** The CPU flags by node name. Nodes that couldn't be read are missing. */
 export type CpuFeatures = ReadonlyMap<string, ReadonlySet<string>>
 
 export type CpuFit = 'fits' | 'lacks-features' | 'unknown'
 
 export const hasHostCpu = (config: GuestConfig): boolean => ['host', 'max'].includes(parseConfig(config).cpuType)
 
-/** Asks each node that is up, but only if one of the configurations has the CPU type `host`. */
+/**
+ * Reads the CPU flags of all online nodes. Makes no requests unless one of `configs` uses the CPU type `host` or `max`.
+ */
 export async function readCpuFeatures(
   proxmox: Proxmox,
   nodes: readonly Node[],
@@ -34,7 +37,7 @@ export async function readCpuFeatures(
   return features
 }
 
-/** Judges whether a VM with the CPU type `host` that was started on `source` can migrate live to `target`. */
+/** Checks whether a VM with the CPU type `host` that was started on `source` can migrate live to `target`. */
 export function judgeCpuFit(features: CpuFeatures | undefined, source: string, target: string): CpuFit {
   const sourceFlags = features?.get(source)
   const targetFlags = features?.get(target)

@@ -1,9 +1,10 @@
 /**
- * The steps of a Ceph setup that need only an API token, not root: its configuration, the monitors (which keep the
- * cluster map and decide by majority), the managers (which report usage), the pool and its storage in Proxmox.
+ * The steps of `ceph setup` that only need an API token, not root: creating Ceph's configuration, the monitors (which
+ * keep the cluster map and decide by majority), the managers (which report usage), the pool and its Proxmox storage.
  *
- * Proxmox's task can end with OK before the daemon works. So each step with a task waits for that task, and then until
- * Ceph itself shows the result. After a crash an unfinished step finds its task again and only repeats the waiting.
+ * A Proxmox task can finish with OK before the daemon works. So each step that starts a task first waits for the task,
+ * and then until Ceph itself shows the result. If the job crashes and is rerun, `runStep` skips the finished steps, and
+ * `startTaskOnce` finds the task that was already started, so only the waiting is repeated.
  */
 import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'
@@ -13,7 +14,10 @@ import { installLine } from './packages.ts'
 import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitForCeph } from './wait.ts'
 
 const poolSizes = { size: copyCount, min_size: minCopyCount }
-/** A pool is divided into placement groups. Proxmox's default of 128 causes a health warning on a small cluster. The autoscaler raises the number later. */
+/**
+ * The pool's initial number of placement groups (the shards of its data). Proxmox's default of 128 causes a health
+ * warning on a small cluster, and the autoscaler raises the number later anyway.
+ */
 const initialPgCount = 32
 
 export async function initCeph(
@@ -27,7 +31,10 @@ export async function initCeph(
   })
 }
 
-/** Returns when the monitor is in the quorum. Two first monitors at once would found two clusters. */
+/**
+ * Creates a monitor and waits until it has joined the quorum. Call this for one node at a time, because creating the
+ * first two monitors concurrently would start two separate clusters.
+ */
 export async function createMonitor(context: StepContext<'monitor'>, node: string, iteration: number): Promise<void> {
   const { proxmox, startTaskOnce, waitForTask, runStep } = context
   const send = (): Promise<string> => proxmox.createCephMonitor(node, {})
@@ -61,7 +68,7 @@ export async function createManager(context: StepContext<'manager'>, node: strin
   await runStep('manager', create, iteration)
 }
 
-/** Creates the pool with its storage, and returns when it can take data. */
+/** Creates the pool and its Proxmox storage, and waits until the pool can accept data. */
 export async function createPool(
   context: StepContext<'pool'>,
   { firstNode: node, storage: name }: Layout,
@@ -69,7 +76,7 @@ export async function createPool(
   const { proxmox, startTaskOnce, waitForTask, runStep } = context
 
   async function send(): Promise<string> {
-    // Proxmox would change the settings of an existing pool and report success.
+    // Check for an existing pool first, because Proxmox would change its settings and report success.
     if ((await proxmox.cephPools(node)).some((pool) => pool.name === name))
       throw new UserError('ceph-name-taken', { name })
 
@@ -110,7 +117,9 @@ export async function addStorage({ applyOnce, proxmox }: StepContext<'pool'>, { 
 export const createPoolLine = (name: string): string =>
   shellLine`pveceph pool create ${name} --size ${copyCount} --min_size ${minCopyCount} --pg_num ${initialPgCount} --pg_autoscale_mode on --add_storages 1`
 
-/** The shell lines that do the whole setup by hand. */
+/**
+ * Returns the shell commands that would perform the whole setup manually. A trailing `# pve1` says where to run one.
+ */
 export function setupLines(layout: Layout, installOptions: string[]): string[] {
   const { storage, network, disks } = layout
   const lines = layout.installNodes.map((node) => `${installLine(installOptions)}   # ${node}`)

@@ -1,10 +1,13 @@
 /**
- * Reads what a Ceph setup is planned from: the disks, networks and memory of the nodes, and the parts of Ceph that
- * exist.
+ * Reads everything that `ceph plan` and `ceph setup` need to know: the nodes' disks, networks and memory, and which
+ * parts of Ceph already exist. We call the result a survey.
  *
- * A setup can be interrupted anywhere, and Proxmox's calls about Ceph fail until the part that answers them is there.
- * So the existing parts are read in stages: the configuration only once Ceph is initialized, the daemons only once a
- * monitor runs, and the OSDs (the daemons of the disks) and pools only if the status does not show that there are none.
+ * A setup can be interrupted at any point, and each of Proxmox's Ceph endpoints fails until the part that serves it
+ * exists. So we read the existing parts in stages:
+ *
+ * 1. The configuration, once Ceph is initialized.
+ * 2. The monitors and managers, once a monitor is running.
+ * 3. The OSDs and pools, unless Ceph's status shows that there are none.
  */
 
 import { UserError } from '../../../core/errors.ts'
@@ -33,20 +36,20 @@ export interface SurveyedNode {
   /** The product names of its network cards. */
   cardNames: string[]
   memoryBytes: number
-  /** The configured memory of its running guests. */
+  /** The total memory configured for its running guests. */
   guestMemoryBytes: number
 }
 
 interface ExistingCeph {
   isInitialized: boolean
   publicNetwork: string
-  /** For the traffic between OSDs; empty if there is none. */
+  /** The separate network for traffic between OSDs, or an empty string if there is none. */
   clusterNetwork: string
   monitors: CephMonitor[]
   managers: CephDaemon[]
   osds: LocatedOsd[]
   pools: readonly CephPool[]
-  /** The pools are as Proxmox creates them. The figures of a plan hold only for such a layout. */
+  /** Whether the pools use Proxmox's default layout. Our estimates are only valid if they do. */
   hasPlainLayout: boolean
 }
 
@@ -58,7 +61,8 @@ export interface Survey extends ExistingCeph {
 }
 
 /**
- * @param nodeNames the nodes to read; an empty list means all nodes
+ * Reads the nodes' hardware and the existing parts of Ceph.
+ * @param nodeNames the nodes to read, or an empty list for all nodes
  * @throws UserError if the cluster or Ceph has no quorum, or a node is unknown or offline
  */
 export async function readSurvey(
@@ -80,13 +84,13 @@ export async function readSurvey(
   const offlineMember = members.find(({ online }) => !online)
   if (offlineMember) throw new UserError('ceph-node-offline', { node: offlineMember.name })
 
-  const nodesReading = requestEach(members.map(({ name }) => name).sort(), async (name) => {
-    // Node.js warns about a signal with too many listeners.
+  const nodesPromise = requestEach(members.map(({ name }) => name).sort(), async (name) => {
+    // Derive a separate signal for each node, because Node.js warns when one signal has too many listeners.
     const options = { signal: AbortSignal.any([signal]) }
     const [ceph, addresses, cards, host] = await Promise.all([
       proxmox.cephState(name, options),
       proxmox.addresses(name, options),
-      // Older versions of Proxmox show the cards only with Sys.Modify.
+      // Older Proxmox versions require `Sys.Modify` to list the cards, so continue without them if this fails.
       bestEffort(proxmox.hostCards(name, options), 'the speed is then unknown', []),
       proxmox.hostStatus(name, options),
     ])
@@ -102,8 +106,9 @@ export async function readSurvey(
     }
   })
 
-  const disksReading = readClusterDisks(proxmox, listUpNodes(status.members).sort(), { signal })
-  const [nodes, disks] = await Promise.all([nodesReading, disksReading])
+  // Read the disks of all online nodes, not just the chosen ones, to detect disks that several nodes share.
+  const disksPromise = readClusterDisks(proxmox, listUpNodes(status.members).sort(), { signal })
+  const [nodes, disks] = await Promise.all([nodesPromise, disksPromise])
 
   const memberNames = status.members.map(({ name }) => name)
   return {
@@ -146,11 +151,11 @@ async function readExistingCeph(
     proxmox.cephMonitors(node.name, options),
     proxmox.cephManagers(node.name, options),
   ])
-  // Proxmox can still list the manager of a node that was installed anew.
+  // Ignore managers on nodes without Ceph. Proxmox can still list one after its node was reinstalled.
   const nodesWithoutCeph = nodes.filter(({ cephState }) => cephState === 'not-installed').map(({ name }) => name)
   const managers = listedManagers.filter((manager) => !nodesWithoutCeph.includes(manager.node))
 
-  // The list of OSDs needs a manager, which an interrupted setup may not have yet.
+  // Stop here if there are no OSDs or pools. Listing OSDs needs a manager, which an interrupted setup may not have.
   if (status?.osdCount === 0 && status.poolCount === 0) return { ...initialized, monitors, managers }
 
   const layout = await readLayout(proxmox, node.name, memberNames, options)
@@ -161,8 +166,8 @@ async function readExistingCeph(
 }
 
 /**
- * Returns the only node that has a disk of this OSD. The list of OSDs lacks the node if the request went to a node
- * that was installed anew, which has its old disks but no Ceph yet.
+ * Returns the node that has this OSD's disk, or `undefined` unless exactly one does. This is a fallback: the OSD list
+ * omits the node when it comes from a reinstalled node, which has its old disks but no Ceph yet.
  */
 function findNodeByDisk(osdId: number, disks: HostDisk[]): string | undefined {
   const nodes = new Set(disks.filter(({ osdIds }) => osdIds.includes(osdId)).map(({ node }) => node))

@@ -1,3 +1,4 @@
+/** English and Spanish messages and errors for `ceph plan`, `ceph setup` and `ceph osd replace`. */
 import { defineTranslation } from '../../../core/language.ts'
 import type { Translation } from '../../../core/placeholders.ts'
 import { translateErrors } from '../../../core/translate.ts'
@@ -5,8 +6,8 @@ import { translateErrors } from '../../../core/translate.ts'
 export type SetupTexts = Translation<typeof cephSetupEn>
 
 /**
- * Starts the OSDs on the disks of a node that was installed anew. `pveceph init` without options keeps the cluster's
- * settings, and creates the link /etc/ceph/ceph.conf, which `ceph-volume` needs.
+ * The shell command that starts the existing OSDs on a reinstalled node. Without options, `pveceph init` keeps the
+ * cluster's settings and creates the /etc/ceph/ceph.conf link that `ceph-volume` needs.
  */
 export const activateOsdsLine = 'pveceph init && ceph-volume lvm activate --all'
 

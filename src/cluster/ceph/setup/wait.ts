@@ -1,27 +1,28 @@
 /**
- * Waits for Ceph to show the result of a job step. Proxmox's task often ends seconds before that, and Ceph does not
- * answer at all while its monitors elect a leader. Nothing here is stored, so after a crash a wait starts again from
- * zero.
+ * Polling helpers for jobs that wait for Ceph to show the result of a step.
+ *
+ * Proxmox's task often finishes seconds before the result appears, and Ceph doesn't respond at all while its monitors
+ * elect a leader. Nothing here is stored, so after a crash a wait restarts with its full timeout.
  */
 import { UserError } from '../../../core/errors.ts'
 import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 
-/** The context of a worker that has at least these steps. */
+/** The job context of any worker that has at least these steps. */
 export type StepContext<Step extends string> = Omit<
   RunContext<{ hasRoot: boolean }, Omit<WorkerStrings, 'steps'> & { steps: Record<Step, string> }>,
   'translate'
 >
 
-/** How long a daemon may take to join after its task has ended. */
+/** How long a daemon may take to join the cluster after its task has finished. */
 export const startTimeoutMs = 180_000
-/** Ceph is asked every second for this long, and less often afterwards. */
+/** How long we poll every second before slowing down to every 5 seconds. */
 const quickPhaseMs = 60_000
 
 /**
- * Waits until `probe` returns something, and returns false if it does not in time. Only a `UserError` ends the wait early: Ceph
- * does not answer during an election, and a wait of hours must outlast a restart of the API.
+ * Polls `probe` until it returns a truthy value, and returns that value, or `false` on timeout. Ignores all errors
+ * except `UserError`, because Ceph doesn't respond during an election and an hours-long wait must survive API restarts.
  */
 export async function waitForCeph<T>(
   { pollUntil }: Pick<StepContext<never>, 'pollUntil'>,
@@ -41,13 +42,16 @@ export async function waitForCeph<T>(
   return earlyResult ?? (await pollUntil(tryProbe, { intervalMs: 5000, timeoutMs: timeoutMs - quickPhaseMs })) ?? false
 }
 
-/** Reads the status of Ceph. There is none while the monitors do not answer. */
+/** Reads Ceph's status. Returns `undefined` if Ceph isn't running, for example while the monitors don't respond. */
 export async function readStatus(proxmox: Proxmox, node: string): Promise<CephStatus | undefined> {
   const ceph = await proxmox.cephState(node)
   return ceph.state === 'running' ? ceph.status : undefined
 }
 
-/** Without a manager, or for a stale placement group, the state is only the last one known. */
+/**
+ * Returns whether all placement groups are in `state`. Returns false if there is no manager or a group is stale,
+ * because Ceph then only reports the last known state.
+ */
 export const areAllPgs = (status: CephStatus | undefined, state: 'active' | 'clean'): boolean =>
   status?.hasActiveManager === true &&
   status.pgStates.every(({ states }) => states.includes(state) && !states.includes('stale'))

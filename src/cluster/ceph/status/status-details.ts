@@ -1,7 +1,8 @@
 /**
- * Reads what the command `ceph status` shows beyond Ceph's own status: each OSD (a disk's daemon) with its latency, and
- * how full the storages on Ceph are and will be. The list of OSDs needs Ceph's manager and times out without one, so it
- * is skipped then.
+ * Reads the details that `ceph status` shows in addition to Ceph's own status: each OSD with its latency, and the
+ * current and forecast usage of the storages on Ceph.
+ *
+ * Listing the OSDs times out if Ceph has no active manager, so in that case we skip it.
  */
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -20,17 +21,17 @@ export interface CephStorageUsage {
 }
 
 interface CephDetails {
-  /** Empty if they cannot be read. The status has their count. */
+  /** Empty if the OSDs can't be read. Their number is still available in Ceph's status. */
   osds: CephOsd[]
   onlineNodes: string[]
   offlineNodes: string[]
   storages: CephStorageUsage[]
 }
 
-/** Each forecast is a request, so only the fullest storages get one. */
+/** How many storages to report. Each forecast costs a request, so we only take the fullest ones. */
 const maxStorageCount = 4
 
-/** Reads the OSDs and the usage of the storages, which the status of Ceph does not include. */
+/** Reads the OSDs and the storage usage, which Ceph's status doesn't include. */
 export async function readDetails(proxmox: Proxmox, status: CephStatus, options: CallOptions): Promise<CephDetails> {
   const [{ members }, resources] = await Promise.all([proxmox.clusterStatus(options), proxmox.resources(options)])
   const onlineNodes = listUpNodes(members)
@@ -50,7 +51,10 @@ export async function readDetails(proxmox: Proxmox, status: CephStatus, options:
   return { osds, onlineNodes, offlineNodes, storages }
 }
 
-/** The storages on the cluster's own Ceph, the fullest first. @param rows the storages of online nodes */
+/**
+ * Returns the usage and forecast of the fullest storages on the cluster's own Ceph, fullest first.
+ * @param rows the storages of the online nodes
+ */
 export async function readStorageUsage(
   proxmox: Pick<Proxmox, 'storageConfig' | 'storageHistory'>,
   rows: readonly Pick<StorageOnNode, 'storage' | 'node' | 'status' | 'used' | 'total'>[],
@@ -72,7 +76,9 @@ export async function readStorageUsage(
   )
 }
 
-/** A busy hard disk needs tens of milliseconds to commit a write, a flash disk a few. */
+/**
+ * The latency at which an OSD counts as slow. A busy hard disk commits a write in tens of milliseconds, flash in a few.
+ */
 const slowLatencyMs = { hdd: 250, flash: 100 }
 
 function isSlow({ isUp, deviceClass, latencyMs }: CephOsd): boolean {
@@ -80,6 +86,6 @@ function isSlow({ isUp, deviceClass, latencyMs }: CephOsd): boolean {
   return isUp && latencyMs >= limitMs
 }
 
-/** The slowest comes first. */
+/** Returns the running OSDs that are slow, slowest first. */
 export const findSlowOsds = (osds: readonly CephOsd[]): CephOsd[] =>
   osds.filter(isSlow).sort((a, b) => b.latencyMs - a.latencyMs)

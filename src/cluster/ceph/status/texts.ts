@@ -1,3 +1,4 @@
+/** English and Spanish messages that describe Ceph's health, with a cause and a next step for each problem. */
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const statusEn = {
@@ -69,7 +70,7 @@ const statusEs = defineTranslation(statusEn, {
 
 export const cephStatusTexts = defineTexts({ en: statusEn, es: statusEs })
 
-/** The cause and the next step for each health check of Ceph. `{names}` are the OSDs, hosts, monitors or pools that it names. */
+/** The cause and next step for each Ceph health check. `{names}` lists the affected OSDs, hosts, monitors or pools. */
 const checkEn = {
   AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED: {
     cause: 'The monitors still accept the insecure login of old clients.',
