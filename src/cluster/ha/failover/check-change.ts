@@ -1,10 +1,12 @@
 /**
- * Checks what a change of the HA configuration means for the guests that it affects: whether each could still fail
- * over, and whether the migrations that HA makes because of it can work.
+ * Warns about the side effects of a change to the high availability (HA) configuration, such as `ha group set` removing
+ * a node from a group. We check two things for each affected guest:
  *
- * A plan asks this of the configuration that it would make. Its job asks again when HA has applied the change, so the
- * finished card rests on a reading of its own. A failover gap is only a warning, but a migration with an obstacle
- * needs a confirmation.
+ * - Could HA still restart it elsewhere if its node failed? If not, it has a "failover gap", which is only a warning.
+ * - Would the migrations that HA starts because of the change succeed? If not, the user has to confirm the change.
+ *
+ * `withFailoverCheck` runs both checks before anything is written. The job repeats the first one with fresh data after
+ * HA has applied the change (`checkWrittenChanges`), so that its final message shows the real state.
  */
 import { z } from 'zod'
 import { joinInSentence } from '../../../core/cards/name-list.ts'
@@ -24,7 +26,7 @@ import { describeGaps, type GapNotice } from './describe-gaps.ts'
 import { findFailoverGaps } from './gaps.ts'
 import { failoverTexts } from './texts.ts'
 
-/** Each configuration is a request. The further guests of a large group are checked by the rules alone. */
+/** How many guest configurations we fetch, at one request each. Further guests are checked by the HA rules alone. */
 const maxConfigs = 20
 
 const ConfigPayload = z.object({ changes: z.array(HaChange) })
@@ -32,8 +34,10 @@ const ConfigPayload = z.object({ changes: z.array(HaChange) })
 type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'caller' | 'signal'>
 
 /**
- * Adds the results of both checks to the plan of an `ha-config` job. Any other plan is returned as it is.
- * @param options.anyway the user has accepted that the guest cannot start on other nodes, which also blocks a migration
+ * Adds the warnings of both checks to the plan of an `ha-config` job, and requires confirmation if a migration has an
+ * obstacle. Returns the plan unchanged if it doesn't run a job.
+ * @param options.anyway the user has already accepted that the guest can't start on other nodes. Such problems also
+ *   block a migration, so only a CPU mismatch still needs confirmation.
  */
 export async function withFailoverCheck(
   { proxmox, services, caller, signal }: Context,
@@ -48,20 +52,22 @@ export async function withFailoverCheck(
   const sids = listStartedSids(snapshot, changes, changes)
   if (sids.size === 0) return plan
 
-  const dueSids = new Set(findNewMoves(snapshot, sids, changes).map(({ sid }) => sid))
-  const readSids = chooseConfigs([...dueSids, ...sids])
+  // Find the guests that HA will migrate because of the changes. Their configurations are fetched first.
+  const movingSids = new Set(findNewMoves(snapshot, sids, changes).map(({ sid }) => sid))
+  const readSids = limitConfigReads([...movingSids, ...sids])
   const facts = await observe(readMigrationFacts(proxmox, (guest) => readSids.has(sidOf(guest)), signal))
   if (!facts.isKnown)
     return { ...plan, warnings: [...plan.warnings, describeFailedRead(snapshot, sids, facts.reason, strings)] }
 
-  const unsettled = modelChanges(facts.value, changes, readSids)
-  const moves = predictMoves(unsettled, [...dueSids]).filter(({ sid }) => dueSids.has(sid))
+  // Model the cluster twice: before HA's migrations, to check those, and after them, to check failover.
+  const beforeMigrations = modelChanges(facts.value, changes, readSids)
+  const moves = predictMoves(beforeMigrations, [...movingSids]).filter(({ sid }) => movingSids.has(sid))
   const migrationNotice = checkMigrations(facts.value, moves, strings)
 
-  const model = settleCluster(unsettled)
-  // The plan says already that HA is disarmed if it adds or starts a guest.
-  const saysDisarmed = plan.warnings.includes(strings.ha.warnings.disarmed)
-  const gaps = findFailoverGaps(model, sids).filter(({ code }) => code !== 'disarmed' || !saysDisarmed)
+  const model = settleCluster(beforeMigrations)
+  // Don't repeat that HA is disarmed. A plan that adds or starts a guest already has that warning.
+  const hasDisarmedWarning = plan.warnings.includes(strings.ha.warnings.disarmed)
+  const gaps = findFailoverGaps(model, sids).filter(({ code }) => code !== 'disarmed' || !hasDisarmedWarning)
   const gapNotice = describeGaps(gaps, { model, facts: facts.value }, strings)
 
   const checked: RunPlan = { ...plan, warnings: [...migrationNotice.warnings, ...plan.warnings, ...gapNotice.warnings] }
@@ -71,8 +77,8 @@ export async function withFailoverCheck(
 }
 
 /**
- * Checks the guests of changes that have been written. A failed read becomes a warning.
- * @param snapshot read after HA has applied the changes
+ * Checks for failover gaps after the changes have been written. If the data can't be fetched, returns a warning.
+ * @param snapshot the HA state, fetched after HA has applied the changes
  */
 export async function checkWrittenChanges(
   { proxmox, strings }: { proxmox: Proxmox; strings: Strings },
@@ -83,22 +89,22 @@ export async function checkWrittenChanges(
   if (sids.size === 0) return { warnings: [], actions: [] }
   if (disarmedState(snapshot) !== undefined) return { warnings: [strings.ha.warnings.disarmed], actions: [] }
 
-  const readSids = chooseConfigs([...sids])
-  const isRead = (guest: Guest): boolean => readSids.has(sidOf(guest))
-  const facts = await observe(readMigrationFacts(proxmox, isRead, proxmox.pace.signal('plan')))
+  const readSids = limitConfigReads([...sids])
+  const shouldReadConfig = (guest: Guest): boolean => readSids.has(sidOf(guest))
+  const facts = await observe(readMigrationFacts(proxmox, shouldReadConfig, proxmox.pace.signal('plan')))
   if (!facts.isKnown) return { warnings: [describeFailedRead(snapshot, sids, facts.reason, strings)], actions: [] }
 
   const model = modelChanges(facts.value, [], readSids)
   return describeGaps(findFailoverGaps(model, sids), { model, facts: facts.value }, strings)
 }
 
-const chooseConfigs = (sids: readonly string[]): Set<string> => new Set([...new Set(sids)].slice(0, maxConfigs))
+const limitConfigReads = (sids: readonly string[]): Set<string> => new Set([...new Set(sids)].slice(0, maxConfigs))
 
-/** Leaves out the migrations that HA is trying to make already. */
+/** Returns the migrations that the changes would cause, without those that HA is already trying to make. */
 function findNewMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, changes: readonly HaChange[]): DueMove[] {
-  const identify = ({ sid, targets }: DueMove): string => `${sid} ${targets.join()}`
-  const earlierMoves = new Set(findDueMoves(snapshot, sids, []).map(identify))
-  return findDueMoves(snapshot, sids, changes).filter((move) => !earlierMoves.has(identify(move)))
+  const getMoveKey = ({ sid, targets }: DueMove): string => `${sid} ${targets.join()}`
+  const earlierMoves = new Set(findDueMoves(snapshot, sids, []).map(getMoveKey))
+  return findDueMoves(snapshot, sids, changes).filter((move) => !earlierMoves.has(getMoveKey(move)))
 }
 
 function describeFailedRead(

@@ -1,7 +1,9 @@
 /**
- * Checks the migrations that HA (high availability) makes because of a change of its configuration, with the checks of
- * `vm migrate`. HA itself checks nothing: it migrates a VM with the CPU type `host` to any CPU, and repeats a failed
- * migration without end.
+ * Checks the migrations that high availability (HA) will start after its configuration changes, using the same checks
+ * as the `vm migrate` command.
+ *
+ * HA itself checks nothing. It migrates a VM with the CPU type `host` to a node with any CPU, and it retries a failed
+ * migration forever.
  */
 import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
@@ -13,10 +15,11 @@ import { failoverTexts } from './texts.ts'
 
 export interface MigrationNotice {
   warnings: string[]
-  /** The kinds of obstacle that were found. */
+  /** The kinds of obstacle that were found, such as `cpu`. Empty if no migration is known to have a problem. */
   obstacles: Obstacle['why'][]
 }
 
+/** Returns a warning per guest and kind of obstacle, and one more that lists the guests we couldn't check. */
 export function checkMigrations(
   facts: MigrationFacts,
   moves: readonly PredictedMove[],
@@ -36,19 +39,19 @@ export function checkMigrations(
       continue
     }
 
-    // HA chooses among the targets by their load, so an obstacle on any of them counts.
-    const found = targets.flatMap((target) =>
+    // HA picks one of the targets by load, so check them all. `isAllowed` means that local disks may be copied.
+    const obstacles = targets.flatMap((target) =>
       findObstacles(facts, guest, target, { isAllowed: true }).map((obstacle) => ({ ...obstacle, target })),
     )
-    for (const why of new Set(found.map((obstacle) => obstacle.why))) {
+    for (const why of new Set(obstacles.map((obstacle) => obstacle.why))) {
       if (why === 'unknown') {
         uncheckedNames.push(guest.name)
         continue
       }
 
-      const ofKind = found.filter((obstacle) => obstacle.why === why)
-      const blockedTargets = [...new Set(ofKind.map(({ target }) => target))].join(` ${strings.ha.warnings.or} `)
-      const values = { name: guest.name, guest: vmidOfSid(sid), key: ofKind[0]!.key, node, targets: blockedTargets }
+      const sameKind = obstacles.filter((obstacle) => obstacle.why === why)
+      const blockedTargets = [...new Set(sameKind.map(({ target }) => target))].join(` ${strings.ha.warnings.or} `)
+      const values = { name: guest.name, guest: vmidOfSid(sid), key: sameKind[0]!.key, node, targets: blockedTargets }
       const warning =
         why === 'cpu'
           ? interpolate(texts.riskyMigration, values)

@@ -1,4 +1,9 @@
-/** Words failover gaps (gaps.ts) as the warnings of a plan or a finished job, each with the line that repairs it. */
+/**
+ * Turns failover gaps (guests that HA couldn't restart if their node failed, see `gaps.ts`) into warnings for the user.
+ *
+ * Each warning says who is affected, as in "web1 would stay down if pve1 failed", then why, and then which commands
+ * would fix it, if any. Guests with the same cause share a warning.
+ */
 import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { getLanguage, interpolate } from '../../../core/language.ts'
 import { type Action, proposalButton } from '../../../core/message.ts'
@@ -13,11 +18,11 @@ import { failoverTexts } from './texts.ts'
 
 export interface GapNotice {
   warnings: string[]
-  /** A button for each repair that takes only one line. */
+  /** A button for each fix that needs only a single command. */
   actions: Action[]
 }
 
-/** More warnings would not fit on a phone. The remaining guests are only named. */
+/** How many causes we explain in full. More wouldn't fit on a phone screen, so we only list the remaining guests. */
 const maxExplainedCauses = 3
 
 export function describeGaps(
@@ -28,9 +33,9 @@ export function describeGaps(
   const language = getLanguage(strings)
   const texts = failoverTexts[language]
   const explain = (gap: FailoverGap): string => describePrediction(gap, strings)[1]
-  const joinNames = (some: readonly FailoverGap[]): string =>
+  const joinNames = (subset: readonly FailoverGap[]): string =>
     joinInSentence(
-      some.map(({ name, sid }) => name || sid),
+      subset.map(({ name, sid }) => name || sid),
       language,
     )
 
@@ -49,27 +54,32 @@ export function describeGaps(
     const isSharedReason = sameCause.every((other) => explain(other) === reason)
     sentences.push(isSharedReason ? reason : interpolate(texts.reasonOf, { name: gap.name, reason }))
 
-    const lines = findRepairLines(model, facts, sameCause)
-    // Some reasons end with a line of their own, such as the one that ejects an ISO image.
-    const unsaidLines = lines.filter((line) => !reason.includes(line)).map((line) => `\`${line}\``)
-    if (unsaidLines.length > 0) sentences.push(interpolate(texts.repair, { lines: unsaidLines.join(texts.andThen) }))
+    const repairCommands = findRepairLines(model, facts, sameCause)
+    // Skip commands that the reason already includes, such as the one that ejects an ISO image.
+    const unmentionedCommands = repairCommands.filter((line) => !reason.includes(line)).map((line) => `\`${line}\``)
+    if (unmentionedCommands.length > 0)
+      sentences.push(interpolate(texts.repair, { lines: unmentionedCommands.join(texts.andThen) }))
     if (gap.cause === 'votes') sentences.push(texts.seeVotes)
     notice.warnings.push(sentences.reduce(appendSentence))
 
-    const isNewButton = lines.length === 1 && notice.actions.every(({ line }) => line !== lines[0])
-    if (isNewButton) notice.actions.push(proposalButton(lines[0]!, interpolate(texts.repairButton, { names })))
+    const isNewButton = repairCommands.length === 1 && notice.actions.every(({ line }) => line !== repairCommands[0])
+    if (isNewButton) notice.actions.push(proposalButton(repairCommands[0]!, interpolate(texts.repairButton, { names })))
   }
 
-  const further = causes.slice(maxExplainedCauses).flat()
-  if (further.length > 0) notice.warnings.push(interpolate(texts.furtherGaps, { names: joinNames(further) }))
+  const remainingGaps = causes.slice(maxExplainedCauses).flat()
+  if (remainingGaps.length > 0)
+    notice.warnings.push(interpolate(texts.furtherGaps, { names: joinNames(remainingGaps) }))
   return notice
 }
 
-/** Guests that the same rules hold back share a warning, but each guest's hardware needs a repair of its own. */
+/**
+ * Returns a grouping key. Guests blocked by the same rules share a key, but a hardware problem is specific to one
+ * guest.
+ */
 function identifyCause({ sid, cause, code, values }: FailoverGap): string {
   return cause === 'hardware' ? sid : [code, values.rule, values.preference].join()
 }
 
-/** A text that ends with a command has no full stop, so the next sentence gets a line of its own. */
+/** Appends a sentence. If the text has no final period (it ends with a command), the sentence starts on a new line. */
 const appendSentence = (text: string, sentence: string): string =>
   `${text}${text.endsWith('.') ? ' ' : '\n'}${sentence}`

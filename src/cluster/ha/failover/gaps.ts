@@ -1,9 +1,12 @@
 /**
- * Finds the guests that HA (high availability) is to keep running, but would not restart if their node lost power.
- * The commands that change HA, `health` and the next step of a card all ask this, and get the answer of `impact`.
+ * Finds the guests that high availability (HA) is supposed to keep running, but couldn't restart if their node lost
+ * power. We call this a "failover gap".
  *
- * For example, dc1 and dc2 must be apart, and their group has only pve2 and pve3. Proxmox accepts both rules, but when
- * either node fails, its guest has nowhere to go. Such a guest has a "failover gap".
+ * For example, dc1 and dc2 must run on different nodes, and their group only allows pve2 and pve3. Proxmox accepts both
+ * rules, but when either node fails, its guest has nowhere to go.
+ *
+ * The commands that change HA, the `health` command and the suggested next steps all use this check. It runs the same
+ * prediction as the `impact` command, so their answers agree.
  */
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 import { listLinkedSids, toAffinities } from '../affinity.ts'
@@ -15,27 +18,30 @@ import { predictGuests } from '../prediction/predict-guests.ts'
 import { predictQuorum, type QuorumOutcome } from '../prediction/quorum-outcome.ts'
 
 export interface FailoverGap extends Prediction {
-  /** `other` is a passing state, such as maintenance mode, or something that could not be read. */
+  /**
+   * Why the guest can't fail over. `votes` means that the cluster would lose quorum. `other` is a temporary state, such
+   * as maintenance mode, or something that we couldn't read.
+   */
   cause: 'rules' | 'hardware' | 'votes' | 'other'
 }
 
-/** Returns the gaps of the guests in `sids`, including those for which the outcome is unknown. */
+/** Returns the failover gaps of the guests in `sids` (HA IDs), including guests whose outcome is unknown. */
 export const findFailoverGaps = (model: ClusterModel, sids: ReadonlySet<string>): FailoverGap[] =>
   predictGaps(model, sids, (node) => predictQuorum(node, votersOf(model)))
 
 /**
- * Returns the gaps that the rules alone cause, when every node is online and HA works. An outage, maintenance mode or a
- * lack of votes therefore neither hides such a gap nor adds one.
+ * Returns the gaps that the HA rules alone cause, assuming that every node is online and HA works. An outage,
+ * maintenance mode or missing votes therefore neither hide a gap nor add one.
  */
 export function findLastingGaps(ha: Omit<HaSnapshot, 'entries'>, sids: ReadonlySet<string>): FailoverGap[] {
-  // Load decides only which node HA takes, not whether it finds one. Leaving out the other guests, and assuming the
-  // simplest scheduler, keeps this fast in a large cluster.
+  // Load only decides which node HA picks, not whether it finds one. So we can drop unrelated guests and assume the
+  // simplest scheduler, which keeps this fast in a large cluster.
   const linkedSids = new Set(listLinkedSids(toAffinities(ha), sids))
   const guests = ha.guests.filter((guest) => linkedSids.has(sidOf(guest)))
   const model = modelHa({ ...ha, guests, entries: [] }, (guest) => ({ ...modelUnreadGuest(guest), startBlockers: [] }))
   const nodeBySid = new Map(model.guests.map(({ sid, node }) => [sid, node]))
 
-  const healthy: ClusterModel = {
+  const healthyModel: ClusterModel = {
     ...model,
     scheduler: 'basic',
     otherGuestLoad: 'ignored',
@@ -46,20 +52,21 @@ export function findLastingGaps(ha: Omit<HaSnapshot, 'entries'>, sids: ReadonlyS
       return { sid, wanted, failback, maxRelocate, node, state: isStartedState(wanted) ? 'started' : 'stopped' }
     }),
   }
-  return predictGaps(healthy, sids, () => 'kept')
+  return predictGaps(healthyModel, sids, () => 'kept')
 }
 
+/** Simulates a power loss of each node that hosts one of the guests, and returns the guests that may not recover. */
 function predictGaps(
   model: ClusterModel,
   sids: ReadonlySet<string>,
-  judgeQuorumWithout: (node: string) => QuorumOutcome,
+  predictQuorumWithout: (node: string) => QuorumOutcome,
 ): FailoverGap[] {
   const { managedBySid, guestBySid } = indexModel(model)
   const startedSids = new Set([...sids].filter((sid) => isStartedState(managedBySid.get(sid)?.wanted ?? '')))
   const nodes = new Set([...startedSids].flatMap((sid) => guestBySid.get(sid)?.node ?? []))
 
   return [...nodes]
-    .flatMap((node) => predictGuests(model, { node, kind: 'power', quorum: judgeQuorumWithout(node) }))
+    .flatMap((node) => predictGuests(model, { node, kind: 'power', quorum: predictQuorumWithout(node) }))
     .filter(({ sid, outcome }) => startedSids.has(sid) && ['down', 'waits', 'unknown'].includes(outcome))
     .map((prediction) => ({ ...prediction, cause: classifyCause(prediction) }))
 }

@@ -1,8 +1,11 @@
 /**
- * Finds the command lines that close a failover gap (gaps.ts).
+ * Suggests Quorum commands that fix a failover gap: an HA guest that couldn't be restarted if its node failed (see
+ * `gaps.ts`). For example, if the guest's disk is on local storage, we may suggest
+ * `vm disk move 100 scsi0 storage:ceph`.
  *
- * Each candidate is tried on the model, the mildest first. It counts only if the guests are then predicted to fail
- * over, no other guest gets a gap, HA migrates nothing because of it, and the rules do not contradict each other.
+ * We generate candidate fixes, least invasive first, and try each on a model of the cluster. The first one after which
+ * the guests are predicted to fail over wins. A fix that saves a rule must also not give the rule's other guests a gap,
+ * trigger a migration or conflict with another rule.
  */
 import type { Guest, GuestConfig, RankedNode, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
@@ -24,46 +27,47 @@ import { predictMoves } from '../prediction/settle.ts'
 import { type FailoverGap, findFailoverGaps } from './gaps.ts'
 
 interface Candidate {
+  /** The commands to run, in order. */
   lines: string[]
-  /** The cluster after these lines. */
+  /** The model of the cluster after these commands. */
   model: ClusterModel
-  /** The rule that the lines save, with its guests. */
+  /** The rule or group that the commands create or update, with its guests. */
   rule?: { name: string; sids: readonly string[] }
 }
 
-/** Each candidate costs a prediction, so only this many nodes are tried one by one before all are added at once. */
+/** How many nodes we try adding to a group individually before adding them all. Each attempt costs a prediction. */
 const maxSingleNodes = 3
-/** The limit of `ha set relocate:`. */
+/** The highest value that `ha set` accepts for `relocate:`. */
 const maxRelocations = 10
 
-/**
- * Returns the lines that let all of these guests fail over, or none if no command does. The gaps must share a cause.
- */
+/** Returns the commands that let all these guests fail over, or an empty list. The gaps must share a cause. */
 export function findRepairLines(model: ClusterModel, facts: MigrationFacts, gaps: readonly FailoverGap[]): string[] {
   const { sid, cause } = gaps[0]!
   if (cause !== 'rules' && cause !== 'hardware') return []
 
   const guest = model.guests.find((candidate) => candidate.sid === sid)!
   const candidates = [
-    ...freeDrives(model, facts, guest),
-    ...changeGroupNodes(model, guest),
-    ...raiseRelocations(model, guest),
-    ...createOwnGroup(model, guest),
-    ...loosenApartRules(model, guest),
-    ...liftRestriction(model, guest),
-    ...leaveGroup(model, guest),
+    ...proposeDriveFixes(model, facts, guest),
+    ...proposeGroupNodes(model, guest),
+    ...proposeMoreRelocations(model, guest),
+    ...proposeDedicatedGroup(model, guest),
+    ...proposeLooserApartRules(model, guest),
+    ...proposeUnrestrictedGroup(model, guest),
+    ...proposeLeavingGroup(model, guest),
   ]
   return candidates.find((candidate) => closesGaps(candidate, model, gaps))?.lines ?? []
 }
 
+/** Returns whether the candidate closes all the gaps and, if it saves a rule, has no unwanted side effects. */
 function closesGaps({ model, rule }: Candidate, before: ClusterModel, gaps: readonly FailoverGap[]): boolean {
   const gapSids = new Set(gaps.map(({ sid }) => sid))
   if (findFailoverGaps(model, gapSids).length > 0) return false
   if (!rule) return true
 
+  // Check the rule's guests and those that must stay with them for new gaps, migrations and rule conflicts.
   const members = new Set(rule.sids.flatMap((sid) => listCompanions(model.affinities, sid)))
-  const earlierSids = new Set(findFailoverGaps(before, members).map(({ sid }) => sid))
-  if (findFailoverGaps(model, members).some(({ sid }) => !earlierSids.has(sid))) return false
+  const sidsWithEarlierGaps = new Set(findFailoverGaps(before, members).map(({ sid }) => sid))
+  if (findFailoverGaps(model, members).some(({ sid }) => !sidsWithEarlierGaps.has(sid))) return false
   if (predictMoves(model, [...members]).length > 0) return false
 
   const nodes = model.nodes.map(({ name }) => name)
@@ -71,38 +75,45 @@ function closesGaps({ model, rule }: Candidate, before: ClusterModel, gaps: read
   return conflictsWith(findConflicts(model.affinities, { nodes, managed, mayBeEmpty: true }), rule.name).length === 0
 }
 
-/** Lists the other nodes on which nothing is known to prevent the guest's start. */
+/** Lists the other open nodes on which nothing is known to prevent the guest from starting. */
 function listUsableNodes(model: ClusterModel, { node, startBlockers }: ModelGuest): string[] {
   const names = openNodesOf(model).map(({ name }) => name)
   return names.filter((name) => name !== node && !findBlocker(startBlockers, name)).sort()
 }
 
-/** Moves local disks to a shared storage, and ejects ISO images that other nodes lack. */
-function freeDrives(model: ClusterModel, { snapshot, withSnapshots }: MigrationFacts, guest: ModelGuest): Candidate[] {
+/** Proposes moving local disks to shared storage and ejecting ISO images that other nodes don't have. */
+function proposeDriveFixes(
+  model: ClusterModel,
+  { snapshot, withSnapshots }: MigrationFacts,
+  guest: ModelGuest,
+): Candidate[] {
   const vmid = vmidOfSid(guest.sid)
   const config = snapshot.configs.get(vmid)
-  const listed = snapshot.ha.guests.find((candidate) => sidOf(candidate) === guest.sid)
-  if (!config || !listed) return []
+  const guestResource = snapshot.ha.guests.find((candidate) => sidOf(candidate) === guest.sid)
+  if (!config || !guestResource) return []
 
   const lines = new Set<string>()
-  const remaining: StartBlocker[] = []
+  const remainingBlockers: StartBlocker[] = []
   for (const blocker of guest.startBlockers) {
     const { key } = blocker.values
-    // Proxmox cannot remove a disk with snapshots from its old storage.
+    // Proxmox can't remove a disk with snapshots from its old storage, so we don't propose moving it.
     const isMovable = blocker.code === 'ha-local-disk' && !withSnapshots.has(vmid)
-    const target = isMovable ? findDiskMoveTarget({ guest: listed, config }, key, snapshot.ha) : undefined
+    const target = isMovable ? findDiskMoveTarget({ guest: guestResource, config }, key, snapshot.ha) : undefined
 
     if (target) lines.add(`vm disk move ${vmid} ${key} storage:${target.storage}`)
     else if (blocker.code === 'ha-cdrom') lines.add(`vm cdrom ${vmid} eject drive:${key}`)
-    else remaining.push(blocker)
+    else remainingBlockers.push(blocker)
   }
   if (lines.size === 0) return []
 
-  const guests = model.guests.map((other) => (other === guest ? { ...guest, startBlockers: remaining } : other))
+  const guests = model.guests.map((other) => (other === guest ? { ...guest, startBlockers: remainingBlockers } : other))
   return [{ lines: [...lines], model: { ...model, guests } }]
 }
 
-/** Returns a shared storage with room that all nodes have, if Proxmox can move the disk in the guest's power state. */
+/**
+ * Returns a shared storage that all nodes have and that has room for the disk `key`. Returns `undefined` if there is
+ * none, or if the guest would have to be stopped first (for a container's disk or a TPM state).
+ */
 export function findDiskMoveTarget(
   { guest, config }: { guest: Guest; config: GuestConfig },
   key: string,
@@ -119,19 +130,22 @@ export function findDiskMoveTarget(
   )
 }
 
-/** Takes the nodes on which the guest cannot start out of its group, and adds nodes on which it can. */
-function changeGroupNodes(model: ClusterModel, guest: ModelGuest): Candidate[] {
+/**
+ * Proposes new node lists for the guest's group: without the nodes where it can't start, and with nodes where it can.
+ */
+function proposeGroupNodes(model: ClusterModel, guest: ModelGuest): Candidate[] {
   const group = findAppliedAffinity(model.affinities, guest.sid)
+  // Skip rules that list nodes to avoid, and rules with settings that we don't recognize.
   if (!group || group.avoidsNodes || group.unknownKeys.length > 0) return []
 
   const isInCluster = (node: string): boolean => model.nodes.some(({ name }) => name === node)
-  const kept = group.nodes.filter(({ node }) => isInCluster(node) && !findBlocker(guest.startBlockers, node))
-  const further = listUsableNodes(model, guest).filter((name) => !kept.some(({ node }) => node === name))
+  const keptNodes = group.nodes.filter(({ node }) => isInCluster(node) && !findBlocker(guest.startBlockers, node))
+  const addableNodes = listUsableNodes(model, guest).filter((name) => !keptNodes.some(({ node }) => node === name))
 
-  const additions = further.slice(0, maxSingleNodes).map((node) => [node])
-  if (further.length > 1) additions.push(further)
-  const nodeLists = additions.flatMap((added) => [rankBelow(kept, added), rankWithLowest(kept, added)])
-  if (kept.length > 0 && kept.length < group.nodes.length) nodeLists.unshift(kept)
+  const additions = addableNodes.slice(0, maxSingleNodes).map((node) => [node])
+  if (addableNodes.length > 1) additions.push(addableNodes)
+  const nodeLists = additions.flatMap((added) => [rankBelow(keptNodes, added), rankWithLowest(keptNodes, added)])
+  if (keptNodes.length > 0 && keptNodes.length < group.nodes.length) nodeLists.unshift(keptNodes)
 
   return nodeLists.map((nodes) => ({
     lines: [`ha group set ${group.name} nodes:${formatRankedNodes(nodes)}`],
@@ -140,21 +154,25 @@ function changeGroupNodes(model: ClusterModel, guest: ModelGuest): Candidate[] {
   }))
 }
 
-/** The group keeps preferring its present nodes. */
+/** Adds nodes with a lower priority than all current ones, so that the group still prefers its current nodes. */
 function rankBelow(nodes: readonly RankedNode[], added: readonly string[]): RankedNode[] {
   const raise = nodes.some(({ priority }) => priority === 0) ? 1 : 0
   const raised = nodes.map(({ node, priority }) => ({ node, priority: priority + raise }))
   return [...raised, ...added.map((node) => ({ node, priority: 0 }))]
 }
 
-/** Proxmox allows a group only one priority if a rule keeps its guests together or apart. */
+/**
+ * Adds nodes at the group's lowest current priority. This variant is needed because Proxmox only allows a single
+ * priority in a group whose guests are also in a together or apart rule.
+ */
 function rankWithLowest(nodes: readonly RankedNode[], added: readonly string[]): RankedNode[] {
   const priority = nodes.at(-1)?.priority ?? 0
   return [...nodes, ...added.map((node) => ({ node, priority }))]
 }
 
-/** Lets HA try enough nodes to get past all those on which the start fails. */
-function raiseRelocations(model: ClusterModel, guest: ModelGuest): Candidate[] {
+/** Proposes letting HA try enough nodes to get past all those on which the guest would fail to start. */
+function proposeMoreRelocations(model: ClusterModel, guest: ModelGuest): Candidate[] {
+  // Count the open nodes, other than the guest's own, on which it can't start.
   const maxRelocate = openNodesOf(model).length - 1 - listUsableNodes(model, guest).length
   if (maxRelocate < 1 || maxRelocate > maxRelocations) return []
 
@@ -162,8 +180,8 @@ function raiseRelocations(model: ClusterModel, guest: ModelGuest): Candidate[] {
   return [{ lines: [`ha set ${vmidOfSid(guest.sid)} relocate:${maxRelocate}`], model: { ...model, managed } }]
 }
 
-/** Gives the guest a group of the nodes on which it can start, and leaves the other guests of its group as they are. */
-function createOwnGroup(model: ClusterModel, guest: ModelGuest): Candidate[] {
+/** Proposes a new group just for this guest, with the nodes on which it can start. Other guests are unaffected. */
+function proposeDedicatedGroup(model: ClusterModel, guest: ModelGuest): Candidate[] {
   const vmid = vmidOfSid(guest.sid)
   const name = `guest-${vmid}`
   const { nodeAffinities, resourceAffinities } = model.affinities
@@ -176,8 +194,11 @@ function createOwnGroup(model: ClusterModel, guest: ModelGuest): Candidate[] {
   return [{ lines: [line], model: withNodeAffinity(withoutGroup(model, guest.sid), group), rule: group }]
 }
 
-/** Guests that must be apart need a spare node. So the rule loses a guest or, if it has only two, is deleted. */
-function loosenApartRules(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
+/**
+ * Proposes relaxing the guest's apart rules, since guests that must stay apart need a spare node to fail over. For each
+ * rule, first proposes removing its last guest (if it has more than two), and then deleting it.
+ */
+function proposeLooserApartRules(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
   const { affinities } = model
   const rules = listApartRules(affinities, sid)
 
@@ -199,8 +220,8 @@ function loosenApartRules(model: ClusterModel, { sid }: ModelGuest): Candidate[]
   })
 }
 
-/** Lets HA use the other nodes as a last resort. This is the only edit that helps a rule that avoids nodes. */
-function liftRestriction(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
+/** Proposes letting HA use other nodes as a last resort. No other edit of the rule helps if it lists nodes to avoid. */
+function proposeUnrestrictedGroup(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
   const group = findAppliedAffinity(model.affinities, sid)
   if (!group?.strict || group.unknownKeys.length > 0) return []
 
@@ -208,7 +229,7 @@ function liftRestriction(model: ClusterModel, { sid }: ModelGuest): Candidate[] 
   return [{ lines, model: withNodeAffinity(model, { ...group, strict: false }), rule: group }]
 }
 
-function leaveGroup(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
+function proposeLeavingGroup(model: ClusterModel, { sid }: ModelGuest): Candidate[] {
   const group = findAppliedAffinity(model.affinities, sid)
   if (!group?.sids.includes(sid) || group.unknownKeys.length > 0) return []
   return [{ lines: [`ha set ${vmidOfSid(sid)} group:none`], model: withoutGroup(model, sid) }]

@@ -1,3 +1,6 @@
+/**
+ * The English and Spanish warnings about guests that couldn't fail over or migrate after an HA configuration change.
+ */
 import { defineTexts } from '../../../core/language.ts'
 
 export const failoverTexts = defineTexts({

@@ -1,9 +1,9 @@
 /**
- * Builds the card that answers "will we survive losing a node?". It has one line for each node with what its loss would
- * do, the worst first, and buttons for the details of the worst ones.
+ * Builds the reply of the `impact` command to "would we survive losing any one node?". The reply (a card) has one field
+ * per node that says what its loss would do, worst first, and buttons that show the details for the worst nodes.
  *
- * Nodes with the same rating are ordered by the number of guests that they harm. A loss that costs the cluster its
- * quorum (the majority of votes) or endangers Ceph, its shared storage, counts as harming all guests.
+ * Nodes with the same rating are sorted by how many guests their loss would harm. A loss that breaks quorum or
+ * endangers Ceph counts as harming all guests.
  */
 import type { Answer } from '../../../core/command.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
@@ -50,14 +50,20 @@ const texts = defineTexts({
 
 const rankByState = { failed: 0, warning: 1, ok: 2 }
 const toneByState = { failed: 'bad', warning: 'warning', ok: 'good' } as const
+/** How many of the worst nodes get a "Details" button. */
 const maxButtons = 3
 
+/** The prediction for losing one node (`stop`), and the cluster data that it's based on. */
 export interface PredictedLoss {
   stop: NodeStop
   facts: ImpactFacts
 }
 
-/** @param losses one for each node that has not left the cluster */
+/**
+ * Builds the card that compares the loss of each node.
+ * @param losses one prediction for each node that hasn't left the cluster. Must not be empty.
+ * @param spares the nodes that are powered off on purpose, which we don't report as offline
+ */
 export function anyNodeImpactCard(
   losses: readonly PredictedLoss[],
   context: OutlookContext,
@@ -87,6 +93,7 @@ export function anyNodeImpactCard(
   const qdeviceNote = describeQdevice(facts.placement.voters.qdevice, context.language)
   if (qdeviceNote) card.text = `${card.text ?? ''}\n${qdeviceNote.text}`.trim()
 
+  // Add the shorter version of the card, with each node's results on a single line.
   const fields = rated.map(
     ({ field, results, warnings }): Field => ({ ...field, value: [...results, ...warnings].join('; ') }),
   )
@@ -94,9 +101,11 @@ export function anyNodeImpactCard(
   if (card.text !== undefined) card.abridged.text = card.text
 
   if (worst.state !== 'ok') return card
+  // Every loss is survivable, but only say so in the title if no node is offline already.
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }
 
+/** Rates the loss of one node, and builds its card field, its results for the title and its sort key `harmedCount`. */
 function rateLoss({ stop, facts }: PredictedLoss, context: OutlookContext) {
   const strings = texts[context.language]
   const { node, predictions } = stop.impact
@@ -110,16 +119,18 @@ function rateLoss({ stop, facts }: PredictedLoss, context: OutlookContext) {
   if (predictions.some(({ replica }) => replica === 'stale')) flaws.push(strings.stale)
 
   const parts = [...listVerdicts(stop, context.strings), ...flaws]
+  // If our API token can't see all guests (`hidden`), we can't claim that no guest is affected.
   const verdicts = parts.join(', ') || (hidden ? context.strings.common.unknown : strings.nobody)
   const results = listNodeResults(stop, facts.placement.ha, context)
   const warnings = flaws.map((flaw) => (flaw === strings.ownPart ? strings.ownWouldStop : flaw))
 
-  const down = predictions
+  const downGuests = predictions
     .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
     .map(({ sid, name }) => ({ guest: sid, name }))
   const field: Field = { name: node, value: verdicts, tone: toneByState[state] }
-  if (down.length > 0) field.value += `\n${interpolate(strings.down, { guests: nameOutlookGuests(down, context) })}`
+  if (downGuests.length > 0)
+    field.value += `\n${interpolate(strings.down, { guests: nameOutlookGuests(downGuests, context) })}`
 
   const harmsAll = stop.objections.includes('quorum-lost') || stop.objections.includes('ceph-unsafe')
-  return { node, state, results, warnings, field, harmedCount: down.length + (harmsAll ? guests.length : 0) }
+  return { node, state, results, warnings, field, harmedCount: downGuests.length + (harmsAll ? guests.length : 0) }
 }

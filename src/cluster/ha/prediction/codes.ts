@@ -1,11 +1,13 @@
 /**
- * Sorts the reasons of a prediction into kinds. A prediction gives its reason as a code, such as `strict` or `bridge`.
- * Callers use these functions to tell a guest that HA finds no node for from one that cannot run on the chosen node.
+ * Classifies the reason codes of failure predictions, such as `strict` (a rule allows no other node) or `bridge` (the
+ * target lacks a network bridge).
+ *
+ * Callers use this to distinguish a guest for which HA finds no node from a guest that can't run on the node HA picks.
  */
 import type { StartBlocker } from '../../guests/start-blockers.ts'
 import type { Prediction, PredictionCode } from './impact.ts'
 
-/** The code to report when a start blocker, such as a local disk, keeps a guest from starting on another node. */
+/** Maps each start blocker (something that prevents a guest from starting on another node) to its prediction code. */
 export const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-template': 'in-error',
   'ha-local-disk': 'local-disk',
@@ -20,11 +22,11 @@ export const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-start-unknown': 'start-unknown',
 }
 
-/** Returns whether HA finds no node at all for the guest, as opposed to choosing one on which it cannot run. */
+/** Returns whether HA finds no node at all for the guest, as opposed to picking one on which it can't run. */
 export const hasNoTarget = ({ code }: Pick<Prediction, 'code'>): boolean =>
   ['strict', 'apart', 'apart-on-preferred', 'no-node', 'in-maintenance'].includes(code)
 
-/** Returns whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
+/** Returns whether a drive or device prevents, or may prevent, the guest from moving to the node that HA picks. */
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
   if (code === 'in-error' || code === 'start-unknown') return false
   return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)

@@ -1,6 +1,9 @@
 /**
- * Finds the reason for the node that HA chooses for a guest, or for its having none. The manager gives no reasons, so
- * they are inferred from the rules and from where the other guests have ended.
+ * Explains the result of a simulated node failure for one guest: why HA restarts it on a particular node, or why HA
+ * finds no node for it.
+ *
+ * The HA manager gives no reasons, so we infer them from the rules and from where the other guests ended up. Each
+ * reason is a `code`, which selects a sentence, and the `values` for that sentence.
  */
 import { findBlocker } from '../../guests/start-blockers.ts'
 import {
@@ -16,6 +19,7 @@ import { NodeSelector } from '../selection.ts'
 import { indexModel } from './model-index.ts'
 import type { GuestResult, NodeFailure } from './node-failure.ts'
 
+/** Returns the reason to show for a guest that HA restarts on one of `targets`. */
 export function explainRecovery(
   model: ClusterModel,
   { sid, startBlockers }: ModelGuest,
@@ -31,7 +35,7 @@ export function explainRecovery(
   return explainTarget(model, sid, targets[0]!, failure)
 }
 
-/** A target is chosen by a rule with other guests, by a node affinity, or else by the scheduler. */
+/** Returns why HA picks the node `to`. Checks for a together rule first, then a node affinity, then the scheduler. */
 function explainTarget(
   model: ClusterModel,
   sid: string,
@@ -44,7 +48,8 @@ function explainTarget(
     return other?.node === to && other.state !== 'stopped'
   }
 
-  // The first of several companions chooses the node, and the others follow it.
+  // Among guests that must stay together, the first by ID (or one that was already on the node) decides, and the others
+  // follow. So the together rule is only the reason if this guest follows another one.
   const isLeader = (otherSid: string): boolean =>
     otherSid < sid || indexModel(model).guestBySid.get(otherSid)?.node === to
   const together = listResourceAffinities(affinities, 'together', sid).find(({ sids }) =>
@@ -61,12 +66,13 @@ function explainTarget(
   if (affinity?.avoidsNodes && priorityOf(affinity, to) !== lastResortPriority)
     return { code: 'recovered-unavoided', values: { rule: affinity.name } }
 
+  // Mention that the scheduler counts all guests only if some node has guests outside HA.
   const { haLoadByNode, totalLoadByNode } = indexModel(model)
   const hasOtherLoad = model.nodes.some(({ name }) => haLoadByNode.get(name) !== totalLoadByNode.get(name))
   return { code: scoring === 'all-guests' && hasOtherLoad ? 'recovered-by-count' : 'recovered' }
 }
 
-/** Names what leaves the guest without a node: maintenance mode, a strict node affinity, or an apart rule. */
+/** Explains why HA finds no node for the guest: maintenance mode, a strict node affinity, or an apart rule. */
 export function predictWithoutTarget({ affinities }: ClusterModel, sid: string, failure: NodeFailure): GuestResult {
   const { online, maintenanceNodes, afterLoss } = failure
 
@@ -74,6 +80,7 @@ export function predictWithoutTarget({ affinities }: ClusterModel, sid: string, 
     const other = afterLoss.get(otherSid)
     return other && other.state !== 'stopped' ? [other.node] : []
   }
+  // Check whether HA would pick a node that is in maintenance mode, if that node were available.
   const withoutMaintenance = new NodeSelector(affinities, [...online, ...maintenanceNodes], listOccupiedNodes)
   const [closed] = withoutMaintenance.findBestNodes(sid).filter((node) => maintenanceNodes.includes(node))
   if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
@@ -85,6 +92,7 @@ export function predictWithoutTarget({ affinities }: ClusterModel, sid: string, 
     return { outcome: 'waits', code: 'strict', values: { rule: affinity.name } }
   }
 
+  // The node affinity allows some nodes, so look for an apart rule whose other guests occupy them.
   const apartRules = listApartRules(affinities, sid)
   const occupiesBestNode = (otherSid: string) => listOccupiedNodes(otherSid).some((node) => bestNodes.includes(node))
   const apart = apartRules.find(({ sids }) => sids.some(occupiesBestNode)) ?? apartRules[0]

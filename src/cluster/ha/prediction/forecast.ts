@@ -1,14 +1,13 @@
 /**
- * Chooses the sentence that says what becomes of each guest of a node, and when. outlook.ts puts that into words.
+ * Decides what to tell the user about the guests of a failed node: what will happen to each, and how soon.
  *
- * Proxmox's high availability (HA) does not restart a guest at once, because a silent node may still run it. It first
- * fences the node: it waits until the node's lock has expired, by when the node's watchdog has reset it. Then the HA
- * manager chooses another node, whose own HA service (the LRM) starts the guest.
+ * Each guest gets at most one "forecast", which is the key of a sentence that `outlook.ts` formats. For example, an HA
+ * guest on a node that went offline 30 s ago gets `restarts`, while a guest without HA gets `needsNode` (it stays down
+ * until the node is back). Whether HA can restart a guest is an input here: `recovery` comes from `predict-guests.ts`.
  *
- * Each guest gets one forecast, which is the key of a sentence. For example, an HA guest on a node that went offline
- * 30 s ago `restarts` elsewhere, while a guest without HA `needsNode`: it stays down until the node is back. Whether HA
- * can restart a guest is not decided here: that comes from the prediction (predict-guests.ts), as the guest's
- * `recovery`.
+ * High availability (HA) doesn't restart guests immediately, because an unreachable node may still be running them. It
+ * first fences the node: it waits for the node's lock to expire, by which time the node's watchdog has reset it. Then
+ * the HA manager picks another node, whose local HA service (the LRM) starts the guest.
  */
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
@@ -18,42 +17,46 @@ import { isBlockedByHardware } from './codes.ts'
 import type { PredictionCode } from './impact.ts'
 import type { PredictedRecovery } from './recovery.ts'
 
-/** A node, as far as the outlook depends on it. */
+/** The facts about a node that the forecasts depend on. */
 export interface OutlookNode {
   name: string
-  /** `fenced`: HA has its lock, and may start its guests elsewhere. */
+  /** `fenced` means that HA has acquired the node's lock and may start its guests elsewhere. */
   state: 'online' | 'offline' | 'fencing' | 'fenced'
-  /** For how long it has been offline, if that is known. */
+  /** How long the node has been offline, if known. */
   offlineSeconds?: number
-  /** Whether the HA manager ran on it, if that is known. */
+  /** Whether the HA manager ran on this node, if known. */
   isManager?: boolean
-  /** It is known to be off. Otherwise an offline node may be running without a network, and so may its guests. */
+  /**
+   * The node is known to be powered off. Otherwise, an offline node and its guests may be running without a network.
+   */
   isOff?: boolean
-  /** It is not in the cluster, but answers Quorum, so it is on. */
+  /** The node has dropped out of the cluster but still responds to our requests, so it's powered on. */
   isCutOff?: boolean | undefined
-  /** It is online again after a failure, so HA may have to wait for its old locks to expire. */
+  /** The node is online again after a failure, so HA may have to wait for its old locks to expire. */
   isBack?: boolean
-  /** It is online, and its HA service or the start of its guests is still to come. */
+  /** The node is online, but hasn't yet started its HA service or its guests. */
   isBooting?: boolean
 }
 
-/** A guest that runs on the node, or ran there when the node failed. Leave out those that run elsewhere by now. */
+/** A guest that runs on the node, or ran there when it failed. Callers must omit guests that now run elsewhere. */
 export interface OutlookGuest {
-  /** Its id in HA, such as `vm:100`. */
+  /** The guest's HA ID, such as `vm:100`. */
   guest: string
   name?: string | undefined
-  /** As read last. On a node that is not online it is ignored: Proxmox keeps such guests `running` for a minute. */
+  /**
+   * The last known power state. Ignored unless the node is online, since Proxmox keeps showing `running` for a minute.
+   */
   running?: boolean | undefined
-  /** Proxmox's HA state, such as `started`, `error` or `freeze`. A guest that HA does not manage has none. */
+  /** Proxmox's HA state, such as `started`, `error` or `freeze`. Undefined if HA doesn't manage the guest. */
   haState?: string | undefined
-  /** Tells a guest that is stopped from one that has a process and does not work. */
+  /** Distinguishes a stopped guest from one whose process exists but isn't working, such as a paused guest. */
   condition?: GuestCondition | undefined
-  /** Its node, although offline, has shown it as stopped. */
+  /** Set if the guest's node, although offline in the cluster, has reported the guest as stopped. */
   isSeenStopped?: true | undefined
   protection?: Protection | undefined
-  /** The node on which HA is expected to restart it, where that is predicted. */
+  /** The node on which HA is predicted to restart the guest, if there is such a prediction. */
   target?: string
-  /** What HA does with it while its node is offline. Without it, that is unknown. */
+  /** What HA is predicted to do with the guest while its node is offline. Undefined means unknown. */
   recovery?: PredictedRecovery | undefined
 }
 
@@ -61,54 +64,59 @@ export interface OutlookFacts {
   node: OutlookNode
   guests: readonly OutlookGuest[]
   hasQuorum: boolean
-  /** The node has not failed: somebody asks what would happen. */
+  /** The node hasn't really failed. A user is asking what would happen if it did. */
   isHypothetical?: boolean
-  /** HA was disarmed: it restarts nothing. */
+  /** HA is disarmed, so it restarts nothing. */
   isHaDisarmed?: boolean
-  /** The online nodes whose HA service does not work, so that nothing starts their guests. */
+  /** The online nodes whose HA service (LRM) isn't working, so that nothing starts their guests. */
   deadLrmNodes?: readonly string[] | undefined
-  /** Why a problem may have gone unseen. */
+  /** Why some data couldn't be read, in which case we may have missed a problem. */
   unread?: Reason | undefined
-  /** The nodes that `node wake` cannot power on. */
+  /** The nodes that the `node wake` command can't power on. */
   manualPowerNodes?: readonly string[] | undefined
 }
 
-/** Seconds from the loss of a node until HA has started its guests elsewhere. */
+/** A range of seconds from the loss of a node until HA has started its guests elsewhere. */
 export interface RecoveryTime {
   from: number
   to: number
 }
 
 /**
- * The node's lock expires after 120 s, and the HA manager checks it every 10 s. If the HA manager was lost with the node, another node
- * takes over first, which costs a minute more. Measured on recorded failures: 121 to 125 s, with the manager 181 s.
+ * Returns how long HA is expected to take to recover a failed node's guests. The range is wider if `isManager` is
+ * unknown.
+ *
+ * The node's lock expires after 120 s, and the HA manager checks it every 10 s. If the manager ran on the failed node,
+ * another node must take over first, which adds a minute. Recorded failures took 121 to 125 s, or 181 s with the
+ * manager.
  */
 export function recoveryTime(isManager?: boolean): RecoveryTime {
   return { from: isManager ? 180 : 120, to: isManager === false ? 180 : 240 }
 }
 
-/** What will become of a guest that needs something to happen. */
+/** The key of a sentence that says what will happen to a guest that is down or has a problem. */
 export type GuestForecast = keyof Strings['ha']['outlook']['forecasts']
 
-/** Guests about which one sentence can be said. */
+/** Guests that can be described by the same sentence. */
 export interface ForecastGroup {
   forecast: GuestForecast
   target: string | undefined
   guests: OutlookGuest[]
 }
 
-/** HA states of guests that are stopped because somebody wants that. */
+/** The HA states of guests that are stopped, or stopping, on purpose. */
 const stoppedOnRequest = new Set(['stopped', 'disabled', 'request_stop', 'stopping'])
 
 export const isManagedState = (haState: string | undefined): haState is string =>
   haState !== undefined && haState !== 'ignored'
 
-/** Whether the guest should be running and is not. */
+/** Returns whether the guest should be running but isn't. */
 export function isDown({ running, haState }: OutlookGuest, node: OutlookNode): boolean {
   if (stoppedOnRequest.has(haState ?? '')) return false
   return node.state !== 'online' || running === false
 }
 
+/** Determines each guest's forecast, and groups the guests that can share a sentence. Omits guests without one. */
 export function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
   const groups = new Map<string, ForecastGroup>()
 
@@ -116,7 +124,7 @@ export function groupByForecast(facts: OutlookFacts): ForecastGroup[] {
     const forecast = findForecast(guest, facts)
     if (forecast === undefined) continue
 
-    // Guests share a sentence only if it names the same target, rule and nodes for all of them.
+    // Guests can only share a sentence if it mentions the same target, rule and nodes for all of them.
     const target = forecast === 'restarts' ? guest.target : undefined
     const { rule, unfitNodes } = forecast === 'restarts' ? {} : (guest.recovery ?? {})
     const key = [forecast, target, rule, unfitNodes].join()
@@ -137,7 +145,7 @@ const forecastByCondition: Partial<Record<GuestCondition, GuestForecast>> = {
   unknown: 'unclear',
 }
 
-/** Finds a fault of HA itself, which needs a person even while the guest runs. */
+/** Returns the forecast for a problem with HA itself, which needs an admin's attention even while the guest runs. */
 function findHaFault({ protection }: OutlookGuest): GuestForecast | undefined {
   if (protection?.verdict === 'unknown') return 'haUnknown'
   if (hasGap(protection, 'no-manager')) return 'noManager'
@@ -145,7 +153,16 @@ function findHaFault({ protection }: OutlookGuest): GuestForecast | undefined {
   return hasGap(protection, 'dead-lrm') ? 'deadLrm' : undefined
 }
 
-/** A guest has no forecast if it works, is stopped on request, or waits for quorum as everything does. */
+/**
+ * Returns the guest's forecast, or `undefined` if the guest is fine, is stopped on purpose, or is just waiting for
+ * quorum like everything else. Checks these cases in order:
+ *
+ * 1. The guest or HA itself has a fault.
+ * 2. The guest isn't down, or HA doesn't manage it.
+ * 3. HA can't act yet: no quorum, disarmed, the node is booting, or the guest is frozen.
+ * 4. The node is online, so HA will start the guest.
+ * 5. The node isn't online, so the predicted recovery decides.
+ */
 function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast | undefined {
   const { node, hasQuorum, isHaDisarmed, deadLrmNodes = [] } = facts
   const { haState } = guest
@@ -167,17 +184,18 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): GuestForecast |
 
   if (isOnline) {
     if (deadLrmNodes.includes(node.name)) return 'deadLrm'
-    // With `ha-rebalance-on-start`, HA chooses the node of a requested start again.
+    // A requested start gets its own forecast, because HA picks the node again if `ha-rebalance-on-start` is set.
     if (haState.startsWith('request_start')) return 'startsOnRequest'
     return node.isBack ? 'startsAfterFailure' : 'starts'
   }
 
   const forecast = toForecast(guest.recovery)
-  // HA's own state `recovery` shows that it has looked for a node and found none.
+  // The HA state `recovery` means that HA has already looked for a node and found none.
   if (haState === 'recovery') return forecast === 'maintenance' ? forecast : 'noTarget'
 
-  const isAwaited = ['restarts', 'mayRestart', 'deadTarget', 'haUnknown'].includes(forecast)
-  return isAwaited && secondsToRecovery(node).to === 0 ? 'overdue' : forecast
+  // If we're still waiting for a restart although the expected time has passed, report it as overdue.
+  const isRestartPending = ['restarts', 'mayRestart', 'deadTarget', 'haUnknown'].includes(forecast)
+  return isRestartPending && secondsToRecovery(node).to === 0 ? 'overdue' : forecast
 }
 
 const forecastByCode: Partial<Record<PredictionCode, GuestForecast>> = {
@@ -197,7 +215,7 @@ const forecastByCode: Partial<Record<PredictionCode, GuestForecast>> = {
   'order-unknown': 'orderUnknown',
 }
 
-/** Only a predicted restart gives `restarts`. */
+/** Converts a predicted recovery into a forecast. Only returns `restarts` if a restart is actually predicted. */
 function toForecast(recovery: PredictedRecovery | undefined): GuestForecast {
   if (!recovery) return 'haUnknown'
   if (recovery.outcome === 'moves') return 'restarts'
@@ -205,21 +223,22 @@ function toForecast(recovery: PredictedRecovery | undefined): GuestForecast {
   const forecast = forecastByCode[recovery.code]
   if (forecast !== undefined) return forecast
   if (!isBlockedByHardware(recovery)) return 'haUnknown'
+  // A drive or device is in the way. `unfitNodes` is set if it only rules out particular nodes.
   return recovery.unfitNodes === undefined ? 'tied' : 'startFails'
 }
 
-/** For how long a node in each state has been offline at least. */
+/** The minimum time that a node in each state must have been offline. Used when the actual time is unknown. */
 const minOfflineSeconds = { online: 0, offline: 0, fencing: 60, fenced: 120 }
 
 /** How long HA may take to start the guests once their node is fenced. */
 const startAfterFencingSeconds = 60
 
-/** Computes what is left of the recovery time. It is zero once the recovery is overdue. */
+/** Returns the remaining recovery time. `to` is 0 once the recovery is overdue. */
 export function secondsToRecovery({ state, offlineSeconds, isManager }: OutlookNode): RecoveryTime {
   const { from, to } = recoveryTime(isManager)
   const elapsedSeconds = offlineSeconds ?? minOfflineSeconds[state]
 
-  // Once the node is fenced, HA is about to start its guests, however long the rest took.
+  // Once the node is fenced, HA is about to start its guests, so report a short fixed range until that is overdue too.
   if (state === 'fenced')
     return { from: 0, to: elapsedSeconds < to + startAfterFencingSeconds ? startAfterFencingSeconds : 0 }
   return { from: Math.max(0, from - elapsedSeconds), to: Math.max(0, to - elapsedSeconds) }

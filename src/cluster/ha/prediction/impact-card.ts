@@ -1,13 +1,13 @@
 /**
- * Builds the cards with which the command `impact` answers what the loss of a node or a storage would do. The
- * predictions are made elsewhere; this file rates and words them.
+ * Builds the replies (cards) of the `impact` command, which tells a user what would happen if a node or a storage
+ * failed. The predictions are made in other files. This file rates and formats them.
  *
- * The title names the worst consequences. Programs get a table with a row for each affected guest, and people a line
- * for each reason (summary.ts). Two consequences outrank the outcome for single guests: the loss of quorum (the
- * majority of votes without which no node starts a guest), and too few copies in Ceph, the storage that spans the nodes.
+ * The title states the worst consequences. Losing quorum or having too few Ceph copies takes precedence over the
+ * outcomes of individual guests. Each card has two versions: the full one, with a table row per affected guest, is for
+ * API clients, and `abridged`, with one entry per reason (see `summary.ts`), is for people.
  *
- * A lost storage differs from a lost node: high availability (HA) does not watch disks, so the guests hang where they
- * are.
+ * Losing a storage differs from losing a node: high availability (HA) doesn't monitor disks, so the affected guests
+ * hang where they are instead of being restarted.
  */
 
 import { percentOf } from '../../../core/cards/marks.ts'
@@ -49,15 +49,17 @@ import { explainGuests, listClusterRisks, listGuestResults, listNodeResults, sum
 
 export interface ImpactFacts {
   placement: PlacementFacts
+  /** Where Quorum itself runs, so that we can warn if the failure would stop the bot or its Redis. */
   own: OwnLocation
   isHaDisarmed: boolean
 }
 
 const maxResultsInTitle = 2
 const maxTitleLength = 145
+/** The problems that make a node's loss a failure for the whole cluster, whatever happens to its guests. */
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
-/** Shows what would happen if a node failed or was shut down. */
+/** Builds the card that shows what would happen if a node failed or was shut down. */
 export function nodeImpactCard(stop: NodeStop, facts: ImpactFacts, context: OutlookContext): Answer {
   const { strings } = context
   const { card: labels, titles } = strings.ha.impact
@@ -79,12 +81,14 @@ export function nodeImpactCard(stop: NodeStop, facts: ImpactFacts, context: Outl
   card.actions = listNodeButtons(stop, facts, context)
   card.abridged = abridgeNodeCard(card, stop, facts, context)
 
+  // Append the fields that earlier releases returned. They come last so that the abridged version doesn't get them.
   card.fields!.push(...listFormerVoteChange(stop.impact, context.language))
   const hasDowntime = stop.impact.predictions.some(({ outcome }) => outcome === 'moves')
   if (hasDowntime) card.fields!.push(describeFormerDowntime(stop.impact.down, context.language))
   return card
 }
 
+/** Returns whether a drill (a deliberate test failure of the node) would be rejected as too dangerous. */
 const isDrillRefused = ({ objections, impact }: NodeStop, { own }: ImpactFacts): boolean =>
   objections.some((objection) => seriousObjections.includes(objection)) || listStoppedParts(own, impact).length > 0
 
@@ -98,24 +102,27 @@ function listNodeButtons(stop: NodeStop, facts: ImpactFacts, { language }: Outlo
   return buttons
 }
 
-/** A field stays unless it is known to be harmless, so that a new warning is seen. */
+/**
+ * Builds the short version of a node's card. Only drops fields known to be harmless, so new warnings appear by default.
+ */
 function abridgeNodeCard(card: Answer, stop: NodeStop, { own }: ImpactFacts, context: OutlookContext): Abridged {
   const { strings, language } = context
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss, objections } = stop
   const { before, after, memory } = impact
 
-  const roomyNodes = memory.filter((row) => row.after <= row.max)
+  const nodesWithEnoughMemory = memory.filter((row) => row.after <= row.max)
   const omittedNames = [
     labels.manager,
     labels.downtime,
-    ...roomyNodes.map(({ node }) => interpolate(labels.memory, { node })),
+    ...nodesWithEnoughMemory.map(({ node }) => interpolate(labels.memory, { node })),
   ]
 
   const sentences: string[] = []
   if (!isSafeLoss(cephLoss)) sentences.push(impactCaveats[language])
   if (objections.includes('only-node')) sentences.push(strings.ha.onlyNode)
 
+  // If quorum is certain to hold and there is no caveat, replace the quorum field with a short sentence.
   const areVotesCertain =
     !before.unread && !hasLoweredVotes(before) && !after.assumedNodes && after.margin !== undefined
   if (areVotesCertain && after.quorate && sentences.length === 0) {
@@ -127,48 +134,53 @@ function abridgeNodeCard(card: Answer, stop: NodeStop, { own }: ImpactFacts, con
   return abridge({ ...card, fields }, markOwnGuest(impact, own), sentences, context)
 }
 
+/** Builds a card's short version, in which sentences and fields grouped by reason replace the per-guest table. */
 function abridge(
   { title, fields = [], table }: Answer,
   loss: Parameters<typeof explainGuests>[0],
   sentences: readonly string[],
   context: OutlookContext,
 ): Abridged {
-  const guests = explainGuests(loss, title, context)
-  const text = [...(guests?.sentences ?? []), ...sentences].join(' ')
+  const explanation = explainGuests(loss, title, context)
+  const text = [...(explanation?.sentences ?? []), ...sentences].join(' ')
 
-  const abridged: Abridged = { fields: [...(guests?.fields ?? []), ...fields] }
+  const abridged: Abridged = { fields: [...(explanation?.fields ?? []), ...fields] }
   if (text !== '') abridged.text = text
-  if (table && !guests) abridged.table = table
-  // A sentence names only its first guests.
+  // `explainGuests` returns nothing if there are too many different reasons, so keep the full table then.
+  if (table && !explanation) abridged.table = table
+  // A sentence only lists the first few guests, so keep the table (without reasons) if it has more rows.
   else if (table && table.rows.length > maxNamesInSentence) abridged.table = withoutReasons(table)
   return abridged
 }
 
+/** Returns the table without its last column, which holds the reasons. */
 function withoutReasons({ columns, rows, marks, ...rest }: Table): Table {
   const table: Table = { ...rest, columns: columns.slice(0, -1), rows: rows.map((row) => row.slice(0, -1)) }
   if (marks) table.marks = marks.map((row) => row.slice(0, -1))
   return table
 }
 
-/** Guests that are stopped already lose nothing. */
+/** Returns the predictions of the affected guests. Guests that are already stopped lose nothing. */
 const listAffected = ({ predictions }: Impact): Prediction[] => predictions.filter(({ outcome }) => outcome !== 'off')
 
 const isSudden = ({ kind }: Impact): boolean => kind === 'power' || kind === 'network'
 
-/** The wording of `listNodeResults` that programs get. */
+/**
+ * Returns the results of `listNodeResults` in the wording for API clients: cluster-wide risks, or else guest counts.
+ */
 export function listVerdicts(stop: NodeStop, strings: Strings): string[] {
   const verdicts = listClusterRisks(stop).map((risk): string => strings.ha.impact.verdicts[risk])
   return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(stop.impact), strings)
 }
 
-/** A cluster that survives the loss still gets a warning if it has no reserve afterwards. */
+/** Like `rateSurvival`, but also warns if no spare vote would remain or Ceph would stay degraded. */
 function rateNodeStop(stop: NodeStop, facts: ImpactFacts): State {
   const state = rateSurvival(stop, facts)
   const lacksReserve = stop.impact.after.margin === 0 || stop.cephLoss.verdict === 'stays-degraded'
   return state === 'ok' && lacksReserve ? 'warning' : state
 }
 
-/** Whether the cluster and all guests of the node work again after the loss. */
+/** Rates whether the cluster, Quorum itself and all the node's guests would still work after the loss. */
 export function rateSurvival({ impact, objections }: NodeStop, { own }: ImpactFacts): 'ok' | 'warning' | 'failed' {
   const predictions = listAffected(impact)
   const outcomes = predictions.map(({ outcome }) => outcome)
@@ -184,6 +196,7 @@ export function rateSurvival({ impact, objections }: NodeStop, { own }: ImpactFa
   return isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed ? 'warning' : 'ok'
 }
 
+/** Returns the card's main text. For a sudden failure, this normally includes what would happen to the guests next. */
 function summarizeNodeStop(stop: NodeStop, facts: ImpactFacts, context: OutlookContext): string {
   const { impact, cephLoss, objections } = stop
   if (!isSafeLoss(cephLoss)) return impactCaveats[context.language]
@@ -198,7 +211,7 @@ function summarizeNodeStop(stop: NodeStop, facts: ImpactFacts, context: OutlookC
   const disclaimer = isDrillRefused(stop, facts) ? labels.untestable : interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
-  // These are the same forecasts that `why` and the incident card show after the failure.
+  // Use the same forecasts that the `why` command and the incident card show after a real failure.
   const { next } = describeOutlook(
     {
       node: { name: node, state: 'offline', isManager: isMaster, isOff: kind !== 'network' },
@@ -220,6 +233,7 @@ function listNodeFields(
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
   const quorum: Field = { name: labels.quorum, value: describeQuorumAfter(stop, strings) }
+  // With only one node, the quorum field says nothing new, so only API clients get it.
   const fields = [stop.objections.includes('only-node') ? forPrograms(quorum) : quorum]
   for (const value of warnOfSelfFencing(stop, placement.ha, own, strings)) {
     fields.push({ name: strings.common.warning, value, tone: 'bad' })
@@ -294,13 +308,16 @@ function predictionCells(prediction: Prediction, strings: Strings): [Cell, strin
   return [{ text, tone: outcomeTones[prediction.outcome] }, why]
 }
 
-/** People see the columns with the guest and its predicted outcome first. */
+/** Builds a table in which the guest and its predicted outcome are the first columns that chat users see. */
 function tabulate(columns: string[], rows: (string | Cell)[][], strings: Strings): Table {
   const { guest, predicted } = strings.ha.impact.card
   return tableOf(columns, rows, [guest, predicted])
 }
 
-/** Says how many guests each outcome has, the worst first. */
+/**
+ * Returns a phrase with the number of guests for each outcome, worst first. Migrations and relocations count as
+ * `moves`.
+ */
 function countOutcomes(predictions: readonly Prediction[], strings: Strings): string[] {
   const outcomes = predictions.map(({ outcome }) => (['migrates', 'relocates'].includes(outcome) ? 'moves' : outcome))
 
@@ -312,12 +329,16 @@ function countOutcomes(predictions: readonly Prediction[], strings: Strings): st
   return verdicts
 }
 
+/** Builds a title from the condition and the first two results, or just the first if the title would be too long. */
 export function addResults(condition: string, results: readonly string[]): string {
   const title = `${condition}, ${results.slice(0, maxResultsInTitle).join('; ')}`
   return title.length <= maxTitleLength ? title : `${condition}, ${results[0]}`
 }
 
-/** Shows what would happen if a storage failed: for one node, which alone loses it, or for all. */
+/**
+ * Builds the card that shows what would happen if a storage failed, either for `node` alone or (if undefined)
+ * everywhere.
+ */
 export function storageImpactCard(
   storage: string,
   node: string | undefined,
@@ -328,13 +349,16 @@ export function storageImpactCard(
   const { card: labels, titles } = strings.ha.impact
   const model = modelCluster(placement)
   const isOnlyNode = !hasSecondNode(model.nodes)
+  // Other storages fail with it if they hold the same data or sit on one of its iSCSI LUNs. For some LVM storages,
+  // Proxmox can't tell us whether they do, so we assume it and list them separately.
   const lostStorages = listStoragesLostWith(placement.storages, storage)
 
   const fields: Field[] = []
-  const assumed = listGroupsPerhapsOn(storage, placement.storages).map((section) => section.storage)
-  const otherLostStorages = lostStorages.slice(1).filter((name) => !assumed.includes(name))
+  const assumedLostStorages = listGroupsPerhapsOn(storage, placement.storages).map((section) => section.storage)
+  const otherLostStorages = lostStorages.slice(1).filter((name) => !assumedLostStorages.includes(name))
   if (otherLostStorages.length > 0) fields.push({ name: labels.storageWith, value: otherLostStorages.join(', ') })
-  if (assumed.length > 0) fields.push({ name: labels.storageAssumed, value: assumed.join(', ') })
+  if (assumedLostStorages.length > 0)
+    fields.push({ name: labels.storageAssumed, value: assumedLostStorages.join(', ') })
 
   const warnOfOwnGuest = (predictions: readonly Prediction[]): Field[] => {
     const isHanging = findOwnPrediction(own, predictions)?.outcome === 'stalls'
@@ -358,6 +382,7 @@ export function storageImpactCard(
   }
 
   const allPredictions = predictStorageLoss(model, { storage, gone: lostStorages })
+  // Hide the guests that have nothing on the lost storages.
   const predictions = allPredictions.filter(({ code }) => code !== 'elsewhere' && code !== 'is-off')
 
   const consequence = isOnlyNode ? labels.storageWaits : labels.storageHint
@@ -383,6 +408,7 @@ function describeGuests(
   if (predictions.length === 0) return { state: 'ok' }
 
   const isAnyAffected = predictions.some(
+    // The codes `iso-gone` and `off-disk` mean that the guest doesn't hang, but couldn't be started.
     ({ outcome, code }) => outcome === 'stalls' || outcome === 'unknown' || /^(?:iso|off)-/.test(code),
   )
 

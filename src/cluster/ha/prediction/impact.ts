@@ -1,10 +1,10 @@
 /**
- * Predicts what the failure or shutdown of one node would do to the cluster's votes, its guests and the memory of the
- * other nodes. It works on a model of the cluster and sends no request.
+ * Predicts what the failure or shutdown of one node would do to the cluster's quorum, its guests and the memory of the
+ * other nodes. It works on an in-memory model of the cluster and makes no requests.
  *
- * Proxmox's high availability (HA) restarts the guests that it manages on other nodes, provided that those keep quorum:
- * a majority of the votes. Its manager places the guests one after the other, and each adds load to its new node. So
- * three guests of pve1 may be predicted on pve2, pve3 and pve2. predict-guests.ts makes that part of the prediction.
+ * High availability (HA) restarts the guests that it manages on other nodes, provided that those nodes keep quorum. The
+ * HA manager places the guests one at a time, and each adds load to its new node. So three guests of pve1 may be
+ * predicted to end up on pve2, pve3 and pve2. That part of the prediction is in `predict-guests.ts`.
  */
 import type { Reason } from '../../../core/observed.ts'
 import type { HaObstacle } from '../../guests/site-advice.ts'
@@ -17,11 +17,13 @@ import { predictQuorum } from './quorum-outcome.ts'
 import { toRecovery } from './recovery.ts'
 import type { impactEn } from './texts.ts'
 
-/** How a node fails or is shut down. After a network cut the node resets itself and is fenced, as after a power loss. */
+/**
+ * The ways a node can fail or be shut down. After a network cut, it resets itself and is fenced, as after a power loss.
+ */
 export const lossKinds = ['shutdown', 'migrate', 'reboot', 'power', 'network'] as const
 export type LossKind = (typeof lossKinds)[number]
 
-/** What a drill can do: take a node offline, or a storage away from it. */
+/** The failures that a drill (a deliberate test) can cause: taking a node offline, or cutting it off from a storage. */
 export const drillKinds = [...lossKinds, 'storage'] as const
 export type DrillKind = (typeof drillKinds)[number]
 
@@ -37,39 +39,43 @@ export type PredictedOutcome =
   | 'stays' // It is not affected by the lost storage.
   | 'unknown' // Its configuration, or something that it depends on, could not be read.
 
-/** The reason for an outcome, as the key of its text. */
+/** The reason for an outcome, as the key of the sentence that explains it. */
 export type PredictionCode = keyof typeof impactEn.predictions
 
+/** What is predicted to happen to one guest, and why. */
 export interface Prediction {
   sid: string
   name: string
   from: string
   outcome: PredictedOutcome
-  /** The node on which it runs afterwards. */
+  /** The node on which the guest runs afterwards. */
   to?: string
-  /** Instead of `to` if HA's choice depends on the load or on its version: it is one of these. */
+  /**
+   * Set instead of `to` if HA's choice depends on the load or the HA version. The guest ends up on one of these nodes.
+   */
   possibleTargets?: string[]
-  /** The node to which HA moves it back later (failback). */
+  /** The node to which HA later moves the guest back (failback). */
   home?: string
-  /** What can make the live migration to `home` fail. */
+  /** What could make the live migration to `home` fail. */
   failbackRisk?: keyof typeof impactEn.failbackRisks
-  /** `values.rule` is a group, as before Proxmox VE 9. */
+  /** Set if `values.rule` is the name of an HA group, as used before Proxmox VE 9. */
   isByGroup?: true
-  /** Quorum itself runs in it, and HA does not manage it. */
+  /** Set if Quorum itself runs in this guest and HA doesn't manage it. */
   isOwnWithoutHa?: true
-  /** Why `ha add` would not protect this guest, which HA does not manage. */
+  /** For a guest that HA doesn't manage, the reason why `ha add` wouldn't protect it. */
   haObstacle?: HaObstacle
   code: PredictionCode
+  /** The values for the placeholders in the sentence that `code` selects. */
   values: Record<string, string | number>
   /** Why the outcome is unknown. */
   reason?: Reason
-  /** HA would migrate it first and finds no node, so the shutdown does not finish. */
+  /** Set if the shutdown wouldn't finish, because HA would try to migrate the guest first and find no node. */
   blocksShutdown?: true
-  /** The node may not have the memory for it. */
+  /** Set if the target node may not have enough memory for the guest. */
   tight?: true
-  /** It is recovered only with a vote of the QDevice that could not be read. */
+  /** Set if the recovery depends on a QDevice vote that we couldn't read. */
   needsQdevice?: true
-  /** It starts from a replica, so it loses what was written since the last sync. */
+  /** Set if the guest would start from a replica, losing whatever was written since the last sync. */
   replica?: 'synced' | 'stale'
 }
 
@@ -77,25 +83,26 @@ export interface Impact {
   node: string
   kind: DrillKind
   storage?: string
+  /** The cluster's votes now (`before`) and after the loss (`after`). */
   before: Quorum
   after: Quorum
-  /** The node with the HA manager, if there is one now. */
+  /** The node that currently runs the HA manager, if any. */
   manager?: string
-  /** The HA manager runs on this node, so after a failure another node must take over first: one minute more. */
+  /** Whether `node` runs the HA manager. If so, another node must take over after a failure, which adds a minute. */
   isMaster: boolean
   predictions: Prediction[]
-  /** Bytes, for each remaining node. */
+  /** The used memory of each remaining node before and after the loss, and its total, in bytes. */
   memory: { node: string; before: number; after: number; max: number }[]
-  /** Expected downtime of recovered guests, in seconds. */
+  /** The expected downtime of the recovered guests, in seconds. */
   down: RecoveryTime
 }
 
-/** The impact of losing a whole node, and not only one of its storages. */
+/** The impact of losing a whole node, as opposed to one of its storages. */
 export type NodeImpact = Impact & { kind: LossKind }
 
 /**
- * Predicts what a failure or shutdown of a node means for votes, guests and memory. It simulates the decisions of the HA
- * manager with the cluster as it is now; at the time of a failure the state may be different.
+ * Predicts what a node's failure or shutdown means for votes, guests and memory. Simulates the HA manager's decisions
+ * for the cluster as it is now, so a real failure at a later time may turn out differently.
  */
 export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind: LossKind }): NodeImpact {
   const { node, kind } = loss
@@ -136,13 +143,13 @@ function predictDowntime(kind: LossKind, { isMaster }: { isMaster: boolean }): R
   if (kind === 'migrate') return { from: 0, to: 0 }
   if (kind === 'power' || kind === 'network') return recoveryTime(isMaster)
 
-  // After a planned shutdown HA need not wait for the lock of the node to expire.
+  // After a planned shutdown, HA doesn't have to wait for the node's lock to expire, so recovery can be sooner.
   return { from: isMaster ? 60 : 55, to: recoveryTime(isMaster).to }
 }
 
 /**
- * Converts a prediction into input for `describeOutlook`. The list is empty if the guest is stopped, if HA has not picked it
- * up yet, or if nothing can be promised.
+ * Converts a prediction into input for `describeOutlook`, as a list of at most one guest. The list is empty if the
+ * guest is stopped, if HA hasn't picked it up yet, or if we can't say what will happen.
  */
 export function toOutlookGuests(prediction: Prediction): OutlookGuest[] {
   const { sid, name, to: target, outcome, code } = prediction
