@@ -1,13 +1,13 @@
 /**
- * Plays the rounds of Proxmox's HA manager on a model of the cluster. Every prediction of where HA puts a guest comes
- * from here: after a failure, during a shutdown, when a node returns, and after a change of the rules.
+ * Simulates Proxmox's HA manager on an in-memory model of the cluster, to answer questions like "where would vm:100 run
+ * if pve1 failed?". It's the basis of our predictions for failures, shutdowns, returning nodes and rule changes.
  *
- * The order matters, so this follows `manage` in Proxmox's `Manager.pm`. In each round the manager goes through its
- * guests in the order of their ids, again and again until nothing changes. The result of a start, a stop or a migration
- * arrives in the next round. So a stopped guest that was just recovered still counts as load for the guests after it,
- * and a guest can follow a companion that was recovered a moment later.
+ * The order of operations affects the result, so this mirrors `manage` in Proxmox's `Manager.pm`. The manager works in
+ * rounds. In each round, it makes passes over its guests in ID order until nothing changes. The result of a start, stop
+ * or migration only arrives in the next round. So a stopped guest that was just recovered still counts as load for the
+ * guests after it, and a guest can follow another guest of its together rule that was recovered a moment later.
  *
- * The tests replay decisions that Proxmox's own manager made (docs/develop/recordings.md).
+ * The tests replay decisions that the real manager made (see `docs/develop/recordings.md`).
  */
 import { findBlocker } from '../../guests/start-blockers.ts'
 import { listLinkedSids } from '../affinity.ts'
@@ -22,55 +22,58 @@ import { NodeSelector } from '../selection.ts'
 import { indexModel } from './model-index.ts'
 
 /**
- * How the manager chooses among nodes that the rules prefer equally. The `basic` scheduler takes the node with the
- * fewest guests: HA guests only, or since pve-ha-manager 5.1.2 all that run. Other schedulers weigh CPU and memory at
- * that moment, so their choice is `unpredictable`.
+ * How the manager chooses among nodes that the rules prefer equally. The `basic` scheduler picks the node with the
+ * fewest guests. It counts only HA guests (`ha-guests`) or, since pve-ha-manager 5.1.2, all running guests
+ * (`all-guests`). Other schedulers weigh the CPU and memory usage at that moment, so their choice is `unpredictable`.
  */
 export type Scoring = 'ha-guests' | 'all-guests' | 'unpredictable'
 
-/** Returns the ways in which this cluster's manager may choose. There are two if its version is not known. */
+/** Returns the scorings that this cluster's manager may be using. There are two if its version is unknown. */
 export function listScorings({ scheduler = 'basic', otherGuestLoad = 'ignored' }: ClusterModel): Scoring[] {
   if (scheduler !== 'basic') return ['unpredictable']
   if (otherGuestLoad === 'unknown') return ['all-guests', 'ha-guests']
   return otherGuestLoad === 'counted' ? ['all-guests'] : ['ha-guests']
 }
 
-/** A guest as the manager sees it. Proxmox calls that a service. */
+/** The simulated state of one HA guest, which Proxmox calls a service. */
 export interface PlayedService {
   sid: string
   node: string
-  /** `recovery`: it waits for a new node. `held`: the manager does not touch it, as in Proxmox's state `freeze`. */
+  /**
+   * `recovery` means waiting for a new node. `held` means that the manager leaves it alone, like Proxmox's `freeze`.
+   */
   state: 'started' | 'stopping' | 'stopped' | 'moving' | 'recovery' | 'error' | 'held'
-  /** Where it is `moving` to. HA repeats a failing migration for ever, so a guest can stay in that state. */
+  /** The destination while `moving`. HA retries a failing migration forever, so a guest can remain in that state. */
   target: string | undefined
-  /** The node in maintenance mode that it has left, and to which HA brings it back. */
+  /** The node in maintenance mode that the guest has left, and to which HA will bring it back. */
   maintenanceNode: string | undefined
   isRunning: boolean
-  /** How often its start has been repeated on its present node. */
+  /** How many times a failed start has been retried on the current node. */
   restartCount: number
-  /** The nodes on which its start has failed since it last ran. */
+  /** The nodes on which the guest has failed to start since it last ran. */
   failedNodes: string[]
-  /** The nodes among which the manager made its first choice. There are several only with `unpredictable` scoring. */
+  /** The nodes that the manager may have picked the first time. Only `unpredictable` scoring yields more than one. */
   firstChoices: readonly string[]
-  /** The nodes among its choices on which it can run. */
+  /** The nodes that the manager may have picked and on which the guest can run. */
   possibleNodes: readonly string[]
 }
 
-/** Rules that contradict each other can make HA move guests back and forth for ever. */
+/** The limit on rounds, and on passes per round. Conflicting rules can make HA move guests back and forth forever. */
 const maxRounds = 100
 
+/** Call `fence` for each failed node, then `settle` to run the manager, and read the result with `listServices`. */
 export class ManagerSimulation {
   readonly #model: ClusterModel
   readonly #scoring: Scoring
   readonly #managedBySid: ReadonlyMap<string, ManagedGuest>
   readonly #guestBySid: ReadonlyMap<string, ModelGuest>
-  /** Sorted by id. */
+  /** The simulated guests by HA ID, sorted by that ID. */
   readonly #services = new Map<string, PlayedService>()
   readonly #loadByNode: Map<string, number>
 
   /**
-   * @param sids the guests to play, with all that rules link to them. The others stay where they are and count as load,
-   * which keeps a prediction fast in a cluster with thousands of guests.
+   * @param sids the HA IDs of the guests to simulate. Guests that rules link to them are included automatically. All
+   *   other guests stay where they are and only count as load, which keeps a prediction fast with thousands of guests.
    */
   constructor(model: ClusterModel, sids: Iterable<string>, scoring: Scoring) {
     const { managedBySid, guestBySid, haLoadByNode, totalLoadByNode } = indexModel(model)
@@ -88,12 +91,12 @@ export class ManagerSimulation {
     }
   }
 
-  /** Returns copies of the services as they are now, by id. */
+  /** Returns a copy of the current state of each simulated guest, by HA ID. */
   listServices(): Map<string, PlayedService> {
     return new Map([...this.#services].map(([sid, service]) => [sid, { ...service }]))
   }
 
-  /** Fences a node: its guests are dead, and wait for a new node. */
+  /** Simulates the fencing of a failed node, after which its guests are down and wait for a new node. */
   fence(node: string): void {
     const isInMaintenance = listMaintenanceNodes(this.#model).includes(node)
 
@@ -107,9 +110,9 @@ export class ManagerSimulation {
   }
 
   /**
-   * Plays rounds until nothing changes any more.
+   * Runs rounds until nothing changes any more.
    * @param online the nodes that may receive guests
-   * @param emptiedNodes the nodes in maintenance mode, from which HA migrates the running guests
+   * @param emptiedNodes the nodes in maintenance mode, whose running guests HA migrates away
    */
   settle(online: readonly string[], emptiedNodes: readonly string[] = []): void {
     const selector = new NodeSelector(this.#model.affinities, online, (sid) => this.#listNodesForRules(sid))
@@ -120,15 +123,16 @@ export class ManagerSimulation {
     }
 
     for (let round = 0; round < maxRounds; round += 1) {
-      const hasChanged = this.#playRound(selector, workingNodes)
+      const hasChanged = this.#runRound(selector, workingNodes)
       if (!hasChanged) return
     }
   }
 
-  #playRound(selector: NodeSelector, workingNodes: ReadonlySet<string>): boolean {
+  /** Runs one round of the manager, and returns whether anything changed. */
+  #runRound(selector: NodeSelector, workingNodes: ReadonlySet<string>): boolean {
     let hasRoundChanged = false
 
-    // Only the first pass has new results from the nodes.
+    // Results from the nodes only arrive in the first pass. Later passes just react to what the manager itself changed.
     for (let pass = 0; pass < maxRounds; pass += 1) {
       let hasPassChanged = false
       for (const service of this.#services.values()) {
@@ -138,6 +142,7 @@ export class ManagerSimulation {
         else if (workingNodes.has(service.node) && state === 'started') this.#moveIfMisplaced(service, selector)
 
         hasPassChanged ||= service.state !== state
+        // A failed start is progress even if the state is the same. `failedNodes` is replaced whenever it changes.
         const hasFailedStart = service.restartCount !== restartCount || service.failedNodes !== failedNodes
         hasRoundChanged ||= hasPassChanged || hasFailedStart
       }
@@ -154,14 +159,14 @@ export class ManagerSimulation {
     this.#update(service, { node, state: shouldRun ? 'started' : 'stopping' })
   }
 
-  /** Applies the result of the stop, migration or start that the guest's node was asked for in the last round. */
+  /** Applies the result of the stop, migration or start that the manager requested in the previous round. */
   #applyResult(service: PlayedService, selector: NodeSelector): void {
     const { state, node, target } = service
 
     if (state === 'stopping') {
       this.#update(service, { state: 'stopped' })
     } else if (state === 'moving') {
-      // A guest that does not run can be moved even to a node on which it cannot start.
+      // A guest that isn't running can be moved even to a node on which it can't start.
       const hasArrived = !service.isRunning || !this.#isBlocked(service, target!)
       if (hasArrived) this.#update(service, { state: 'started', node: target!, target: undefined })
     } else if (state === 'started' && !service.isRunning && this.#isBlocked(service, node)) {
@@ -173,8 +178,8 @@ export class ManagerSimulation {
   }
 
   /**
-   * HA repeats a start `maxRestart` times on each node, one round each, and gives up after `maxRelocate` further nodes.
-   * If the rules leave no other node, it tries the same one again.
+   * Handles a failed start as HA does. It retries `maxRestart` times on each node, once per round, and gives up after
+   * trying `maxRelocate` more nodes. If the rules allow no other node, it tries the same one again.
    */
   #handleFailedStart(service: PlayedService, selector: NodeSelector): void {
     const { maxRestart = 1, maxRelocate } = this.#managedBySid.get(service.sid)!
@@ -195,6 +200,7 @@ export class ManagerSimulation {
     if (target !== undefined) this.#startMove(service, target)
   }
 
+  /** Starts a move if the rules want the guest elsewhere, or if it can return to the node it left for maintenance. */
   #moveIfMisplaced(service: PlayedService, selector: NodeSelector): void {
     const { sid, node, maintenanceNode } = service
     if (!this.#managedBySid.get(sid)!.failback && selector.isAcceptable(sid, node)) return
@@ -208,14 +214,14 @@ export class ManagerSimulation {
   }
 
   #startMove(service: PlayedService, target: string): void {
-    // The manager remembers the node in maintenance mode only until the guest's next move.
+    // Remember the maintenance node while the guest is leaving it. The manager forgets it on the guest's next move.
     const maintenanceNode = service.maintenanceNode === service.node ? service.node : undefined
     this.#update(service, { state: 'moving', target, maintenanceNode, restartCount: 0 })
   }
 
   /**
-   * Picks one of the nodes that the rules prefer, and notes the choice in the service. Where the scheduler is
-   * unpredictable, it assumes the worst: a node on which the guest cannot run.
+   * Picks one of `bestNodes` and records the choice in `service`. Returns `undefined` if the list is empty. If the
+   * scheduler is unpredictable, assumes the worst case: a node on which the guest can't run.
    */
   #chooseNode(service: PlayedService, bestNodes: readonly string[]): string | undefined {
     const { maintenanceNode, failedNodes } = service
@@ -226,6 +232,7 @@ export class ManagerSimulation {
     else if (this.#scoring !== 'unpredictable') choices = [this.#findLeastLoaded(bestNodes)]
 
     const workingChoices = choices.filter((node) => !this.#isBlocked(service, node))
+    // After a failed start that we only assumed, the working nodes of the earlier choice remain possible too.
     const earlierChoices = failedNodes.length > 0 && this.#scoring === 'unpredictable' ? service.possibleNodes : []
     service.possibleNodes = [...new Set([...earlierChoices, ...workingChoices])]
     if (service.firstChoices.length === 0) service.firstChoices = choices
@@ -234,13 +241,13 @@ export class ManagerSimulation {
     return choices.find((node) => !workingChoices.includes(node))
   }
 
-  /** The nodes are sorted by name, and the first one wins a tie. */
+  /** Returns the node with the fewest guests. The nodes arrive sorted by name, and the first one wins a tie. */
   #findLeastLoaded(nodes: readonly string[]): string {
     const loadOf = (node: string): number => this.#loadByNode.get(node) ?? 0
     return nodes.reduce((best, node) => (loadOf(node) < loadOf(best) ? node : best))
   }
 
-  /** Returns whether the guest certainly cannot start on a node or, while it runs, cannot migrate there. */
+  /** Returns whether the guest definitely can't start on `node` or, if it's running, can't migrate there. */
   #isBlocked({ sid, isRunning }: PlayedService, node: string): boolean {
     const guest = this.#guestBySid.get(sid)
     if (!guest || node === guest.node) return false
@@ -250,20 +257,23 @@ export class ManagerSimulation {
     return blocker !== undefined && blocker.code !== 'ha-start-unknown'
   }
 
-  /** Changes a service, and moves its load with it. */
+  /** Applies changes to a service and keeps the per-node guest counts in sync. */
   #update(service: PlayedService, changes: Partial<PlayedService>): void {
     for (const node of listOccupiedNodes(service)) this.#loadByNode.set(node, (this.#loadByNode.get(node) ?? 0) - 1)
     Object.assign(service, changes)
     for (const node of listOccupiedNodes(service)) this.#loadByNode.set(node, (this.#loadByNode.get(node) ?? 0) + 1)
   }
 
-  /** A guest that the scheduler may have put on any of several nodes does not decide where other guests go. */
+  /**
+   * Returns the nodes that a guest occupies for the purposes of together and apart rules. A target that is only one of
+   * several possibilities is omitted, so that our guess doesn't decide where other guests go.
+   */
   #listNodesForRules(sid: string): string[] {
     const service = this.#services.get(sid)
     if (!service) return []
 
-    const isPlaceOpen = service.firstChoices.length > 1 || service.possibleNodes.length > 1
-    if (!isPlaceOpen) return listOccupiedNodes(service)
+    const isTargetUncertain = service.firstChoices.length > 1 || service.possibleNodes.length > 1
+    if (!isTargetUncertain) return listOccupiedNodes(service)
     return service.state === 'moving' && service.isRunning ? [service.node] : []
   }
 }
@@ -288,6 +298,7 @@ function createService({ sid, wanted, state, maintenanceNode }: ManagedGuest, no
   return service
 }
 
+/** Returns the nodes on which the guest counts as load: none if it's stopped, and both nodes during a move. */
 function listOccupiedNodes({ state, node, target }: PlayedService): string[] {
   if (state === 'stopped') return []
   return target === undefined ? [node] : [node, target]

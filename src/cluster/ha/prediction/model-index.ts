@@ -1,23 +1,25 @@
 /**
- * Indexes a model of the cluster. `impact`, `health` and `capacity` predict the loss of every node on one model, and
- * with thousands of guests they must not search or count them again for each node.
+ * Builds and caches lookup tables for a cluster model.
+ *
+ * The `impact`, `health` and `capacity` commands predict the loss of every node on the same model. With thousands of
+ * guests, searching and counting them again for each node would be too slow.
  */
 import { type ClusterModel, isStartedState, type ManagedGuest, type ModelGuest } from '../cluster-model.ts'
 
 interface ModelIndex {
   guestBySid: Map<string, ModelGuest>
   managedBySid: Map<string, ManagedGuest>
-  /** Sorted by id, which is the order in which the HA manager handles guests. */
+  /** Each node's guests, sorted by HA ID, which is the order in which the HA manager handles them. */
   guestsByNode: Map<string, ModelGuest[]>
-  /** How many HA guests each node has that are not stopped. */
+  /** The number of HA guests on each node that aren't stopped. */
   haLoadByNode: Map<string, number>
-  /** The same, plus the running guests outside HA. */
+  /** Like `haLoadByNode`, plus the running guests that HA doesn't manage. */
   totalLoadByNode: Map<string, number>
 }
 
 const indexes = new WeakMap<ClusterModel, ModelIndex>()
 
-/** The model must not be changed afterwards. */
+/** Returns the model's lookup tables. They are cached per model object, so don't mutate the model afterwards. */
 export function indexModel(model: ClusterModel): ModelIndex {
   const index = indexes.get(model) ?? buildIndex(model)
   indexes.set(model, index)
@@ -32,13 +34,13 @@ function buildIndex({ guests, managed }: ClusterModel): ModelIndex {
     haLoadByNode: new Map(),
     totalLoadByNode: new Map(),
   }
-  const count = (loads: Map<string, number>, node: string) => loads.set(node, (loads.get(node) ?? 0) + 1)
+  const increment = (loads: Map<string, number>, node: string) => loads.set(node, (loads.get(node) ?? 0) + 1)
 
   for (const { sid, wanted, state = '', node = index.guestBySid.get(sid)?.node } of managed) {
     const isLoad = isStartedState(wanted) || ['error', 'freeze', 'fence', 'recovery'].includes(state)
     if (!isLoad || wanted === 'ignored' || node === undefined) continue
-    count(index.haLoadByNode, node)
-    count(index.totalLoadByNode, node)
+    increment(index.haLoadByNode, node)
+    increment(index.totalLoadByNode, node)
   }
 
   for (const guest of guests.toSorted((a, b) => (a.sid < b.sid ? -1 : 1))) {
@@ -46,7 +48,7 @@ function buildIndex({ guests, managed }: ClusterModel): ModelIndex {
     index.guestsByNode.get(guest.node)!.push(guest)
 
     const isOutsideHa = (index.managedBySid.get(guest.sid)?.wanted ?? 'ignored') === 'ignored'
-    if (isOutsideHa && guest.running && !guest.isPaused) count(index.totalLoadByNode, guest.node)
+    if (isOutsideHa && guest.running && !guest.isPaused) increment(index.totalLoadByNode, guest.node)
   }
   return index
 }

@@ -1,7 +1,10 @@
+/**
+ * The English and Spanish sentences that `outlook.ts` uses to tell users what happens to guests after a node failure,
+ * and what to do about it. `forecasts` and `actions` are keyed by the forecast that `forecast.ts` picks for a guest.
+ */
 import { defineTranslation } from '../../../core/language.ts'
 import { reasonTexts } from '../../../core/observed.ts'
 
-/** What happens to guests after a failure, and what to do about it. */
 export const outlookEn = {
   labels: { next: 'What happens next', action: 'What to do' },
   down: '{guests} is not running.',
@@ -75,7 +78,7 @@ export const outlookEn = {
     haUnknown: 'What HA does for {guests} is unknown.',
     unfreezes: 'HA starts {guests} on {node} when its HA services have restarted, within 2 minutes.',
   },
-  /** The same for several guests, where that reads differently. */
+  /** Plural forms of the `forecasts` whose wording differs for several guests. */
   forecastsMany: {
     needsNode: '{guests} are not managed by HA, so no other node takes them over.',
     error: '{guests} are in the HA state "error": HA does nothing for them, not even if their node fails.',
@@ -83,7 +86,7 @@ export const outlookEn = {
     keptApart: '{guests} stay down: the rule {rule} keeps them apart from guests on every node that HA would choose.',
     frozen: '{guests} start when {node} is back from its reboot. No other node takes them over.',
   },
-  /** These replace the sentences above for a failure that has not happened. */
+  /** Replacements for the sentences above when a user asks about a failure that hasn't happened. */
   hypothetical: {
     withoutQuorum:
       'The cluster would have no quorum: nothing would be started or recovered, and nodes that run HA guests would reset themselves after 60 s.',

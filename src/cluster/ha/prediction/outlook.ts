@@ -1,12 +1,13 @@
 /**
- * Tells people what a node's failure means: what is broken, what happens next by itself, and what they should do.
+ * Builds the "outlook" for a failed node: the text that tells users what is broken, what will happen automatically, and
+ * what they should do.
  *
- * forecast.ts decides what becomes of each guest. Guests with the same forecast share one sentence here, and the
- * commands that would help are collected in the order in which to type them. For example, a guest that HA has given up
- * on gets `ha set 100 state:disabled` and then `state:started`, because Proxmox clears the state `error` only in that
- * way.
+ * `forecast.ts` decides what will happen to each guest. Here, guests with the same forecast share one sentence, and the
+ * commands that would help are collected in the order in which to run them. For example, for a guest that HA has given
+ * up on, we suggest `ha set 100 state:disabled` and then `state:started`, because that's the only way to clear
+ * Proxmox's `error` state.
  *
- * "Nothing to do" is said only if everything could be read.
+ * We only say "Nothing to do" if all the data could be read.
  */
 
 import { joinInSentence } from '../../../core/cards/name-list.ts'
@@ -29,15 +30,15 @@ import {
   secondsToRecovery,
 } from './forecast.ts'
 
-/** What people want to know of a failure, in this order. Each part is one or more sentences. */
+/** What users want to know about a failure, in the order in which they read it. */
 export interface Outlook {
-  /** What is broken for users, if anything. */
+  /** Which guests are down. Empty if none are. */
   broken: string
-  /** What happens next by itself and when, if anything. */
+  /** What will happen automatically, and when. Empty if there is nothing to say. */
   next: string
   /** What the reader should do, or "Nothing to do." */
   action: string
-  /** `action` as complete command lines, in their order. */
+  /** The complete commands that carry out `action`, in the order in which to run them. */
   commands: string[]
 }
 
@@ -46,13 +47,13 @@ export interface OutlookContext {
   language: Language
 }
 
-/** Sentences that say what to do, and the commands that do it. */
+/** Sentences that say what to do, and the commands for doing it. */
 interface Advice {
   actions: string[]
   commands: string[]
 }
 
-/** Incident cards, `why` and `impact` all describe a node and its guests with this function, so that they agree. */
+/** Describes a node and its guests. Incident cards and the `why` and `impact` commands all use this, so they agree. */
 export function describeOutlook(facts: OutlookFacts, context: OutlookContext): Outlook {
   const { node, hasQuorum } = facts
   const texts = context.strings.ha.outlook
@@ -71,8 +72,9 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
   for (const group of groups) {
     const { sentence, action } = describeGroup(group, facts, context)
     nextSentences.push(sentence)
-    const asksForPower = group.forecast === 'frozen'
-    if (action !== undefined && !(asksForPower && node.isCutOff)) advice.actions.push(action)
+    // The advice for `frozen` is to power the node on, which makes no sense if it's on but cut off from the cluster.
+    const advisesPowerOn = group.forecast === 'frozen'
+    if (action !== undefined && !(advisesPowerOn && node.isCutOff)) advice.actions.push(action)
     advice.commands.push(...listCommands(group, node))
   }
 
@@ -85,12 +87,16 @@ export function describeOutlook(facts: OutlookFacts, context: OutlookContext): O
   }
 }
 
-/** By the time that HA begins to fence a node, its watchdog has fired. */
+/**
+ * Returns whether a cut-off node with running HA guests has yet to be reset by its watchdog. Once HA has begun fencing
+ * the node, the watchdog has already fired.
+ */
 function isAboutToReset({ node, guests, isHaDisarmed }: OutlookFacts): boolean {
   if (!node.isCutOff || node.state !== 'offline' || isHaDisarmed) return false
   return guests.some(({ haState, isSeenStopped }) => haState === 'started' && !isSeenStopped)
 }
 
+/** Joins the advice. If there is none, returns "Nothing to do", or says that we can't tell if some data is missing. */
 function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { strings }: OutlookContext): string {
   const texts = strings.ha.outlook
   const conclusion = conclude(known(actions), unread ? { isKnown: false, reason: unread } : known([]))
@@ -113,7 +119,7 @@ function describeDownGuests({ node, guests }: OutlookFacts, context: OutlookCont
   return interpolate(isSingle ? texts.down : texts.downMany, values)
 }
 
-/** Words the forecast of some guests, and what to do about them if there is anything. */
+/** Formats the forecast for a group of guests, and the advice for them (`undefined` if there is none). */
 export function describeGroup(
   { forecast, target, guests }: ForecastGroup,
   facts: OutlookFacts,
@@ -140,12 +146,13 @@ export function describeGroup(
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
 
   const actionTexts: Partial<Record<GuestForecast, Template<keyof typeof values>>> = texts.actions
+  // If a restricted group is why HA found no node, give the more specific advice about that group.
   const isBarred = forecast === 'noTarget' && recovery?.code === 'strict'
   const actionText = actionTexts[isBarred ? 'barred' : forecast]
   return { sentence, action: actionText === undefined ? undefined : interpolate(actionText, values) }
 }
 
-/** What to type for each guest, in this order. */
+/** The commands to suggest for each guest with a given forecast, in the order in which to run them. */
 const commandsByForecast = {
   needsStart: ['{type} start {vmid}'],
   needsNode: ['node wake {node}'],
@@ -175,11 +182,16 @@ function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): s
   const templatesByForecast: Partial<Record<GuestForecast, readonly CommandTemplate[]>> = commandsByForecast
   const templates = templatesByForecast[forecast] ?? []
   return guests.flatMap(({ guest }) => {
+    // An HA ID such as `vm:100` provides both the command (`vm` or `ct`) and the VMID.
     const [type = '', vmid = ''] = guest.split(':')
     return templates.map((template) => interpolate(template, { type, vmid, node: node.name }))
   })
 }
 
+/**
+ * Adds advice about the node itself. If it's cut off, the user should check its network. If it may need powering on, we
+ * suggest `node wake`, or the power button if we can't wake that node.
+ */
 function addNodeAdvice(
   advice: Advice,
   facts: OutlookFacts,
@@ -215,10 +227,10 @@ function addNodeAdvice(
   return { actions, commands: commands.filter((command) => command !== wakeCommand) }
 }
 
-/** An offline node that is not known to be off may be running without a network. */
+/** Returns whether the node may be running without a network: it isn't online, but isn't known to be off either. */
 const mayStillRun = (node: OutlookNode): boolean => node.state !== 'online' && !node.isOff
 
-/** Lays out `next` and `action` as the fields of a card, with the commands below the action. */
+/** Converts `next` and `action` into message fields, with the commands listed below the action. */
 export function outlookFields({ next, action, commands }: Outlook, { ha }: Strings): Field[] {
   const { labels } = ha.outlook
   const commandLines = commands.map((command) => `\`/pve ${command}\``)
@@ -229,7 +241,7 @@ export function outlookFields({ next, action, commands }: Outlook, { ha }: Strin
   return fields
 }
 
-/** Words a wait like this: `in 2 to 4 minutes`, `within 3 minutes`, `within a minute`. */
+/** Formats a wait, such as `in 2 to 4 minutes`, `within 3 minutes` or `within a minute`. */
 export function describeWait({ from, to }: RecoveryTime, { ha }: Strings): string {
   const { inMinutes, withinMinutes, withinOneMinute } = ha.outlook
   const min = Math.round(from / 60)
@@ -240,7 +252,7 @@ export function describeWait({ from, to }: RecoveryTime, { ha }: Strings): strin
   return interpolate(inMinutes, { least: min, most: max })
 }
 
-/** Words the votes like this: `Quorate: 3 of 3 votes, can lose 1 more node`. */
+/** Formats the state of the votes, such as `Quorate: 3 of 3 votes, can lose 1 more node`. */
 export function describeQuorum(
   { expected, present, needed, quorate, margin, unread, assumedNodes }: Omit<Quorum, 'offline'>,
   { ha }: Strings,

@@ -1,8 +1,9 @@
 /**
- * Decides the outcome for one guest when its node fails or is shut down, and gives the reason as the key of a text.
+ * Predicts the outcome for one guest when its node fails or is shut down. The result has a reason `code`, such as
+ * `no-quorum`, which is the key of the sentence shown to the user.
  *
- * This file checks whether HA acts at all: that takes quorum, a working manager, and a guest that HA manages. If it
- * does, predict-placement.ts says where the guest ends.
+ * This file checks whether HA would act at all, which requires quorum, a working HA manager and a guest that HA
+ * manages. If it would, `predict-placement.ts` works out where the guest ends up.
  */
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
@@ -15,9 +16,10 @@ import { indexModel } from './model-index.ts'
 import { type GuestResult, type NodeFailure, toTargetFields } from './node-failure.ts'
 import { predictPlacement } from './predict-placement.ts'
 
+/** Returns the full prediction for a guest, including the `values` for the placeholders in its reason. */
 export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): Prediction {
   const { sid, name, node } = guest
-  const result = predict(model, guest, failure)
+  const result = predictOutcome(model, guest, failure)
 
   const values: Prediction['values'] = { node, guest: vmidOfSid(sid), ...result.values }
   if (result.outcome === 'moves' && failure.quorum === 'assumed') result.needsQdevice = true
@@ -26,8 +28,15 @@ export function predictGuest(model: ClusterModel, guest: ModelGuest, failure: No
   return { sid, name, from: node, ...result, values }
 }
 
-/** The first condition that applies decides. */
-function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): GuestResult {
+/**
+ * Returns the outcome for the first condition that applies. The checks are, in order:
+ *
+ * 1. The guest: is it managed by HA, in a usable state and supposed to run?
+ * 2. HA: is it armed, does it have a manager, and has it picked up the guest?
+ * 3. The cluster: does the shutdown policy move guests, and do the other nodes keep quorum?
+ * 4. The simulation: can we trust it for this guest, and where did it put the guest?
+ */
+function predictOutcome(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): GuestResult {
   const managed = indexModel(model).managedBySid.get(guest.sid)
   const isIgnored = managed?.wanted === 'ignored'
 
@@ -57,10 +66,10 @@ function predict(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): 
   if (model.votesUnread) return { outcome: 'unknown', code: 'votes-unread', reason: model.votesUnread }
   if (failure.quorum === 'unknown') return { outcome: 'unknown', code: 'quorum-unknown' }
 
-  // The node's own HA service migrates its guests, but a recovery needs only that of the target.
+  // A migration needs this node's HA service (LRM) to work, while a recovery only needs the target's.
   if (action === 'migrate' && hasGap(protection, 'dead-lrm'))
     return { outcome: 'down', code: 'dead-lrm', values: { dead: failure.node } }
-  return findDoubt(model, guest.sid, failure) ?? predictPlacement(model, guest, failure)
+  return findUncertainty(model, guest.sid, failure) ?? predictPlacement(model, guest, failure)
 }
 
 function predictUnmanaged({ nodes }: ClusterModel, { onBoot, startBlockers }: ModelGuest): GuestResult {
@@ -69,7 +78,7 @@ function predictUnmanaged({ nodes }: ClusterModel, { onBoot, startBlockers }: Mo
   return haObstacle ? { ...result, haObstacle } : result
 }
 
-/** HA moves a stopped guest as well, so that it can be started there. */
+/** Predicts the outcome for a stopped HA guest. HA moves these too, so that they can be started on the new node. */
 function predictStopped(model: ClusterModel, { sid, node }: ManagedGuest, failure: NodeFailure): GuestResult {
   const isHaWorking = (failure.quorum === 'kept' || failure.quorum === 'assumed') && !model.disarmed
   const isMoved = isHaWorking && node !== undefined && !findUnfamiliarRule(model.affinities, sid)
@@ -77,18 +86,20 @@ function predictStopped(model: ClusterModel, { sid, node }: ManagedGuest, failur
   return { outcome: 'off', code: 'is-off', ...toTargetFields(targets) }
 }
 
-/** Returns an unknown outcome if the rounds that were played cannot be trusted for this guest. */
-function findDoubt(model: ClusterModel, sid: string, failure: NodeFailure): GuestResult | undefined {
+/** Returns an `unknown` outcome if the simulation can't be trusted for this guest, and `undefined` otherwise. */
+function findUncertainty(model: ClusterModel, sid: string, failure: NodeFailure): GuestResult | undefined {
   const { affinities, nodes } = model
 
-  // The cluster's list and the manager name different nodes for a moment while a guest moves.
+  // While a guest moves, the cluster's guest list and the HA manager briefly disagree about its node.
   if (indexModel(model).managedBySid.get(sid)?.node !== failure.node) return { outcome: 'unknown', code: 'is-moving' }
 
+  // A rule with settings that we don't recognize could send the guest anywhere.
   const rule = findUnfamiliarRule(affinities, sid)
   if (rule)
     return { outcome: 'unknown', code: 'rule-unknown', values: { rule: rule.name, keys: rule.unknownKeys.join(', ') } }
 
-  // Guests of two failed nodes can compete for a node, and the node that HA fences first wins.
+  // If a guest that must stay apart from this one is on another failed node, both may compete for the same target. The
+  // winner depends on which node HA fences first, which we can't know.
   for (const otherSid of listSeparatedSids(affinities, sid)) {
     const { node, state = '' } = indexModel(model).managedBySid.get(otherSid) ?? {}
     const isOnFailedNode = node !== failure.node && nodes.some(({ name, online }) => name === node && !online)

@@ -1,10 +1,10 @@
 /**
- * Predicts what HA does with the guests of a node that fails or is shut down. This is the one prediction behind
- * `impact`, drills, incidents, `why`, `down`, `node recover`, drains, `capacity`, `health` and the plans of HA changes.
+ * Predicts what HA does with the guests of a node that fails or is shut down. This is the single prediction behind
+ * `impact`, drills, incidents, `why`, `down`, `node recover`, drains, `capacity`, `health` and previews of HA changes.
  *
- * It plays the HA manager (manager.ts) through the loss of the node and through its return, and predict-guest.ts turns
- * the result into an outcome for each guest. Callers differ only in the model that they pass. After a failure, for
- * example, the guests' configurations can no longer be read, and the outcome is then `unknown`.
+ * It simulates the HA manager (`manager.ts`) through the loss of the node and its return, and `predict-guest.ts` turns
+ * the result into an outcome for each guest. Callers differ only in the model that they pass. After a real failure, for
+ * example, a guest's configuration can no longer be read, and without it the outcome is `unknown`.
  */
 import { findUnfamiliarRule } from '../affinity.ts'
 import { type ClusterModel, listMaintenanceNodes, openNodesOf } from '../cluster-model.ts'
@@ -18,23 +18,25 @@ import type { QuorumOutcome } from './quorum-outcome.ts'
 interface Loss {
   node: string
   kind: LossKind
-  /** Whether the other nodes have quorum without it. */
+  /** Whether the other nodes have quorum without this one. */
   quorum: QuorumOutcome
 }
 
-/** Returns a prediction for each guest of the node, sorted by id. The node may be offline already. */
+/** Returns a prediction for each guest of the node, sorted by HA ID. The node may already be offline. */
 export function predictGuests(model: ClusterModel, loss: Loss): Prediction[] {
   const guests = indexModel(model).guestsByNode.get(loss.node) ?? []
 
-  // A guest with an unfamiliar rule may add its load to any node, which leaves the targets of the others open too.
+  // A guest whose rule has settings that we don't recognize may end up on any node. Its load then makes the targets of
+  // the other guests unpredictable too.
   const hasUnfamiliarRule = guests.some(({ sid }) => findUnfamiliarRule(model.affinities, sid))
   const scorings: Scoring[] = hasUnfamiliarRule ? ['unpredictable'] : listScorings(model)
 
-  const failures = scorings.map((scoring) => playLoss(model, loss, scoring))
+  const failures = scorings.map((scoring) => simulateLoss(model, loss, scoring))
   return guests.map((guest) => failures.map((failure) => predictGuest(model, guest, failure)).reduce(mergeVersions))
 }
 
-function playLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailure {
+/** Simulates three phases: the recovery of nodes that are already offline, the loss of this node, and its return. */
+function simulateLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailure {
   const { node } = loss
   const action = decideShutdownAction(model, loss)
   const online = openNodesOf(model)
@@ -58,14 +60,17 @@ function playLoss(model: ClusterModel, loss: Loss, scoring: Scoring): NodeFailur
   manager.settle(online, action === 'migrate' ? [...otherMaintenanceNodes, node] : otherMaintenanceNodes)
   const afterLoss = manager.listServices()
 
-  // The maintenance mode outlasts a reboot, so no guest returns to such a node.
+  // Maintenance mode persists across a reboot, so no guest returns to a node that is in it.
   if (!maintenanceNodes.includes(node)) manager.settle([...online, node], otherMaintenanceNodes)
   const afterReturn = manager.listServices()
 
   return { ...loss, action, scoring, online, maintenanceNodes: otherMaintenanceNodes, afterLoss, afterReturn }
 }
 
-/** For a planned shutdown the cluster's shutdown policy decides, unless the node is in maintenance mode. */
+/**
+ * Returns what HA does with the node's guests. A planned shutdown follows the cluster's shutdown policy, except that a
+ * node in maintenance mode always has its guests migrated.
+ */
 function decideShutdownAction(model: ClusterModel, { node, kind }: Loss): ShutdownAction {
   if (kind === 'power' || kind === 'network') return 'recover'
 
@@ -76,7 +81,9 @@ function decideShutdownAction(model: ClusterModel, { node, kind }: Loss): Shutdo
   return kind === 'reboot' && policy === 'conditional' ? 'freeze' : 'recover'
 }
 
-/** Combines the predictions for two versions of HA into one that holds for both. */
+/**
+ * Merges the predictions for two possible HA versions into one that holds for both, keeping only what they agree on.
+ */
 function mergeVersions(first: Prediction, second: Prediction): Prediction {
   const { sid, name, from, values } = first
   if (first.outcome !== second.outcome) return { sid, name, from, values, outcome: 'unknown', code: 'version-unknown' }

@@ -1,9 +1,9 @@
 /**
- * Reads from the played rounds of the HA manager where a guest ends, and checks whether it can run there.
+ * Works out from the simulated HA manager's result where a guest ends up, and whether it can run there.
  *
- * The manager does not check whether a guest can start on the node that it chooses. For example, a VM whose bridge
- * exists on pve3 but not on pve2 may fail on pve2 first and then run on pve3. Such obstacles are called start blockers.
- * Where several nodes are possible and only some would work, the outcome is `unknown`.
+ * The manager doesn't check whether a guest can start on the node that it picks. For example, a VM whose bridge exists
+ * on pve3 but not on pve2 may first fail on pve2 and then run on pve3. We call such obstacles start blockers. If
+ * several nodes are possible and only some would work, the outcome can be `unknown`.
  */
 import { judgeCpuFit } from '../../guests/cpu-features.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
@@ -16,6 +16,14 @@ import type { Prediction } from './impact.ts'
 import type { PlayedService } from './manager.ts'
 import { type GuestResult, type NodeFailure, toTargetFields } from './node-failure.ts'
 
+/**
+ * Predicts the outcome for a guest that HA tries to move. Checks these cases in order:
+ *
+ * 1. HA finds no node for the guest.
+ * 2. A target's HA service doesn't work, or we don't know whether the guest can start there.
+ * 3. The guest fails to start on, or to migrate to, the nodes that HA picks.
+ * 4. The guest arrives, possibly with caveats about memory, replicas or failback.
+ */
 export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure: NodeFailure): GuestResult {
   const { sid, startBlockers, migrationBlockers = startBlockers } = guest
   const isMigration = failure.action === 'migrate'
@@ -28,7 +36,7 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
     return result
   }
 
-  // A guest that HA has restarted and then cannot migrate any further keeps running where it is.
+  // A guest that HA has restarted and then fails to migrate further keeps running where it is.
   const hasArrived = service.node !== failure.node && service.state !== 'error'
   const targets = hasArrived && service.state === 'moving' ? [service.node] : service.possibleNodes
 
@@ -52,7 +60,7 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
   }
 
   const destination = { ...toTargetFields(targets), ...predictFailback(model, guest, targets, failure) }
-  // A scheduler that weighs memory avoids a full node.
+  // Only warn if every possible target is too full, because a scheduler that weighs memory avoids a full node.
   if (targets.every((node) => lacksMemory(model, guest, node))) destination.tight = true
 
   if (isMigration) return predictMigration(model, guest, targets, destination)
@@ -64,7 +72,7 @@ export function predictPlacement(model: ClusterModel, guest: ModelGuest, failure
 
 /**
  * Returns the outcome if a target's LRM (the HA service that starts guests on a node) is dead or in an unknown state.
- * The manager can choose such a node all the same, and a dead LRM never starts the guest.
+ * The manager can still pick such a node, and a dead LRM never starts the guest.
  */
 function predictWithoutLrm({ nodes }: ClusterModel, targets: readonly string[]): GuestResult | undefined {
   for (const { name, lrm } of nodes) {
@@ -76,9 +84,7 @@ function predictWithoutLrm({ nodes }: ClusterModel, targets: readonly string[]):
   return undefined
 }
 
-/**
- * Explains a guest that HA gives up on, or keeps trying to migrate, because it cannot run on the nodes that HA chooses.
- */
+/** Explains why HA gives up on a guest, or keeps trying to migrate it: it can't run on the nodes that HA picks. */
 function predictFailedStart(
   guest: ModelGuest,
   blockers: readonly StartBlocker[],
@@ -94,6 +100,7 @@ function predictFailedStart(
   if (mayStart)
     return { outcome: 'unknown', code: 'may-not-start', values: { ...values, failed: failedNodes.join(', ') } }
 
+  // If the guest is replicated but a local disk still blocks it, that disk isn't part of the replication.
   const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
   const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeByBlocker[code]
   const triedNodes = service.firstChoices.includes(failedNodes[0]!) ? service.firstChoices : failedNodes.slice(0, 1)
@@ -104,6 +111,7 @@ function predictFailedStart(
   return result
 }
 
+/** Predicts a migration before a shutdown, which a mapped device, a lost disk or a CPU mismatch can make fail. */
 function predictMigration(
   model: ClusterModel,
   guest: ModelGuest,
@@ -127,12 +135,13 @@ function predictMigration(
   const cpuRisk = findCpuRisk(model, guest, [guest.node], targets)
   if (cpuRisk) return { outcome: 'unknown', code: cpuRisk, ...toTargetFields(targets) }
 
+  // A start blocker that doesn't block the migration is a local disk, which gets copied.
   const [localDisk] = targets.flatMap((node) => findBlocker(guest.startBlockers, node) ?? [])
   if (localDisk) return { outcome, code: 'copies-disk', values: localDisk.values, ...destination }
   return { outcome, code: outcome, ...destination }
 }
 
-/** Checks the CPUs for a live migration from any of the sources to any of the targets. */
+/** Returns the risk of live-migrating a VM with CPU type `host` from any source to any target, if there is one. */
 function findCpuRisk(
   { cpuFeatures }: ClusterModel,
   { hasHostCpu }: ModelGuest,
@@ -146,7 +155,7 @@ function findCpuRisk(
   return fits.includes('unknown') ? 'cpu-unknown' : undefined
 }
 
-/** Predicts the node to which HA moves the guest once the failed node has returned, if it moves it at all. */
+/** Predicts the node to which HA moves the guest once the failed node has returned. Empty if the guest stays put. */
 function predictFailback(
   model: ClusterModel,
   guest: ModelGuest,

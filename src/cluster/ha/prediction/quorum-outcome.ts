@@ -1,24 +1,25 @@
-/**
- * Predicts whether a cluster keeps quorum, the majority of votes that it needs to change anything, when a node stops.
- */
+/** Predicts whether a cluster keeps quorum when one of its nodes stops. */
 import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../../hosts/quorum.ts'
 
-/** `assumed`: it is kept if the nodes that could not be asked have the vote of the QDevice. */
+/** `assumed` means that quorum is kept, provided that the QDevice votes on the nodes that we couldn't query. */
 export type QuorumOutcome = 'kept' | 'assumed' | 'lost' | 'unknown'
 
-/** The cluster has quorum with fewer votes than corosync.conf asks for, as after `pvecm expected`. */
+/** Returns whether the cluster has quorum with fewer votes than `corosync.conf` requires, as after `pvecm expected`. */
 export const hasLoweredVotes = ({ quorate, present, needed, unread }: Quorum): boolean =>
   !unread && quorate && present < needed
 
 /**
- * Whether the cluster has quorum once a node has stopped. The API does not show lowered expected votes. Corosync never
- * expects fewer than are present, so quorum is lost for certain only without a majority of those.
+ * Returns whether the cluster still has quorum after `node` has stopped.
+ *
+ * If an admin has lowered the expected votes, the API doesn't show the new number. Corosync never expects fewer votes
+ * than are present, so we can only be sure that quorum is lost if no majority of the present votes remains.
  */
 export function predictQuorum(node: string, voters: Voters): QuorumOutcome {
   if (voters.unread && voters.quorate) return 'unknown'
 
   const before = computeQuorum(voters)
   const after = quorumWithout(node, voters)
+  // Check whether quorum depends on a QDevice vote that we couldn't confirm.
   const restsOnAssumption = after.assumedNodes && after.present - (voters.qdevice?.votes ?? 0) < after.needed
   if (after.quorate && restsOnAssumption) return 'assumed'
   if (!hasLoweredVotes(before)) return after.quorate ? 'kept' : 'lost'

@@ -1,8 +1,10 @@
 /**
- * Asks the prediction about nodes that have already failed, for incidents, `why`, `down` and `node recover`.
+ * Predicts what HA will do with the guests of nodes that have already failed. Used by incident reports and the `why`,
+ * `down` and `node recover` commands.
  *
- * The rules and HA's state can still be read then, but the configurations of the failed node's guests cannot. Callers
- * pass what was read of them before the failure. For any other guest, a restart is predicted as unknown.
+ * After a failure, we can still read the HA rules and state, but not the configurations of the failed node's guests.
+ * Callers therefore pass in what they learned about those guests beforehand. For any other guest, whether the restart
+ * will work is predicted as unknown.
  */
 import type { Guest } from '../../../proxmox/port.ts'
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
@@ -11,17 +13,17 @@ import { type ModelGuest, type ModelNode, modelHa, modelUnreadGuest } from '../c
 import type { Prediction } from './impact.ts'
 import { predictGuests } from './predict-guests.ts'
 
-/** The part of a prediction that the cards about a failure use. Incidents store it. */
+/** The subset of a `Prediction` that messages about a failure need. It's stored with the incident. */
 export interface PredictedRecovery extends Pick<Prediction, 'outcome' | 'code'> {
-  /** The rule or group that the reason names. */
+  /** The rule or group that the reason refers to. */
   rule?: string
-  /** The nodes that HA may choose although the guest cannot start there, while it could on another one. */
+  /** The nodes that HA may pick although the guest can't start there, while it could on another node. */
   unfitNodes?: string
-  /** The node to which HA moves it back once the failed node has returned. */
+  /** The node to which HA moves the guest back once the failed node has returned. */
   home?: string
 }
 
-/** Returns what keeps a guest of `node` from starting on other nodes, or undefined if that was never read. */
+/** Returns what prevents a guest of `node` from starting on other nodes, or `undefined` if that was never read. */
 export type FindStartBlockers = (sid: string, node: string) => readonly StartBlocker[] | undefined
 
 export function toRecovery({ outcome, code, values, home }: Prediction): PredictedRecovery {
@@ -34,7 +36,7 @@ export function toRecovery({ outcome, code, values, home }: Prediction): Predict
   return recovery
 }
 
-/** Predicts, by guest id, what HA does with the guests of these failed nodes once the cluster has quorum. */
+/** Predicts what HA will do with the guests of the failed nodes once the cluster has quorum. Keyed by HA ID. */
 export function predictRecoveries(
   ha: HaSnapshot,
   failedNodes: readonly string[],
@@ -52,6 +54,7 @@ export function predictRecoveries(
 }
 
 /**
- * HA repeats a recovery in every round, so a node that is back can take guests as soon as the manager has noticed it.
+ * Treats a node that is back but not yet ready for HA as available. HA retries a recovery in every round, so the node
+ * can receive guests as soon as the manager notices it.
  */
 const assumeReady = (node: ModelNode): ModelNode => (node.intake === 'not-ready' ? { ...node, intake: 'open' } : node)

@@ -1,6 +1,8 @@
 /**
- * Names the guests on other nodes that go down when the loss of one node costs quorum. A node that runs HA guests resets
- * itself after a minute without quorum ("self-fencing"), and that stops its other guests too.
+ * Warns that guests on other nodes would go down too if losing one node cost the cluster its quorum.
+ *
+ * A node that runs HA guests resets itself after a minute without quorum ("self-fencing"). That stops all its guests,
+ * including those that HA doesn't manage.
  */
 import { isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -11,6 +13,9 @@ import { joinGuestNames } from '../../guests/selection.ts'
 import { listOwnParts, type OwnLocation } from '../../hosts/own-place.ts'
 import type { NodeStop } from '../node-stop.ts'
 
+/**
+ * Returns a warning that lists those nodes and guests, and a second if Quorum itself runs there. Empty if none apply.
+ */
 export function warnOfSelfFencing(
   { impact, objections }: Pick<NodeStop, 'impact' | 'objections'>,
   ha: HaSnapshot,

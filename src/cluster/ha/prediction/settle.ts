@@ -1,6 +1,6 @@
 /**
- * Predicts the migrations that HA makes by itself because its rules no longer want a guest where it is, for example
- * after a change of a group.
+ * Predicts the migrations that HA starts automatically when its rules no longer want a guest on its current node, for
+ * example after a group has been edited.
  */
 import { type ClusterModel, listMaintenanceNodes, type ModelGuest, openNodesOf } from '../cluster-model.ts'
 import { listScorings, ManagerSimulation, type PlayedService } from './manager.ts'
@@ -9,12 +9,17 @@ import { indexModel } from './model-index.ts'
 export interface PredictedMove {
   sid: string
   from: string
-  /** It ends on one of these. There are several if HA's choice depends on the load or on its version. */
+  /**
+   * The guest ends up on one of these nodes. There are several if HA's choice depends on the load or the HA version.
+   */
   targets: string[]
 }
 
-/** Plays the manager until these guests, and those that rules link to them, are where it wants them. */
-function playUntilSettled(model: ClusterModel, sids: readonly string[]): Map<string, PlayedService>[] {
+/**
+ * Simulates the HA manager until these guests, and those that rules link to them, have stopped moving. Returns one
+ * result for each way in which the manager may be choosing nodes.
+ */
+function simulateUntilSettled(model: ClusterModel, sids: readonly string[]): Map<string, PlayedService>[] {
   const online = openNodesOf(model).map(({ name }) => name)
   const emptiedNodes = listMaintenanceNodes(model)
 
@@ -25,12 +30,12 @@ function playUntilSettled(model: ClusterModel, sids: readonly string[]): Map<str
   })
 }
 
-/** Returns the migrations that HA begins for these guests and those that rules link to them. Some may fail. */
+/** Returns the migrations that HA starts for these guests and those that rules link to them. Some may fail. */
 export function predictMoves(model: ClusterModel, sids: readonly string[]): PredictedMove[] {
   const { managedBySid, guestBySid } = indexModel(model)
   const moves = new Map<string, PredictedMove>()
 
-  for (const services of playUntilSettled(model, sids)) {
+  for (const services of simulateUntilSettled(model, sids)) {
     for (const { sid, node, target = node, possibleNodes } of services.values()) {
       const from = managedBySid.get(sid)?.node ?? guestBySid.get(sid)?.node
       if (from === undefined || from === target) continue
@@ -43,12 +48,12 @@ export function predictMoves(model: ClusterModel, sids: readonly string[]): Pred
 }
 
 /**
- * Returns the model as it is once HA has made the moves that its rules demand. A guest with several possible targets
- * is put on the one with the fewest guests.
+ * Returns the model as it will be once HA has made the moves that its rules require. A guest with several possible
+ * targets is put on the one with the fewest guests.
  */
 export function settleCluster(model: ClusterModel): ClusterModel {
   const sids = model.managed.map(({ sid }) => sid)
-  const services = playUntilSettled(model, sids)[0]!
+  const services = simulateUntilSettled(model, sids)[0]!
 
   return {
     ...model,
@@ -63,7 +68,7 @@ export function settleCluster(model: ClusterModel): ClusterModel {
 function moveGuest(guest: ModelGuest, node: string): ModelGuest {
   if (node === guest.node) return guest
 
-  // A migration takes the local disks along, so they are then missing on the node that the guest has left.
+  // A migration takes the local disks along, so the old node is now blocked instead of the new one.
   const startBlockers = guest.startBlockers.map((blocker) => {
     const blockedNodes = blocker.values.nodes.split(', ')
     if (blocker.code !== 'ha-local-disk' || !blockedNodes.includes(node)) return blocker

@@ -1,11 +1,11 @@
 /**
- * Reads in advance on which nodes each HA guest could start, so that the report of a failed node can say whether its
- * guests will come back. By then it is too late to ask: Proxmox serves a guest's configuration only through its own
- * node.
+ * Caches in advance which nodes each HA guest could start on, so that when a node fails, our report can say whether its
+ * guests will come back. By then it's too late to find out, because Proxmox only serves a guest's configuration through
+ * the guest's own node.
  *
- * A "start blocker" is something that the guest needs and another node lacks, such as a local disk or a bridge. The
- * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet is predicted as
- * unknown.
+ * A "start blocker" is something that the guest needs and another node doesn't have, such as a local disk or a bridge.
+ * The cache is in memory and fills a few guests at a time, so the prediction is `unknown` for a guest that hasn't been
+ * read yet.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
@@ -17,18 +17,19 @@ import { findStartBlockers, type StartBlocker } from '../../guests/start-blocker
 import { readStartFacts } from '../../guests/start-facts.ts'
 import { findStorageFaults, type StorageFaults } from '../../storage/lost-storages.ts'
 
-/** The number of requests must not grow with the cluster, so a large one takes several refreshes. */
+/** Limits the requests per refresh, whatever the cluster's size. A large cluster needs several refreshes. */
 const maxGuestsPerRefresh = 20
+/** How long until an entry is due to be read again. `find` keeps returning it in the meantime. */
 const freshForMs = 5 * 60_000
 
 interface Entry {
-  /** The blockers are about all other nodes than this one. */
+  /** The guest's node when it was read. The blockers refer to all other nodes. */
   node: string
   blockers: readonly StartBlocker[]
   readAtMs: number
 }
 
-/** Call `refresh` regularly. `find` answers from memory. */
+/** Call `refresh` regularly to keep the cache current. `find` never makes a request. */
 export class StartBlockerCache {
   readonly #proxmox: Proxmox
   readonly #entries = new Map<string, Entry>()
@@ -38,19 +39,20 @@ export class StartBlockerCache {
     this.#proxmox = proxmox
   }
 
-  /** Returns what keeps a guest of this node from starting on the others, or undefined if that is not known. */
+  /** Returns what prevents a guest of `node` from starting on other nodes, or `undefined` if that isn't known. */
   find(sid: string, node: string): readonly StartBlocker[] | undefined {
     const entry = this.#entries.get(sid)
-    // A guest that has moved since it was read may have taken its local disks along.
+    // A guest that has moved since it was read may have taken its local disks along, so its blockers are outdated.
     const isCurrent = entry?.node === node || entry?.blockers.length === 0
     return isCurrent ? entry.blockers : undefined
   }
 
-  /** Reads the guests that are new or have moved, then those that were read longest ago. */
+  /** Reads one batch of HA guests: first those that are new or have moved, then those with the oldest entries. */
   async refresh(nowMs: number, signal: AbortSignal): Promise<void> {
     const { guests, nodes, storages } = await this.#proxmox.resources({ signal })
 
     const storageFaults = findStorageFaults({ nodes, storages })
+    // Blockers depend on which storages are available, so make every entry due when that changes.
     if (!isDeepStrictEqual(storageFaults, this.#storageFaults)) {
       for (const entry of this.#entries.values()) entry.readAtMs = nowMs - freshForMs
     }
@@ -58,6 +60,7 @@ export class StartBlockerCache {
 
     const managed = guests.filter(({ haState }) => haState !== undefined)
     const sids = new Set(managed.map(sidOf))
+    // Forget the guests that HA no longer manages.
     for (const sid of this.#entries.keys()) if (!sids.has(sid)) this.#entries.delete(sid)
 
     const remainingNodes = new Set(listRemainingNodes(nodes))
@@ -85,6 +88,7 @@ export class StartBlockerCache {
     }
   }
 
+  /** Returns when the guest was last read, or 0 if it's new or has moved since, which makes it due first. */
   #readAtMs(guest: Guest): number {
     const entry = this.#entries.get(sidOf(guest))
     return entry?.node === guest.node ? entry.readAtMs : 0

@@ -1,6 +1,6 @@
 /**
- * Predicts which guests hang when a storage becomes unreachable, for one node or for all. The command `impact` shows
- * this, and a drill that cuts a node off from a storage expects it.
+ * Predicts which guests hang when a storage becomes unreachable, for one node or for all of them. The `impact` command
+ * shows this prediction, and a drill (a deliberate test) that cuts a node off from a storage checks against it.
  */
 
 import { hasSecondNode } from '../../../core/evidence/second-node.ts'
@@ -8,20 +8,20 @@ import { vmidOfSid } from '../../guests/ha-state.ts'
 import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
 import { type Impact, type Prediction, predictNodeLoss } from './impact.ts'
 
-/** How long a drill keeps a storage away from a node, in seconds: long enough to see that HA does not react. */
+/** How long a drill keeps a node cut off from a storage. This is long enough to see that HA doesn't react. */
 export const holdSeconds = 90
 
 interface StorageLoss {
   storage: string
-  /** All storages that are lost with it, itself included. */
+  /** All storages that become unreachable, including `storage` itself. */
   gone: readonly string[]
-  /** The only node that loses it. By default all nodes do. */
+  /** The one node that loses the storage. If omitted, all nodes do. */
   node?: string
 }
 
 /**
- * Predicts what happens to guests when a storage is lost. HA monitors nodes and guest processes, not disks: a guest with a
- * disk there is blocked, stays `started` and is not moved.
+ * Predicts what happens to each guest when a storage is lost. HA monitors nodes and guest processes but not disks, so a
+ * guest with a disk there hangs, remains `started` and isn't moved.
  */
 export function predictStorageLoss(model: ClusterModel, loss: StorageLoss): Prediction[] {
   return model.guests
@@ -38,9 +38,9 @@ function predictGuest(
   const lostDrives = (drives ?? []).filter((drive) => lostStorages.includes(drive.storage))
   const lostDisks = lostDrives.filter(({ cdrom }) => !cdrom)
 
-  // CD drives are named only if no disk is lost.
-  const namedDrives = lostDisks.length > 0 ? lostDisks : lostDrives
-  const values = { node, guest: vmidOfSid(sid), keys: namedDrives.map(({ key }) => key).join(', '), storage }
+  // Only mention CD drives if no disk is lost.
+  const reportedDrives = lostDisks.length > 0 ? lostDisks : lostDrives
+  const values = { node, guest: vmidOfSid(sid), keys: reportedDrives.map(({ key }) => key).join(', '), storage }
 
   function predict(outcome: Prediction['outcome'], code: Prediction['code']): Prediction {
     return { sid, name, from: node, outcome, code, values }
@@ -52,9 +52,10 @@ function predictGuest(
   return predict('stays', lostDrives.length > 0 ? 'iso-gone' : 'elsewhere')
 }
 
-/** Predicts the loss of a storage for one node. Votes and memory do not change. */
+/** Predicts the loss of a storage for one node. Votes and memory don't change. */
 export function storageImpact(model: ClusterModel, loss: StorageLoss & { node: string }): Impact {
   const { node, storage } = loss
+  // We only need the current votes and the HA manager's location from this prediction.
   const { before: quorum, manager, isMaster } = predictNodeLoss(model, { node, kind: 'network' })
 
   const impact: Impact = {

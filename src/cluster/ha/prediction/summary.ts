@@ -1,8 +1,9 @@
 /**
- * Words a prediction for people: the result as the end of a title, then one line for each reason.
+ * Summarizes a failure prediction for chat users: short clauses for the title, as in "db1 would stay down", and then
+ * one entry per reason.
  *
- * Guests with the same outcome for the same reason are named together. A recovery without a flaw gets only its target,
- * since `drill plan` says why HA would choose it.
+ * Guests that have the same outcome for the same reason are listed together. For a recovery without any caveat we only
+ * state the target node, since the `drill plan` command explains why HA would pick it.
  */
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import type { Field, Tone } from '../../../core/message.ts'
@@ -81,7 +82,7 @@ export const summaryTexts = defineTexts({
 
 type Result = keyof typeof summaryTexts.en.results
 
-/** Worst first. */
+/** The display tone of each result. The order of the keys is also the sort order, worst first. */
 const toneByResult: Record<Result, Tone> = {
   blocks: 'bad',
   down: 'bad',
@@ -94,7 +95,7 @@ const toneByResult: Record<Result, Tone> = {
   runs: 'good',
 }
 
-/** A lost storage restarts nothing, so it has no time for that. */
+/** The predictions to summarize. `down` is the expected downtime, omitted for a lost storage since nothing restarts. */
 interface Loss {
   predictions: readonly Prediction[]
   down?: RecoveryTime
@@ -105,8 +106,9 @@ interface Group {
   predictions: Prediction[]
 }
 
-/** Longer lists are counted, because a title has 150 characters in Slack. */
+/** The longest list of guest names in a title, in characters. We show a count beyond that, as Slack allows only 150. */
 const maxNamesLength = 24
+/** The most reason fields that fit in one message. */
 const maxReasons = 8
 
 function resultOf({ outcome, code, blocksShutdown }: Prediction): Result | undefined {
@@ -116,7 +118,9 @@ function resultOf({ outcome, code, blocksShutdown }: Prediction): Result | undef
   return outcome === 'migrates' || outcome === 'stays' ? 'runs' : outcome
 }
 
-/** Groups guests by their result, the worst first, and within a result by `keyOf`. */
+/**
+ * Groups guests by result, worst first, and then by `keyOf`. Omits guests without a result (stopped and unaffected).
+ */
 function groupGuests(predictions: readonly Prediction[], keyOf: (prediction: Prediction) => string): Group[] {
   return (Object.keys(toneByResult) as Result[]).flatMap((result) => {
     const groups = new Map<string, Group>()
@@ -141,7 +145,7 @@ function describeResult({ result, predictions }: Group, guests: string, loss: Lo
   return interpolate(predictions.length === 1 ? one : many, values)
 }
 
-/** Clauses such as `db1 would stay down`, the worst first. There is at least one. */
+/** Returns clauses such as `db1 would stay down`, worst first. There is always at least one. */
 export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, context: OutlookContext): string[] {
   const texts = summaryTexts[context.language]
   const groups = groupGuests(loss.predictions, () => '')
@@ -154,7 +158,10 @@ export function listGuestResults(loss: Loss, { hidden }: { hidden?: unknown }, c
   })
 }
 
-/** Without quorum or Ceph, guests on other nodes are affected too, so the results of this node's would mislead. */
+/**
+ * Returns the title clauses for losing a node. Risks to quorum or Ceph replace the guest results, because guests on
+ * other nodes would be affected too and listing only this node's would be misleading.
+ */
 export function listNodeResults(stop: NodeStop, ha: { hidden?: unknown }, context: OutlookContext): string[] {
   const texts = summaryTexts[context.language]
   const results = listClusterRisks(stop).map((risk): string => texts[risk])
@@ -171,6 +178,7 @@ export function listClusterRisks({ objections, cephLoss }: NodeStop): ClusterRis
   return risks
 }
 
+/** Returns whether the guest is recovered or live-migrated without any caveat. */
 function isFlawless({ code, tight, replica, needsQdevice, blocksShutdown, failbackRisk }: Prediction): boolean {
   const hasFlaw = tight || replica || needsQdevice || blocksShutdown || failbackRisk
   return (code.startsWith('recovered') || code === 'migrates') && !hasFlaw
@@ -187,8 +195,9 @@ function explain(prediction: Prediction, { strings }: OutlookContext): string {
 }
 
 /**
- * A sentence for each target of flawless recoveries, and a field for each other reason. A command in a shared reason is
- * that of its first guest. With more reasons than a card has room for, there is no result.
+ * Explains what happens to the guests, with one sentence per target of the problem-free moves and one field per other
+ * reason. If a shared reason suggests a command, it's the command for the group's first guest. Returns `undefined` if
+ * there are more than `maxReasons` fields.
  */
 export function explainGuests(
   loss: Loss,
@@ -202,6 +211,7 @@ export function explainGuests(
     return interpolate(group.result === 'runs' ? texts.migrates : texts.restarts, values)
   })
 
+  // Blank the VMID in the grouping key, so that reasons that differ only in it are merged.
   const reasonOf = (prediction: Prediction): string =>
     explain({ ...prediction, values: { ...prediction.values, guest: '' } }, context)
   const others = loss.predictions.filter((prediction) => !isFlawless(prediction))
@@ -209,6 +219,7 @@ export function explainGuests(
     const names = nameGuests(group, context)
     const result = describeResult(group, names, loss, context)
     const value = explain(group.predictions[0]!, context)
+    // If the title already states this result, label the field with just the guest names.
     return { name: title.includes(result) ? names : result, value, tone: toneByResult[group.result] }
   })
   return fields.length > maxReasons ? undefined : { sentences, fields }
