@@ -1,12 +1,12 @@
 /**
- * The calls for Ceph, the distributed storage that Proxmox can run on its nodes.
+ * The Proxmox API calls for Ceph.
  *
- * An OSD is the daemon of one disk. Monitors hold the cluster's map and answer only while a majority of them, a quorum,
- * agrees. Managers collect statistics. The CRUSH map says where the copies of the data go.
+ * In Ceph, an OSD is the daemon that serves one disk. Monitors hold the cluster map and only respond while a majority
+ * of them (Ceph's own quorum) agree. Managers collect statistics. The CRUSH map determines where copies of the data go.
  *
- * Proxmox has no call that says how far Ceph is set up, so the state is read from the error of the status call:
- * `binary not installed`, for example, becomes `not-installed`. Two paths had other names in Proxmox VE 7.2, and are
- * tried under those after a 501.
+ * Proxmox has no call that reports how far Ceph has been set up, so we derive that from the error of the status call.
+ * For example, `binary not installed` becomes the state `not-installed`. Two paths had different names in Proxmox VE
+ * 7.2, so we retry with the old name after a 501 (not implemented).
  */
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -35,23 +35,25 @@ import { type Api, type Client, send, startTask } from './api.ts'
 type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'stop' | 'destroy' }
 
 export const cephReads = ({ api, read }: Client) => ({
-  /** Ceph as one node sees it, with the status if it runs. */
+  /** Returns Ceph's setup state as seen by one node, including its status if it is running. */
   cephState: (node: string, options?: CallOptions) =>
     resolveCephState(read(CephStatusReply, api(options).nodes.$(node).ceph.status.$get())),
-  /** The same from whichever node answers: `not-installed` says nothing about the others. */
+  /** Like `cephState`, but from whichever node responds. `not-installed` only applies to that node. */
   clusterCephState: (options?: CallOptions) =>
     resolveCephState(read(CephStatusReply, api(options).cluster.ceph.status.$get())),
-  /** The version by node, also without Ceph or its quorum. A node is listed only once Ceph is initialized. */
+  /**
+   * Returns each node's Ceph version. Works without Ceph or its quorum, but only lists nodes once Ceph is initialized.
+   */
   cephVersions: (options?: CallOptions) =>
     read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' })),
-  /** The section `global` of ceph.conf: `public_network`, `osd_pool_default_size`, … It needs no quorum. */
+  /** Returns the `global` section of `ceph.conf`, with settings such as `public_network`. Works without quorum. */
   cephConfig: (node: string, options?: CallOptions) => read(CephConfigReply, getConfig(api(options), node)),
-  /** All monitors of the cluster. It needs no quorum. */
+  /** Lists all monitors in the cluster. Works without quorum. */
   cephMonitors: (node: string, options?: CallOptions) =>
     read(CephMonitorsReply, api(options).nodes.$(node).ceph.mon.$get()),
   cephManagers: (node: string, options?: CallOptions) =>
     read(CephManagersReply, api(options).nodes.$(node).ceph.mgr.$get()),
-  /** All OSDs of the cluster. Without an active manager it fails with `got timeout`. */
+  /** Lists all OSDs in the cluster with their nodes. Fails with `got timeout` if there is no active manager. */
   async cephOsds(node: string, options?: CallOptions): Promise<CephOsd[]> {
     const [osds, nodes] = await Promise.all([
       read(CephOsdsReply, api(options).nodes.$(node).ceph.osd.$get()),
@@ -61,7 +63,7 @@ export const cephReads = ({ api, read }: Client) => ({
   },
   cephCrushMap: (node: string, options?: CallOptions) =>
     read(CrushMapReply, api(options).nodes.$(node).ceph.crush.$get()),
-  /** It needs no Ceph on the node. Before Proxmox VE 9.2, and in its first builds, it fails with 501. */
+  /** Works without Ceph on the node. Fails with 501 before Proxmox VE 9.2, and on the first builds of 9.2. */
   cephReleases: (node: string, options?: CallOptions) =>
     read(CephReleasesReply, (api(options).nodes.$(node).ceph as AllCephPaths).releases.$get()),
   cephPools: (node: string, options?: CallOptions) =>
@@ -69,23 +71,26 @@ export const cephReads = ({ api, read }: Client) => ({
       CephPoolsReply,
       callPools(api(options), node, (pools) => pools.$get()),
     ),
-  /** The names of the flags that are set. */
+  /** Lists the names of the flags that are set. */
   cephFlags: (options?: CallOptions) => read(CephFlagsReply, api(options).cluster.ceph.flags.$get()),
-  /** Ceph's own verdict on one daemon. It also calls an OSD that does not exist safe to stop. */
+  /** Asks Ceph whether a daemon can safely be stopped or destroyed. A nonexistent OSD is reported as safe to stop. */
   cephSafety: (node: string, question: SafetyQuestion, options?: CallOptions) =>
     read(CephSafetyReply, api(options).nodes.$(node).ceph['cmd-safety'].$get(question)),
 })
 
 export const cephWrites = ({ api }: Client) => ({
-  /** A second call keeps the sizes and overwrites the networks, also those of a running cluster. */
+  /** Initializes Ceph. Calling it again keeps the sizes but overwrites the networks, even on a running cluster. */
   initCeph: (node: string, params: Params, options?: CallOptions) =>
     send(api(options).nodes.$(node).ceph.init.$post(params)),
-  /** The first monitor also starts a manager. Its task must end before the next starts, or there will be two clusters. */
+  /**
+   * Creates a monitor. The first one also starts a manager. Wait for its task to finish before creating the next
+   * monitor, or you will end up with two Ceph clusters.
+   */
   createCephMonitor: (node: string, params: Params, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).ceph.mon.$(node).$post(params)),
   createCephManager: (node: string, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).ceph.mgr.$(node).$post()),
-  /** The task ends OK for a pool that exists, and can fail and leave the pool behind. */
+  /** Creates a pool. The task succeeds if the pool already exists, and it can fail but still leave the pool behind. */
   createCephPool: (node: string, params: Params, options?: CallOptions) =>
     startTask(callPools(api(options), node, (pools) => pools.$post(params))),
   setCephFlag: (flag: string, value: boolean, options?: CallOptions) =>
@@ -94,7 +99,7 @@ export const cephWrites = ({ api }: Client) => ({
     send(api(options).nodes.$(node).ceph.osd.$(osdId).out.$post()),
   markOsdIn: (node: string, osdId: number, options?: CallOptions) =>
     send(api(options).nodes.$(node).ceph.osd.$(osdId).in.$post()),
-  /** `service` is a daemon of that node, such as `osd.2` or `mon.pve1`. */
+  /** `service` is a daemon on that node, such as `osd.2` or `mon.pve1`. */
   startCephService: (node: string, service: string, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).ceph.start.$post({ service })),
   stopCephService: (node: string, service: string, options?: CallOptions) =>
@@ -102,10 +107,13 @@ export const cephWrites = ({ api }: Client) => ({
 })
 
 export const cephRootWrites = ({ api }: Client) => ({
-  /** The task ends some seconds before the OSD is up. */
+  /** Creates an OSD. The task finishes a few seconds before the OSD is up. */
   createOsd: (node: string, params: Params, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).ceph.osd.$post(params)),
-  /** Proxmox requires it to be out and down, but does not look for other copies. The task ends OK even if the disk was not wiped. */
+  /**
+   * Destroys an OSD. Proxmox requires it to be out and down, but doesn't check that its data has other copies. The task
+   * succeeds even if the disk wasn't wiped.
+   */
   destroyOsd: (node: string, osdId: number, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).ceph.osd.$(osdId).$delete({ cleanup: true })),
   wipeDisk: (node: string, devpath: string, options?: CallOptions) =>
@@ -114,7 +122,10 @@ export const cephRootWrites = ({ api }: Client) => ({
 
 type ReadClient = Pick<Client, 'api' | 'read'>
 
-/** Proxmox passes the call for the metadata on to no other node, so it fails on an endpoint that only runs guests. */
+/**
+ * Maps each OSD ID to its node. Proxmox doesn't forward the metadata call, so it fails if the node that we reach has no
+ * Ceph installed. In that case we fall back to the disk lists.
+ */
 async function readOsdNodes({ api, read }: ReadClient, options?: CallOptions): Promise<Map<number, string>> {
   try {
     return await read(CephOsdNodesReply, api(options).cluster.ceph.metadata.$get())
@@ -126,8 +137,8 @@ async function readOsdNodes({ api, read }: ReadClient, options?: CallOptions): P
 }
 
 /**
- * Finds the node of each OSD in the nodes' lists of disks. It leaves out the OSDs of dead disks and offline nodes, and
- * an id that is on disks of two nodes.
+ * Maps each OSD ID to its node by listing every node's disks. Omits OSDs on dead disks or offline nodes, and any ID
+ * that appears on two nodes.
  */
 async function findOsdNodesByDisks({ api, read }: ReadClient, options?: CallOptions): Promise<Map<number, string>> {
   const versions = await read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' }))
@@ -149,7 +160,7 @@ const stateMessages = [
   [/got timeout|rados_connect failed - Connection timed out/, 'no-quorum'],
 ] as const
 
-/** Turns the errors that mean "not set up" or "no quorum" into states, and throws all others. */
+/** Converts the errors that mean "not set up" or "no quorum" into states, and rethrows all others. */
 async function resolveCephState(status: Promise<CephStatus>): Promise<CephState> {
   try {
     return { state: 'running', status: await status }
@@ -163,7 +174,7 @@ async function resolveCephState(status: Promise<CephStatus>): Promise<CephState>
 
 type CephPaths = ReturnType<Api['nodes']['$']>['ceph']
 
-/** With the paths of Proxmox VE 7.2, which later versions have renamed, and those that are new in 9.2. */
+/** Adds the paths from Proxmox VE 7.2 that were later renamed (`pools`, `config`), and `releases` from 9.2. */
 type AllCephPaths = CephPaths & {
   pools: CephPaths['pool']
   config: CephPaths['cfg']['raw']
@@ -180,7 +191,7 @@ function getConfig(api: Api, node: string): Promise<ApiReply> {
   return fallBackToOldPath(ceph.cfg.raw.$get(), () => ceph.config.$get())
 }
 
-/** After 501 nothing has happened, so a write may be sent to the old path too. */
+/** Retries on the old path after a 501. That is safe for writes too, because a 501 means that nothing happened. */
 async function fallBackToOldPath(call: Promise<ApiReply>, callOldPath: () => Promise<ApiReply>): Promise<ApiReply> {
   try {
     return await call

@@ -1,9 +1,9 @@
 /**
- * The calls about the cluster as a whole: its resources, options, membership and replication.
+ * The Proxmox API calls about the cluster as a whole: its resources, options, membership and replication. Membership
+ * and votes are managed by the Corosync service.
  *
- * Corosync is the service that keeps the membership. Each node has votes, and the cluster accepts changes only with a
- * majority of them; a QDevice is an outside host that adds votes. Where Proxmox answers an ordinary state with an
- * error, such as 424 for "in no cluster", the call returns a value instead.
+ * Proxmox reports some normal states as errors, such as status 424 for a host that isn't in a cluster. The calls here
+ * return a value for those instead of throwing.
  */
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
@@ -24,25 +24,32 @@ import { ClusterOptionsReply } from '../replies/ha-config.ts'
 import { ResourcesReply } from '../replies/resources.ts'
 import { type Client, send } from './api.ts'
 
+/** Captures the node name from `'/etc/pve/nodes/pve2/pve-ssl.pem' does not exist!`. */
 const missingCertificate = /nodes\/([^/']+)\/pve-ssl\.pem' does not exist/
 
 export const clusterReads = ({ api, read }: Client) => ({
   version: (options?: CallOptions) => read(VersionReply, api(options).version.$get()),
-  /** Guests, nodes and storages in one request, however many there are. */
+  /** Lists all guests, nodes and storages in a single request. */
   resources: (options?: CallOptions) => read(ResourcesReply, api(options).cluster.resources.$get()),
   clusterOptions: (options?: CallOptions) => read(ClusterOptionsReply, api(options).cluster.options.$get()),
   votes: (options?: CallOptions) => read(VotesReply, api(options).cluster.config.nodes.$get()),
   corosyncNodes: (options?: CallOptions) => read(CorosyncNodesReply, api(options).cluster.config.nodes.$get()),
-  /** The state of the replication jobs whose guests are on this node. */
+  /** Returns the state of the replication jobs for the guests on this node. */
   replication: (node: string, options?: CallOptions) =>
     read(ReplicationReply, api(options).nodes.$(node).replication.$get()),
-  /** The configured replication jobs of the whole cluster. */
+  /** Lists the replication jobs configured in the whole cluster. */
   replicationPlans: (options?: CallOptions) => read(ReplicationPlansReply, api(options).cluster.replication.$get()),
-  /** From Proxmox VE 8, and for folders from 8.4. The types of proxmox-api lack `dir`, which has the same calls as `usb`. */
+  /**
+   * Requires Proxmox VE 8, or 8.4 for `dir`. The cast is needed because the `proxmox-api` types lack `dir`, which has
+   * the same calls as `usb`.
+   */
   resourceMappings: (type: 'usb' | 'pci' | 'dir', options?: CallOptions) =>
     read(ResourceMappingsReply, api(options).cluster.mapping[type as 'usb'].$get()),
   tagStyle: (options?: CallOptions) => read(TagStyleReply, api(options).cluster.options.$get()),
-  /** What a host needs to join. Undefined on a host that is in no cluster. `node`: the member where it should log in. */
+  /**
+   * Returns what a new host needs to join the cluster, or `undefined` if the responding host isn't in one. `node` is
+   * the member that the new host should log in to.
+   */
   async joinInfo(node?: string, options?: CallOptions): Promise<JoinInfo | undefined> {
     try {
       return await read(JoinInfoReply, api(options).cluster.config.join.$get({ node }))
@@ -52,8 +59,8 @@ export const clusterReads = ({ api, read }: Client) => ({
     }
   },
   /**
-   * A member without a certificate, because its join failed after the vote. Until it has one, `joinInfo` fails, and no other
-   * host can join.
+   * Returns a member that has no certificate because its join failed after it got its vote, if there is one. Until it
+   * has a certificate, `joinInfo` fails and no other host can join.
    */
   async nodeWithoutCertificate(options?: CallOptions): Promise<string | undefined> {
     try {
@@ -64,7 +71,7 @@ export const clusterReads = ({ api, read }: Client) => ({
       throw error
     }
   },
-  /** Nodes that run a part of Ceph; empty if Ceph is not installed. */
+  /** Lists the nodes that run any part of Ceph. The list is empty if Ceph isn't installed. */
   async cephNodes(options?: CallOptions): Promise<string[]> {
     try {
       return await read(CephNodesReply, api(options).cluster.ceph.metadata.$get())

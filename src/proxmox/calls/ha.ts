@@ -1,8 +1,8 @@
 /**
- * The calls for Proxmox's high availability (HA), which restarts the guests of a failed node on other nodes.
+ * The Proxmox API calls for high availability (HA).
  *
- * A guest under HA is a "resource" with a service id (`sid`) such as `vm:100`. Where it may run is set by groups before
- * Proxmox VE 9, and by rules from then on.
+ * A guest under HA is called a "resource" and has a service ID (`sid`) such as `vm:100`. The nodes that it may run on
+ * are defined by groups before Proxmox VE 9, and by rules from version 9 on.
  */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
@@ -15,13 +15,13 @@ export const haReads = ({ api, read }: Client) => ({
   managerStatus: (options?: CallOptions) =>
     read(ManagerStatusReply, api(options).cluster.ha.status.manager_status.$get()),
   haResources: (options?: CallOptions) => read(HaResourcesReply, api(options).cluster.ha.resources.$get()),
-  /** Since 9.0. `haAffinities` knows whether rules or groups are in use. */
+  /** Available since Proxmox VE 9.0. Use `haAffinities` to get whichever of rules and groups is in use. */
   haRules: (options?: CallOptions) => read(HaRulesReply, api(options).cluster.ha.rules.$get()),
-  /** Before 9.0. Later versions refuse it after the migration of groups to rules. */
+  /** For Proxmox VE before 9.0. Later versions reject this call once the groups have been migrated to rules. */
   haGroups: (options?: CallOptions) => read(HaGroupsReply, api(options).cluster.ha.groups.$get()),
 })
 
-/** These calls start no task. They change the configuration, and the HA manager acts on it in its next round. */
+/** These calls don't start a task. They change the configuration, which the HA manager applies in its next cycle. */
 export const haWrites = ({ api }: Client) => ({
   createHaResource: (params: Params, options?: CallOptions) => send(api(options).cluster.ha.resources.$post(params)),
   updateHaResource: (sid: string, params: Params, options?: CallOptions) =>
@@ -36,7 +36,7 @@ export const haWrites = ({ api }: Client) => ({
   updateHaGroup: (group: string, params: Params, options?: CallOptions) =>
     send(api(options).cluster.ha.groups.$(group).$put(params)),
   deleteHaGroup: (group: string, options?: CallOptions) => send(api(options).cluster.ha.groups.$(group).$delete()),
-  /** `migrate`: live; `relocate`: stops the guest and starts it on the other node. */
+  /** `migrate` moves the guest live, while `relocate` stops it and starts it on the other node. */
   moveHaResource: (sid: string, how: 'migrate' | 'relocate', node: string, options?: CallOptions) =>
     parseWritten(HaMoveReply, api(options).cluster.ha.resources.$(sid)[how].$post({ node })),
   armHa: (options?: CallOptions) => send(api(options).cluster.ha.status['arm-ha'].$post()),

@@ -1,6 +1,6 @@
 /**
- * The calls behind the health checks, and their fixes: disks, ZFS and LVM pools, certificates, package sources and
- * replication. Some request the same path as a call in another file, and parse other fields of its answer.
+ * The Proxmox API calls for the health checks and their fixes: disks, ZFS and LVM pools, certificates, package sources
+ * and replication. Some use the same path as a call in another file, but parse different fields of the response.
  */
 import type { CallOptions } from '../http/call-options.ts'
 import {
@@ -19,7 +19,7 @@ import type { GuestRef } from '../replies/resources.ts'
 import { type Client, guestAt, send, startTask } from './api.ts'
 
 export const healthReads = ({ api, read }: Client) => ({
-  /** Proxmox asks each disk, which takes seconds. */
+  /** Takes several seconds, because Proxmox queries each disk. */
   diskHealth: (node: string, options?: CallOptions) =>
     read(DiskHealthReply, api(options).nodes.$(node).disks.list.$get()),
   zfsPools: (node: string, options?: CallOptions) => read(ZfsPoolsReply, api(options).nodes.$(node).disks.zfs.$get()),
@@ -29,27 +29,27 @@ export const healthReads = ({ api, read }: Client) => ({
     read(ThinPoolsReply, api(options).nodes.$(node).disks.lvmthin.$get()),
   certificateDates: (node: string, options?: CallOptions) =>
     read(CertificatesReply, api(options).nodes.$(node).certificates.info.$get()),
-  /** The certificate authority that all nodes of a cluster share. It needs no privilege. */
+  /** Returns the fingerprint of the CA that all nodes of a cluster share. Requires no privileges. */
   authorityFingerprint: (node: string, options?: CallOptions) =>
     read(AuthorityFingerprintReply, api(options).nodes.$(node).certificates.info.$get()),
   usesAcme: (node: string, options?: CallOptions) => read(UsesAcmeReply, api(options).nodes.$(node).config.$get()),
   aptSources: (node: string, options?: CallOptions) =>
     read(AptSourcesReply, api(options).nodes.$(node).apt.repositories.$get()),
-  /** The last and the next run of each replication job whose guest is on this node. */
+  /** Returns the last and next run of each replication job for the guests on this node. */
   replicationRuns: (node: string, options?: CallOptions) =>
     read(ReplicationRunsReply, api(options).nodes.$(node).replication.$get()),
-  /** Asks the guest agent of a VM. Before Proxmox VE 9 this needs `VM.Monitor`. */
+  /** Queries a VM's guest agent. Before Proxmox VE 9, this requires `VM.Monitor`. */
   guestFileSystems: (guest: GuestRef, options?: CallOptions) =>
     read(AgentFileSystemsReply, guestAt(api(options), guest).agent['get-fsinfo'].$get()),
 })
 
 export const healthWrites = ({ api }: Client) => ({
-  /** Without `force`, Proxmox renews only in the last 30 days. */
+  /** Renews the ACME certificate. Without `force`, Proxmox would only do so in the last 30 days before it expires. */
   renewCertificate: (node: string, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).certificates.acme.certificate.$put({ force: true })),
   enableReplication: (id: string, options?: CallOptions) =>
     send(api(options).cluster.replication.$(id).$put({ delete: 'disable' })),
-  /** This starts no task: the scheduler of the node runs the job within a minute. */
+  /** Schedules a replication job to run now. This starts no task. The node's scheduler runs it within a minute. */
   scheduleReplication: (node: string, id: string, options?: CallOptions) =>
     send(api(options).nodes.$(node).replication.$(id).schedule_now.$post()),
 })

@@ -1,8 +1,8 @@
 /**
- * The calls about one node as a machine: its clock, log, disks, network, packages and power.
+ * The Proxmox API calls about a single node as a machine: its clock, log, disks, network, packages and power.
  *
- * Any node accepts them and forwards them to the node in the path. So a call about pve2 can fail with status 595 (no
- * connection to pve2) although the node that was asked is healthy.
+ * Any node accepts these calls and forwards them to the node in the path. A call about pve2 can therefore fail with
+ * status 595 (no connection to pve2) even though the node that we sent it to is healthy.
  */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
@@ -30,14 +30,14 @@ import { type Client, send, startTask } from './api.ts'
 
 export const hostReads = ({ api, read }: Client) => ({
   hostStatus: (node: string, options?: CallOptions) => read(HostStatusReply, api(options).nodes.$(node).status.$get()),
-  /** The version that one node runs; `version` is that of whichever node answers. */
+  /** Returns a specific node's version. In contrast, `version` returns that of whichever node responds. */
   nodeVersion: (node: string, options?: CallOptions) =>
     read(NodeVersionReply, api(options).nodes.$(node).version.$get()),
-  /** The node's own clock, seconds. */
+  /** Returns the time on the node's own clock, in seconds. */
   nodeTime: (node: string, options?: CallOptions) => read(TimeReply, api(options).nodes.$(node).time.$get()),
   /**
-   * A node's clock between two readings of another node's, in seconds. It is one call, so that a caller that paces its
-   * calls puts no pause between the three requests.
+   * Reads the clock of `reference`, then of `node`, then of `reference` again, each in seconds. This is a single method
+   * so that a caller that throttles its calls doesn't add a pause between the three requests.
    */
   async nodeTimeBetween(node: string, reference: string, options?: CallOptions) {
     const readTime = (name: string) => read(TimeReply, api(options).nodes.$(name).time.$get())
@@ -45,15 +45,15 @@ export const hostReads = ({ api, read }: Client) => ({
     const times = { before: await readTime(reference), time: await readTime(node), after: await readTime(reference) }
     return { ...times, tookMs: performance.now() - beganAtMs }
   },
-  /** The node's clock with its time zone. */
+  /** Returns the node's time along with its time zone. */
   nodeClock: (node: string, options?: CallOptions) => read(ClockReply, api(options).nodes.$(node).time.$get()),
-  /** The state of the time service as systemd names it, such as `running` or `dead`. */
+  /** Returns the systemd state of the time sync service, such as `running` or `dead`. */
   chronyState: (node: string, options?: CallOptions) =>
     read(ServiceStateReply, api(options).nodes.$(node).services.$('chrony').state.$get()),
-  /** The same for all services that Proxmox lists. It asks systemd about each in turn. */
+  /** Returns the systemd states of all services that Proxmox lists. Proxmox queries them one after another. */
   serviceStates: (node: string, options?: CallOptions) =>
     read(ServicesReply, api(options).nodes.$(node).services.$get()),
-  /** The output of `journalctl`, oldest first. Proxmox requires `Sys.Syslog` for this, which PVEAuditor lacks. */
+  /** Returns a page of `journalctl` output, oldest first. Requires `Sys.Syslog`, which `PVEAuditor` doesn't have. */
   syslog: (node: string, page: SyslogPage, options?: CallOptions) =>
     read(
       SyslogReply,
@@ -62,9 +62,9 @@ export const hostReads = ({ api, read }: Client) => ({
         .syslog.$get({ ...page }),
       ({ data, total }) => ({ lines: data, total }),
     ),
-  /** The node's `/etc/hosts`. */
+  /** Returns the node's `/etc/hosts`. */
   hostsFile: (node: string, options?: CallOptions) => read(HostsFileReply, api(options).nodes.$(node).hosts.$get()),
-  /** `smart`: also their health, which takes seconds. */
+  /** Lists the node's disks. With `smart`, it includes their SMART health, which takes several seconds. */
   hostDisks: (node: string, smart: boolean, options?: CallOptions) =>
     read(
       DisksReply,
@@ -77,49 +77,50 @@ export const hostReads = ({ api, read }: Client) => ({
       interfaces: data,
       changes,
     })),
-  /** The names of the bridges and SDN networks that guests on this node can use. */
+  /** Lists the names of the bridges and SDN networks that guests on this node can use. */
   bridges: (node: string, options?: CallOptions) =>
     read(BridgesReply, api(options).nodes.$(node).network.$get({ type: 'any_bridge' })),
-  /** The same, with what each of them allows. */
+  /** Like `bridges`, but includes what each network allows. */
   guestNetworks: (node: string, options?: CallOptions) =>
     read(GuestNetworksReply, api(options).nodes.$(node).network.$get({ type: 'any_bridge' })),
   addresses: (node: string, options?: CallOptions) => read(AddressesReply, api(options).nodes.$(node).network.$get()),
+  /** Lists the node's PCI devices. The empty blacklist stops Proxmox from hiding any device classes. */
   hostCards: (node: string, options?: CallOptions) =>
     read(CardsReply, api(options).nodes.$(node).hardware.pci.$get({ 'pci-class-blacklist': '' })),
   repositories: (node: string, options?: CallOptions) =>
     read(RepositoriesReply, api(options).nodes.$(node).apt.repositories.$get()),
-  /** The enabled repositories that need a subscription, also that of Ceph. */
+  /** Lists the enabled repositories that require a subscription, including Ceph's. */
   enterpriseRepositories: (node: string, options?: CallOptions) =>
     read(EnterpriseRepositoriesReply, api(options).nodes.$(node).apt.repositories.$get()),
-  /** `active`, `notfound`, `expired`, … */
+  /** Returns the subscription status, such as `active`, `notfound` or `expired`. */
   subscription: (node: string, options?: CallOptions) =>
     read(SubscriptionReply, api(options).nodes.$(node).subscription.$get()),
-  /** The updates that apt knew after its last refresh. Proxmox requires `Sys.Modify` for this. */
+  /** Lists the updates that apt found in its last refresh. Requires `Sys.Modify`. */
   updates: (node: string, options?: CallOptions) => read(UpdatesReply, api(options).nodes.$(node).apt.update.$get()),
-  /** Only the packages that `pveversion -v` lists, among them all kernels. It takes seconds. */
+  /** Lists only the packages that `pveversion -v` shows, which include all kernels. Takes several seconds. */
   installedPackages: (node: string, options?: CallOptions) =>
     read(InstalledPackagesReply, api(options).nodes.$(node).apt.versions.$get()),
-  /** The MAC address for wake-on-LAN, if one is configured for the node. */
+  /** Returns the node's wake-on-LAN MAC address, if one is configured. */
   wakeAddress: (node: string, options?: CallOptions) => read(NodeConfigReply, api(options).nodes.$(node).config.$get()),
 })
 
 export const hostWrites = ({ api }: Client) => ({
-  /** Proxmox starts no task for this: the node goes offline, and the others report it. */
+  /** Shuts down or reboots a node. There is no task to follow. The other nodes simply report it as offline. */
   hostPower: (node: string, command: 'shutdown' | 'reboot', options?: CallOptions) =>
     send(api(options).nodes.$(node).status.$post({ command })),
-  /** Another node must send the wake-on-LAN packet, so pass the sleeping node in `avoid`. */
+  /** Wakes a node. Another node has to send the wake-on-LAN packet, so pass the sleeping node in `options.avoid`. */
   wakeHost: (node: string, options?: CallOptions) => send(api(options).nodes.$(node).wakeonlan.$post()),
   setWakeAddress: (node: string, wakeonlan: string, options?: CallOptions) =>
     send(api(options).nodes.$(node).config.$put({ wakeonlan })),
   restartChrony: (node: string, options?: CallOptions) =>
     startTask(api(options).nodes.$(node).services.$('chrony').restart.$post()),
-  /** Enables the repository if it is already configured. */
+  /** Adds a repository, or enables it if it is already configured. */
   addRepository: (node: string, handle: string, options?: CallOptions) =>
     send(api(options).nodes.$(node).apt.repositories.$put({ handle })),
   disableRepository: (node: string, path: string, index: number, options?: CallOptions) =>
     send(api(options).nodes.$(node).apt.repositories.$post({ path, index, enabled: false })),
   refreshUpdates: (node: string, options?: CallOptions) => startTask(api(options).nodes.$(node).apt.update.$post()),
-  /** Changes of interfaces are stored in `interfaces.new` until `applyNetwork`. */
+  /** Proxmox stages changes to interfaces in `interfaces.new` until `applyNetwork` is called. */
   createInterface: (node: string, params: Params, options?: CallOptions) =>
     send(api(options).nodes.$(node).network.$post(params)),
   updateInterface: (node: string, iface: string, params: Params, options?: CallOptions) =>
@@ -127,6 +128,6 @@ export const hostWrites = ({ api }: Client) => ({
   deleteInterface: (node: string, iface: string, options?: CallOptions) =>
     send(api(options).nodes.$(node).network.$(iface).$delete()),
   applyNetwork: (node: string, options?: CallOptions) => startTask(api(options).nodes.$(node).network.$put()),
-  /** Discards the changes that are not applied yet. */
+  /** Discards the staged changes. */
   revertNetwork: (node: string, options?: CallOptions) => send(api(options).nodes.$(node).network.$delete()),
 })

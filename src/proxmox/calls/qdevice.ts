@@ -1,8 +1,12 @@
 /**
- * Asks one certain node about the QDevice, the outside voter of a small cluster.
+ * Queries a specific node about the QDevice, the external tie-breaking voter of a small cluster.
  *
- * `/cluster/config/qdevice` looks like a call about the cluster, but each node answers for its own service, and no node
- * passes the call on. So it must go to an address that is known to be that node's, and never fails over.
+ * `/cluster/config/qdevice` looks like a cluster-wide call, but each node only reports on its own QDevice service and
+ * never forwards the call. To get pve2's view, we must send the request to an address (origin) that is known to be
+ * pve2's, without failing over.
+ *
+ * That address is either configured or was discovered from the cluster. A discovered address may be behind a firewall,
+ * so we call it "proven" only once it has responded, and avoid waiting for an unproven address that has already failed.
  */
 import { bestEffort } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -13,34 +17,41 @@ import type { RequestOptions } from '../http/engine.ts'
 import { ClusterStatusReply, QdeviceReply, type QdeviceStatus } from '../replies/cluster.ts'
 import type { Client } from './api.ts'
 
-/** No address of the node is configured, and none that the cluster names has ever answered. */
+/** Thrown if the node has no configured address, and no address discovered for it has ever responded. */
 export class NodeOutOfReach extends Error {}
 
-/** How often an address is tried that has never answered. */
+/** The interval at which we retry an address that has never responded. */
 const blockedRetryMs = 60_000
 
 export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
   const { qdeviceMemory } = endpoints
-  const identifications = new Map<string, Promise<void>>()
+  const pendingIdentifications = new Map<string, Promise<void>>()
   const retryAtMs = new Map<string, number>()
 
   const request = (options: RequestOptions): Promise<QdeviceStatus> =>
     read(QdeviceReply, api(options).cluster.config.qdevice.$get())
 
-  /** The node may have failed a moment ago and still be listed as online. */
-  const aimAt = (only: string): RequestOptions => ({ only, wait: endpoints.isSilent(only) ? 'glance' : 'urgent' })
+  /** Targets one address with a short timeout, since the node may have just failed and still be listed as online. */
+  const toDirectRequest = (only: string): RequestOptions => ({
+    only,
+    wait: endpoints.isSilent(only) ? 'glance' : 'urgent',
+  })
 
+  /** Finds out which node is behind an address. Concurrent calls for the same address share one request. */
   function identify(origin: string): Promise<void> {
     const identification =
-      identifications.get(origin) ??
-      read(ClusterStatusReply, api(aimAt(origin)).cluster.status.$get())
+      pendingIdentifications.get(origin) ??
+      read(ClusterStatusReply, api(toDirectRequest(origin)).cluster.status.$get())
         .then(({ members }) => endpoints.identify(origin, members))
-        .finally(() => identifications.delete(origin))
-    identifications.set(origin, identification)
+        .finally(() => pendingIdentifications.delete(origin))
+    pendingIdentifications.set(origin, identification)
     return identification
   }
 
-  /** A new process does not know yet whose each configured endpoint is. It waits only until the node's has answered. */
+  /**
+   * Returns the node's own address. A new process doesn't know yet which node is behind each configured endpoint, so we
+   * query the unidentified ones in parallel and return as soon as the node's address is known.
+   */
   async function findOrigin(node: string): Promise<string> {
     const requireOrigin = (): string => {
       const origin = endpoints.findOwnOrigin(node)
@@ -58,18 +69,20 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
   async function askNode(node: string, options: CallOptions): Promise<QdeviceStatus> {
     const origin = await findOrigin(node)
     const isProven = endpoints.isConfigured(origin) || qdeviceMemory.answeredOrigins.has(origin)
+    // An unproven address whose last request failed is probably blocked by a firewall.
     const isBlocked = !isProven && endpoints.isSilent(origin)
     if (isBlocked) {
       if (steadyNow() < (retryAtMs.get(origin) ?? 0)) throw new NodeOutOfReach(node)
       retryAtMs.set(origin, steadyNow() + blockedRetryMs)
     }
 
-    const answer = request({ ...options, ...aimAt(origin) })
+    const answer = request({ ...options, ...toDirectRequest(origin) })
     if (isProven) return answer
 
     const proof = answer.then(() => qdeviceMemory.answeredOrigins.add(origin))
     void bestEffort(proof, 'the address then stays unproven')
-    // A firewall would cost every command a time-out. If the answer does come, the next call waits for its own.
+    // Don't wait for a blocked address, or every command would be delayed by a timeout. If it does respond, it becomes
+    // proven and the next call waits for it normally.
     if (isBlocked) throw new NodeOutOfReach(node)
 
     return answer.catch((error: unknown) => {
@@ -79,7 +92,11 @@ export function qdeviceReads({ api, read }: Client, endpoints: Endpoints) {
 
   return {
     qdeviceMemory,
-    /** The view of `node`, or else of any node. Only cluster/hosts/voters.ts calls it. @throws NodeOutOfReach */
+    /**
+     * Returns the QDevice status as seen by `node`, or by any node if omitted. Only `cluster/hosts/voters.ts` calls
+     * this.
+     * @throws NodeOutOfReach
+     */
     qdevice: ({ node, ...options }: CallOptions & { node?: string } = {}): Promise<QdeviceStatus> =>
       node === undefined ? request(options) : askNode(node, options),
   }

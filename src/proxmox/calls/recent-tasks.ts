@@ -1,13 +1,13 @@
 /**
- * Gives the cluster's recent tasks as if no console had taken a place among them.
+ * Lists the cluster's recent tasks, including those that console sessions have pushed out of Proxmox's own list.
  *
- * In `/cluster/tasks` each node has its running tasks, filled up to 25 with the ended ones that began last
- * (`active_workers` in PVE/RESTEnvironment.pm). Every console and every picture of a screen is such a task, so 25
- * pictures push out a failed backup or the start in which a VM hangs.
+ * For each node, `/cluster/tasks` contains the running tasks, padded to 25 with the most recently started finished ones
+ * (see `active_workers` in `PVE/RESTEnvironment.pm`). Every console session and screenshot is a task too, so 25
+ * screenshots are enough to hide a failed backup or the start task of a VM that hangs.
  *
- * The tasks of earlier lists are therefore remembered. If two lists of a node do not overlap, there is a gap, and one
- * request for that node's history fills it. Until that succeeds, the watcher is told that tasks may be missing.
- * Commands are not told.
+ * We therefore remember the tasks from earlier lists. If two consecutive lists for a node don't overlap, we may have
+ * missed tasks in between (a "gap"), and we fill it with one request for that node's task history. Until that succeeds,
+ * the cluster watcher, which passes the `follow` option, is told that tasks may be missing. Commands are not.
  */
 import { observe } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -15,51 +15,61 @@ import type { CallOptions } from '../http/call-options.ts'
 import type { Task } from '../replies/task.ts'
 
 export const listedTasksPerNode = 25
-/** More than the two files of a node's history hold. */
+/** The limit for a history request. It is more than the two files of a node's task history can hold. */
 export const maxHistoryTasks = 5000
 const maxRememberedPerNode = 1000
-/** A few consoles are usual, and not worth a request to each node before a command can answer. */
+/**
+ * How many VNC tasks a node's list may have before a command fills its gap. A few are normal, and aren't worth delaying
+ * the command with a request to each node.
+ */
 const maxToleratedConsoles = 8
-/** An offline node keeps its last list, and must not delay every command. */
+/**
+ * How long commands wait before retrying a failed history request. An offline node keeps its last list, and must not
+ * delay every command.
+ */
 const retryAfterMs = 30_000
 
-/** The console of a guest or the shell of a node, by VNC, SPICE or terminal. It changes nothing, and can stay open for days. */
+/**
+ * Returns whether a task is a guest console or node shell (VNC, SPICE or terminal). These tasks change nothing and can
+ * run for days.
+ */
 export const isConsoleTask = ({ type }: Pick<Task, 'type'>): boolean => /^(?:vnc|spice|term)/.test(type)
 
-/** The kind of console that each picture opens, and so the only one that can fill a list. */
+/** Returns whether a task is a VNC console. Each screenshot opens one, so only this type can flood a list. */
 export const isVncProxy = ({ type }: Pick<Task, 'type'>): boolean => type === 'vncproxy'
 
 export interface RecentTask extends Task {
-  /** Proxmox no longer lists it. */
+  /** Set if we remembered the task but Proxmox no longer lists it. */
   isUnlisted?: true
-  /** Tasks of its node may be missing, because the node's history has not been read. */
+  /** Set if other tasks from the same node may be missing, because we haven't been able to read its history. */
   followsGap?: true
 }
 
 export interface RecentTaskOptions extends CallOptions {
-  /** For a reader that must see every task, whatever has pushed it out. */
+  /** Set by a caller that must see every task, no matter what pushed it out of the list. */
   follow?: {
-    /** Seconds on the node's clock. All its tasks that have ended since are returned. */
+    /** Returns a time in seconds on the node's clock. All of its tasks that finished since then are included. */
     endedSince(node: string): number
-    /** Only these nodes are asked for their history. */
+    /** The only nodes whose history may be requested. */
     onlineNodes: readonly string[]
   }
 }
 
 interface Sources {
   readList(options: CallOptions): Promise<Task[]>
-  /** The ended tasks that began at or after `since`. */
+  /** Returns a node's finished tasks that started at or after `since`. */
   readHistory(node: string, since: number, options: CallOptions): Promise<Task[]>
 }
 
-/** Never changed in place, so that calls that overlap each leave a consistent record. */
+/** What we remember about one node. It is immutable, so that concurrent calls each leave a consistent record. */
 interface NodeRecord {
+  /** The node's tasks in the most recent cluster-wide list. */
   listed: readonly Task[]
-  /** Without consoles, the last to end first. */
+  /** The finished tasks that we have seen, except for VNC consoles. The most recently finished comes first. */
   ended: readonly Task[]
-  /** Seconds. Tasks that began at or after this time may be missing from `ended`. */
+  /** If set, tasks that started at or after this time (in seconds) may be missing from `ended`. */
   gapSince: number | undefined
-  /** `steadyNow()` when the history could not be read. */
+  /** The `steadyNow()` time at which reading the history last failed. */
   failedAtMs?: number | undefined
 }
 
@@ -71,7 +81,10 @@ export class RecentTasks {
     this.#sources = sources
   }
 
-  /** Costs one request, and one more for each node with a gap. Rejects only if the cluster's list cannot be read. */
+  /**
+   * Returns the recent tasks. Sends one request for the cluster's list, plus at most one for each node with a gap. Only
+   * rejects if the cluster's list can't be read.
+   */
   async read({ follow, ...options }: RecentTaskOptions = {}): Promise<RecentTask[]> {
     const tasks = await this.#sources.readList(options)
     const nodes = [...new Set(tasks.map(({ node }) => node))]
@@ -83,13 +96,14 @@ export class RecentTasks {
       const shouldFillGap = follow ? follow.onlineNodes.includes(node) : isCrowded(listed) && mayRetry(record)
       if (shouldFillGap) record = await this.#fillGap(node, record, options)
 
-      // Only the reader that follows knows which older tasks are no longer needed.
+      // Only prune the stored tasks for a `follow` caller, since only it knows which older tasks are still needed.
       const recent = listRecent(record.ended, follow?.endedSince(node))
       this.#records.set(node, follow ? { ...record, ended: recent } : record)
 
       if (record.gapSince === undefined) return combine(listed, recent)
 
-      // A remembered failure may have been followed by a success in the gap, so only the list counts.
+      // There is still a gap, so ignore the remembered tasks. A remembered failure may have been followed by a success
+      // that we missed.
       return follow ? listed.map((task): RecentTask => ({ ...task, followsGap: true })) : combine(listed, [])
     })
     return (await Promise.all(lists)).flat()
@@ -112,6 +126,7 @@ const isCrowded = (listed: readonly Task[]): boolean => listed.filter(isVncProxy
 const mayRetry = ({ failedAtMs }: NodeRecord): boolean =>
   failedAtMs === undefined || steadyNow() - failedAtMs >= retryAfterMs
 
+/** Returns a node's record updated with a new list. A gap that hasn't been filled yet is carried over. */
 function addList(previous: NodeRecord | undefined, listed: readonly Task[]): NodeRecord {
   const gapStarts = [previous?.gapSince, findGapStart(previous?.listed ?? [], listed)].flatMap((start) => start ?? [])
   return {
@@ -122,16 +137,22 @@ function addList(previous: NodeRecord | undefined, listed: readonly Task[]): Nod
   }
 }
 
-/** The earliest time at which a task can have begun whose end neither list shows. Undefined if there is no such task. */
+/**
+ * Compares two consecutive lists for a node. Returns the earliest possible start time of a task that finished without
+ * either list showing it as finished, or `undefined` if we can't have missed one.
+ */
 function findGapStart(before: readonly Task[], listed: readonly Task[]): number | undefined {
   const listedUpids = new Set(listed.map(({ upid }) => upid))
   const isListed = ({ upid }: Task): boolean => listedUpids.has(upid)
 
-  // A long task began first, so it is the first to leave the list after its end.
+  // Find tasks that were running and have disappeared. Tasks are dropped in order of their start time, so a long task
+  // is the first to go once it finishes.
   const vanished = before.filter((task) => !hasEnded(task) && !isVncProxy(task) && !isListed(task))
   const starts = vanished.map(({ starttime }) => starttime)
 
-  // An ended task leaves before any that began later. Long errors also make Proxmox cut a list below 25, at 32 KiB.
+  // If a task that had already finished is still listed, so is everything that started after it. Only go by the list's
+  // length if the earlier list had no finished tasks, because long error messages can make Proxmox truncate the list
+  // below 25 entries (at 32 KiB).
   const endedBefore = before.filter(hasEnded)
   const overlaps = endedBefore.length > 0 ? endedBefore.some(isListed) : listed.length < listedTasksPerNode
   if (!overlaps) starts.push(Math.max(0, ...before.map(({ starttime }) => starttime)))
@@ -147,14 +168,16 @@ function mergeEnded(known: readonly Task[], tasks: readonly Task[]): readonly Ta
   return [...added, ...known].sort((a, b) => b.endtime! - a.endtime!).slice(0, maxRememberedPerNode)
 }
 
+/** Returns the 25 most recently finished tasks, plus any others that finished at or after `endedSince`. */
 const listRecent = (ended: readonly Task[], endedSince = Number.POSITIVE_INFINITY): Task[] =>
   ended.filter(({ endtime }, index) => index < listedTasksPerNode || endtime! >= endedSince)
 
+/** Merges Proxmox's list, without its VNC consoles, with the tasks that we remembered. */
 function combine(listed: readonly Task[], recent: readonly Task[]): RecentTask[] {
   const recentByUpid = new Map(recent.map((task) => [task.upid, task]))
   const listedUpids = new Set(listed.map(({ upid }) => upid))
 
-  // The history is read after the list, so it may have the end of a task that is listed as running.
+  // Prefer our copy of a task. We read the history after the list, so it may show that a running task has finished.
   const current = listed.filter((task) => !isVncProxy(task)).map((task) => recentByUpid.get(task.upid) ?? task)
   const unlisted = recent.filter(({ upid }) => !listedUpids.has(upid))
   return [...current, ...unlisted.map((task): RecentTask => ({ ...task, isUnlisted: true }))]

@@ -1,55 +1,61 @@
 /**
- * Reads one picture from a VNC server. Its protocol is RFB 3.8 (RFC 6143), in which the client answers a password
- * challenge, chooses a pixel format, and then requests updates that consist of rectangles.
+ * Reads a single screenshot from a VNC server. VNC's protocol is RFB 3.8 (RFC 6143): the client answers a password
+ * challenge, chooses a pixel format, and then requests screen updates, which consist of rectangles.
  *
- * The bytes arrive in pieces of any size. So the protocol is written as generators that yield the number of bytes that
- * they need next: `const header = yield 12` continues once twelve have arrived. Such a buffer is valid until the next
- * `yield`. The guest chooses the size of its screen, so every number from the server is checked before it is used.
+ * Data arrives in chunks of any size, so the parser is written as generators that yield the number of bytes they need
+ * next. For example, `const header = yield 12` resumes once twelve bytes have arrived. The buffer that it receives is
+ * only valid until the next `yield`.
+ *
+ * The guest controls the size of its screen, so we validate every number from the server before using it.
  */
 import { createCipheriv } from 'node:crypto'
 import { ScreenError } from '../errors/screen-error.ts'
 import type { Screen } from '../replies/screen.ts'
 
-type Reading<T> = Generator<number, T, Buffer>
+/** A parser step that yields how many bytes it needs, is resumed with those bytes, and finally returns a `T`. */
+type Parser<T> = Generator<number, T, Buffer>
 type Send = (bytes: Buffer) => void
 type Size = Pick<Screen, 'width' | 'height'>
 
-/** 4K, which takes 33 MB while it is read. */
+/** The largest screen that we accept: 4K, which needs 33 MB of memory while it is being read. */
 export const maxScreenSize: Size = { width: 3840, height: 2160 }
 
 const bytesPerWirePixel = 4
 const bytesPerRgbPixel = 3
-/** The longest field is a row of pixels. */
+/** The most bytes that the parser requests at once, which is one row of pixels. */
 const maxFieldBytes = maxScreenSize.width * bytesPerWirePixel
-/** A change of size starts the picture again, so there is room for three. */
+/** The limit on the total bytes received. It allows for three full screens, because a resize restarts the image. */
 const maxStreamBytes = 3 * maxFieldBytes * maxScreenSize.height
-/** QEMU needs one message for a picture, and one for each change of size. */
+/** A generous limit. QEMU needs one message for the image and one for each resize. */
 const maxMessages = 1000
 const maxSizeChanges = 8
 
 const protocolVersion = 'RFB 003.008\n'
 const vncAuthentication = 2
-/** Without it, QEMU disconnects the other viewers of the console. */
+/** The flag for sharing the session. Without it, QEMU would disconnect anyone else who is viewing the console. */
 const sharedSession = 1
 
 const clientMessage = { setPixelFormat: 0, setEncodings: 2, updateRequest: 3 }
 const serverMessage = { update: 0, colorMap: 1, bell: 2, clipboard: 3 }
 const encodings = { raw: 0, desktopSize: -223 }
 
-/** Takes the server's bytes, and answers through `send`. It holds no more than the picture and one row. */
+/** Consumes the server's bytes and replies through `send`. Only keeps the image and one row in memory. */
 export class RfbReader {
-  readonly #reading: Reading<Screen>
+  readonly #parser: Parser<Screen>
   readonly #field = Buffer.alloc(maxFieldBytes)
   #step: IteratorResult<number, Screen>
   #filledBytes = 0
   #streamBytes = 0
 
   constructor(password: string, send: Send) {
-    this.#reading = readScreen(password, send)
-    this.#step = this.#reading.next()
+    this.#parser = readScreen(password, send)
+    this.#step = this.#parser.next()
   }
 
-  /** Returns the picture once it is complete. @throws ScreenError, after which the reader must not be used */
+  /**
+   * Feeds in the next chunk. Returns the image once it is complete, and `undefined` while more data is needed.
+   * @throws ScreenError, after which the reader must not be used again
+   */
   push(bytes: Buffer): Screen | undefined {
     this.#streamBytes += bytes.length
     if (this.#streamBytes > maxStreamBytes) throw protocolError('too many bytes')
@@ -63,7 +69,7 @@ export class RfbReader {
       if (this.#filledBytes < fieldBytes) return undefined
 
       this.#filledBytes = 0
-      this.#step = this.#reading.next(this.#field.subarray(0, fieldBytes))
+      this.#step = this.#parser.next(this.#field.subarray(0, fieldBytes))
     }
     return this.#step.value
   }
@@ -71,10 +77,12 @@ export class RfbReader {
 
 const protocolError = (problem: string): ScreenError => new ScreenError('protocol', { problem })
 
-function* readScreen(password: string, send: Send): Reading<Screen> {
+/** Runs the whole session: logs in, sets the pixel format, and requests updates until every pixel has arrived. */
+function* readScreen(password: string, send: Send): Parser<Screen> {
   yield* authenticate(password, send)
 
   send(Buffer.of(sharedSession))
+  // `ServerInit` has the screen size (4 bytes), a pixel format (16) and the length of the name that follows (4).
   const serverInit = yield 24
   const canvas = new Canvas(readSize(serverInit, 0))
   const nameBytes = serverInit.readUInt32BE(20)
@@ -98,7 +106,7 @@ function* readScreen(password: string, send: Send): Reading<Screen> {
   throw protocolError('too many messages')
 }
 
-function* authenticate(password: string, send: Send): Reading<void> {
+function* authenticate(password: string, send: Send): Parser<void> {
   const version = (yield protocolVersion.length).toString('latin1')
   if (version !== protocolVersion) throw protocolError('another version than 3.8')
   send(Buffer.from(protocolVersion))
@@ -114,7 +122,10 @@ function* authenticate(password: string, send: Send): Reading<void> {
   if (hasFailed) throw new ScreenError('password-refused')
 }
 
-/** VNC uses DES, with the bits of each byte of the password reversed. Node has only triple DES, which is DES if its keys are equal. */
+/**
+ * Encrypts the challenge as VNC requires: with DES, using the password with each byte's bits reversed as the key. Node
+ * only offers triple DES, which is equivalent to DES if all three keys are the same.
+ */
 function encryptChallenge(challenge: Buffer, password: string): Buffer {
   const passwordBytes = Buffer.alloc(8)
   passwordBytes.write(password, 'latin1')
@@ -130,7 +141,10 @@ function reverseBits(byte: number): number {
   return reversed
 }
 
-/** QEMU's own format, so it converts nothing: blue, green, red and an unused byte. A serial terminal would send 8 bits. */
+/**
+ * Builds the message that selects QEMU's native pixel format (blue, green, red and an unused byte), so that it doesn't
+ * have to convert anything. A serial terminal would otherwise send 8 bits per pixel.
+ */
 function buildPixelFormat(): Buffer {
   const [bitsPerPixel, depth, isBigEndian, isTrueColor] = [32, 24, 0, 1]
   const channelMaxima = [0, 255, 0, 255, 0, 255]
@@ -141,6 +155,7 @@ function buildPixelFormat(): Buffer {
   return Buffer.of(clientMessage.setPixelFormat, ...padding, ...format)
 }
 
+/** Builds the message that lists the two encodings we support: raw pixels and screen size changes. */
 function buildEncodings(): Buffer {
   const message = Buffer.alloc(12)
   message.writeUInt8(clientMessage.setEncodings)
@@ -150,7 +165,7 @@ function buildEncodings(): Buffer {
   return message
 }
 
-/** The zeros ask for the whole screen from its top left corner, not only for what has changed. */
+/** Builds a request for the whole screen. The bytes left at zero mean "not incremental" and "start at (0, 0)". */
 function buildUpdateRequest({ width, height }: Size): Buffer {
   const message = Buffer.alloc(10)
   message.writeUInt8(clientMessage.updateRequest)
@@ -164,7 +179,7 @@ const readSize = (bytes: Buffer, offset: number): Size => ({
   height: bytes.readUInt16BE(offset + 2),
 })
 
-function* readUpdate(canvas: Canvas): Reading<void> {
+function* readUpdate(canvas: Canvas): Parser<void> {
   const rectangleCount = (yield 3).readUInt16BE(1)
 
   for (let count = 0; count < rectangleCount; count++) {
@@ -179,23 +194,23 @@ function* readUpdate(canvas: Canvas): Reading<void> {
   }
 }
 
-function* readPixels(canvas: Canvas, { x, y }: { x: number; y: number }, size: Size): Reading<void> {
+function* readPixels(canvas: Canvas, { x, y }: { x: number; y: number }, size: Size): Parser<void> {
   if (isTooLarge(size)) throw protocolError('a rectangle that is larger than any screen')
   if (size.width === 0) return
 
   for (let row = 0; row < size.height; row++) canvas.drawRow(x, y + row, yield size.width * bytesPerWirePixel)
 }
 
-function* skipMessage(type: number): Reading<void> {
+function* skipMessage(type: number): Parser<void> {
   const bytesPerColor = 6
   if (type === serverMessage.colorMap) yield* skip((yield 5).readUInt16BE(3) * bytesPerColor)
   else if (type === serverMessage.clipboard) yield* skip((yield 7).readUInt32BE(3))
   else if (type !== serverMessage.bell) throw protocolError('an unknown message')
 }
 
-function* skip(byteCount: number): Reading<void> {
+function* skip(byteCount: number): Parser<void> {
   if (byteCount > maxStreamBytes) throw protocolError('too many bytes')
-  for (let left = byteCount; left > 0; left -= maxFieldBytes) yield Math.min(left, maxFieldBytes)
+  for (let remaining = byteCount; remaining > 0; remaining -= maxFieldBytes) yield Math.min(remaining, maxFieldBytes)
 }
 
 const isTooLarge = ({ width, height }: Size): boolean => width > maxScreenSize.width || height > maxScreenSize.height
@@ -206,7 +221,9 @@ function checkSize(size: Size): Size {
   return size
 }
 
-/** A picture in the making. Rectangles may overlap, so it marks each pixel that has arrived. */
+/**
+ * The image being assembled. Rectangles may overlap, so we track which pixels have arrived instead of just counting.
+ */
 class Canvas {
   size: Size
   #pixels = Buffer.alloc(0)
@@ -222,7 +239,7 @@ class Canvas {
     return this.#drawnCount === this.size.width * this.size.height
   }
 
-  /** Discards what was drawn. */
+  /** Changes the size and discards everything drawn so far. */
   resize(size: Size): void {
     this.#sizeChanges += 1
     if (this.#sizeChanges > maxSizeChanges) throw protocolError('too many changes of size')
@@ -232,7 +249,7 @@ class Canvas {
     this.#drawnCount = 0
   }
 
-  /** Drops what lies outside of the screen, since QEMU works with widths that are rounded up to 16 pixels. */
+  /** Draws one row, converting it to RGB. Drops off-screen pixels, since QEMU rounds widths up to a multiple of 16. */
   drawRow(x: number, y: number, row: Buffer): void {
     const { width, height } = this.size
     if (y >= height) return
@@ -258,7 +275,7 @@ class Canvas {
     return { ...this.size, pixels: this.#pixels.subarray(0, this.#drawnCount * bytesPerRgbPixel) }
   }
 
-  /** Memory is taken only when pixels arrive, and again only for a larger screen. */
+  /** Allocates the buffers when the first pixels arrive, and only reallocates them for a larger screen. */
   #reserve(pixelCount: number): void {
     if (this.#isDrawn.length >= pixelCount) return
     this.#pixels = Buffer.alloc(pixelCount * bytesPerRgbPixel)

@@ -1,6 +1,6 @@
 /**
- * The calls that Quorum makes as root@pam, mainly to create a cluster and to add or remove its nodes. Proxmox refuses
- * those to every API token, even to one of root, so this client logs in with the password.
+ * The Proxmox API calls that Quorum makes as `root@pam`, mainly to create a cluster and to add or remove nodes. Proxmox
+ * rejects those for every API token, even root's own, so this client logs in with the password.
  */
 import type { Secret } from '../../core/secret.ts'
 import type { CallOptions } from '../http/call-options.ts'
@@ -9,17 +9,17 @@ import { type Client, send, startTask } from './api.ts'
 import { openTerminal, type TerminalProgram } from './terminal.ts'
 
 export interface JoinRequest {
-  /** The member where the joining host logs in as root. */
+  /** The existing member that the joining host logs in to as root. */
   hostname: string
   /** The SHA-256 fingerprint of that member's certificate. */
   fingerprint: string
-  /** The password of root on that member. */
+  /** The root password of that member. */
   password: Secret
-  /** The host's address on each link of the cluster, by `link0` to `link7`. */
+  /** The joining host's address on each cluster network link, keyed by `link0` to `link7`. */
   links: Params
 }
 
-/** The calls that Proxmox allows only to root@pam with its password. */
+/** The calls that need a password login as `root@pam`. */
 export const rootWrites = ({ api, openSocket }: Client) => ({
   openTerminal: (node: string, program: TerminalProgram) => openTerminal({ api, openSocket }, node, program),
   createCluster: (params: Params, options?: CallOptions) => startTask(api(options).cluster.config.$post(params)),
@@ -28,10 +28,13 @@ export const rootWrites = ({ api, openSocket }: Client) => ({
     return startTask(api(options).cluster.config.join.$post(params))
   },
   removeNode: (node: string, options?: CallOptions) => send(api(options).cluster.config.nodes.$(node).$delete()),
-  /** A restart of `pveproxy` also creates the certificate of its node if it is missing (`pvecm updatecerts`). */
+  /** Restarting `pveproxy` also recreates the node's certificate if it is missing (via `pvecm updatecerts`). */
   restartService: (node: string, service: 'pveproxy', options?: CallOptions) =>
     startTask(api(options).nodes.$(node).services.$(service).restart.$post()),
-  /** Without cleaning up the target. As root, so that the token needs no privilege for replication. */
+  /**
+   * Deletes a replication job without cleaning up its target. Runs as root so that our API token doesn't need
+   * replication privileges.
+   */
   deleteReplication: (id: string, options?: CallOptions) =>
     send(api(options).cluster.replication.$(id).$delete({ force: true })),
 })

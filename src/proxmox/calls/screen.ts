@@ -1,9 +1,9 @@
 /**
- * The screen and the keyboard of a VM. Both need the privilege VM.Console.
+ * Takes screenshots of a VM and sends key presses to it. Both require the `VM.Console` privilege.
  *
- * Proxmox has no call for a picture, so this takes the way of the web interface's console. `vncproxy` starts a task and
- * returns a port, a ticket and a password. A WebSocket to `vncwebsocket` then carries VNC, which rfb.ts reads. Recorded
- * in test/recordings/power/screen.jsonl.gz.
+ * Proxmox has no screenshot call, so we connect the way the web interface's console does. `vncproxy` starts a task and
+ * returns a port, a ticket and a password. We then open a WebSocket to `vncwebsocket`, which carries the VNC protocol
+ * that `rfb.ts` parses. There is a recorded session in `test/recordings/power/screen.jsonl.gz`.
  */
 import type { WebSocket } from 'undici'
 import { OutcomeUnknown } from '../errors/errors.ts'
@@ -15,22 +15,25 @@ import { type Screen, VncProxyReply } from '../replies/screen.ts'
 import { type Client, guestAt, send } from './api.ts'
 import { RfbReader } from './rfb.ts'
 
-/** A slow node took 4 s for the first byte, and 7 s to close the console of a VM that hangs. */
+/**
+ * The default timeout. We have seen a slow node take 4 s to send the first byte, and 7 s to close a hung VM's console.
+ */
 const screenTimeoutMs = 12_000
 
 export const screenWrites = (client: Client) => ({
   /**
-   * One picture. It leaves a task `vncproxy` and replaces the VM's VNC password, so of two calls at once for the same VM,
-   * one can fail with `password-refused`. A VM that is stopped or has no display fails with `closed`.
-   * @throws ScreenError, or what other calls throw except `OutcomeUnknown`
+   * Takes a screenshot. This creates a `vncproxy` task and replaces the VM's VNC password, so one of two concurrent
+   * calls for the same VM may fail with `password-refused`. Fails with `closed` if the VM is stopped or has no display.
+   * @throws ScreenError, or any of the usual client errors except `OutcomeUnknown`
    */
   guestScreen: (guest: GuestRef, options?: CallOptions): Promise<Screen> => takePicture(client, guest, options),
-  /** Presses one combination in QEMU's names, such as `ctrl-alt-delete`. A paused VM loses it without an error. */
+  /** Presses a key combination in QEMU's notation, such as `ctrl-alt-delete`. A paused VM silently drops it. */
   sendKey: (guest: GuestRef, key: string, options?: CallOptions): Promise<void> =>
     send(guestAt(client.api(options), guest).sendkey.$put({ key })),
 })
 
 async function takePicture(client: Client, guest: GuestRef, options: CallOptions = {}): Promise<Screen> {
+  // Unless the caller has set a fixed timeout, extend the deadline if the node has been responding slowly.
   const stretch = options.timeoutMs === undefined ? client.pace.stretch('attempt', guest.node) : undefined
   const deadline = startDeadline(options.timeoutMs ?? screenTimeoutMs, options.signal, stretch)
   const connection = new AbortController()
@@ -40,7 +43,7 @@ async function takePicture(client: Client, guest: GuestRef, options: CallOptions
   } catch (error) {
     if (deadline.isCancelled) throw deadline.signal.reason
     if (deadline.signal.aborted) throw new ScreenError('timeout')
-    // A console that nobody connects to ends by itself, so a lost answer leaves nothing to look for.
+    // An unknown outcome is harmless here, because a console that nobody connects to closes automatically.
     throw error instanceof OutcomeUnknown ? new ScreenError('closed') : error
   } finally {
     deadline.end()
@@ -53,12 +56,12 @@ async function readConsole(
   guest: GuestRef,
   options: CallOptions & { signal: AbortSignal },
 ): Promise<Screen> {
-  // Proxmox VE 7 returns a password only with `generate-password`.
+  // Proxmox VE 7 only returns a password if `generate-password` is set.
   const params = { websocket: true, 'generate-password': true }
   const call = guestAt(api({ prefer: guest.node, ...options }), guest).vncproxy.$post(params)
   const { port, ticket, password } = await read(VncProxyReply, call)
 
-  // The port is open only on the node that has answered, which reaches other nodes by ssh.
+  // Connect to the node that responded. The port is only open there, and that node reaches others over SSH.
   const { endpoint } = await call
   const path = `/nodes/${encodeURIComponent(guest.node)}/${guest.kind}/${guest.vmid}/vncwebsocket`
   const query = new URLSearchParams({ port, vncticket: ticket })
@@ -88,7 +91,7 @@ function receiveScreen(socket: WebSocket, password: string): Promise<Screen> {
 
     socket.binaryType = 'arraybuffer'
     socket.addEventListener('message', receive)
-    // The events are not passed on, because they can contain the address with the ticket.
+    // Don't pass on the events' details, because they can contain the URL with the ticket.
     socket.addEventListener('close', () => reject(new ScreenError('closed', { hasNoSocket })))
     socket.addEventListener('error', () => reject(new ScreenError('closed', { hasNoSocket })))
   })

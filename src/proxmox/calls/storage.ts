@@ -1,7 +1,7 @@
 /**
- * The calls for storages. A storage is defined once for the whole cluster, in `storage.cfg`, but each node connects to
- * it separately, so its state and contents are read through a node. A volume is one item on a storage, with an id
- * (`volid`) such as `local:iso/debian.iso`.
+ * The Proxmox API calls for storages. A storage is defined once for the whole cluster in `storage.cfg`, but each node
+ * connects to it separately, so we read its state and contents through a specific node. A volume is one item on a
+ * storage, and has an ID (`volid`) such as `local:iso/debian.iso`.
  */
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
@@ -24,7 +24,7 @@ import { type Api, type Client, send, startTask } from './api.ts'
 
 const storageAt = (api: Api, node: string, storage: string) => api.nodes.$(node).storage.$(storage)
 
-/** Hardly any guest has it, so a list of its volumes is short on every storage. */
+/** A VMID that hardly any guest has. Filtering by it keeps the volume list short on any storage. */
 const highestVmid = 999_999_999
 
 export const storageReads = ({ api, read }: Client) => ({
@@ -36,7 +36,7 @@ export const storageReads = ({ api, read }: Client) => ({
     try {
       const state = await read(StorageActiveReply, storageApi.status.$get())
       if (state.active) return state
-      // The status does not contain the reason, but a list of its contents fails with it.
+      // The status doesn't say why the storage is inactive, but listing its contents fails with the reason.
       await storageApi.content.$get()
       return { active: false }
     } catch (error) {
@@ -44,10 +44,13 @@ export const storageReads = ({ api, read }: Client) => ({
       throw error
     }
   },
-  /** The node tries each of its storages now, or only those for one of the types in `content`. */
+  /** Makes the node check all of its storages now, or only those that hold one of the `content` types. */
   storageActivity: (node: string, options?: CallOptions, content?: string) =>
     read(StorageActivityReply, api(options).nodes.$(node).storage.$get({ content })),
-  /** Whether the node can list this storage. Unlike its status, that waits for no other storage. LVM lists a missing group too. */
+  /**
+   * Tests whether the node can list this storage. Unlike a status request, this doesn't wait for the node's other
+   * storages. Note that listing an LVM storage succeeds even if its volume group is missing.
+   */
   async tryStorage(node: string, storage: string, options?: CallOptions): Promise<StorageState> {
     try {
       await storageAt(api(options), node, storage).content.$get({ vmid: highestVmid })
@@ -57,7 +60,7 @@ export const storageReads = ({ api, read }: Client) => ({
       throw error
     }
   },
-  /** Its usage during the last month, oldest first. */
+  /** Returns the storage's usage over the last month, oldest first. */
   storageHistory: (node: string, storage: string, options?: CallOptions) =>
     read(StorageHistoryReply, storageAt(api(options), node, storage).rrddata.$get({ timeframe: 'month' })),
   volumeGroups: (node: string, options?: CallOptions) =>
@@ -69,9 +72,12 @@ export const storageReads = ({ api, read }: Client) => ({
   appliances: (node: string, options?: CallOptions) => read(AppliancesReply, api(options).nodes.$(node).aplinfo.$get()),
 })
 
-/** Changes of storage.cfg start no task. */
+/** The write calls. Changes to `storage.cfg` don't start a task. */
 export const storageWrites = ({ api, read }: Client) => ({
-  /** Names of exports, targets, volume groups or pools. It changes nothing, but requires the right to add storages. */
+  /**
+   * Lists the available exports, targets, volume groups or pools. This changes nothing, but requires the privilege to
+   * add storages.
+   */
   scanStorage: (node: string, what: Scan, params?: Params, options?: CallOptions) =>
     read(scanReply(what), api(options).nodes.$(node).scan[what].$get(params)),
   createStorage: (params: Params, options?: CallOptions) => send(api(options).storage.$post(params)),

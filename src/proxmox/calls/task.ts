@@ -1,6 +1,6 @@
 /**
- * The calls for tasks, the background operations of Proxmox. A task's id, the UPID, names the node that runs it. Only
- * that node knows the task, so the path is built from the UPID.
+ * The Proxmox API calls for tasks. A task's ID, the UPID, contains the node that runs it. Only that node knows about
+ * the task, so we build the request path from the UPID.
  */
 import type { CallOptions } from '../http/call-options.ts'
 import { TaskLogReply, TaskReply, TasksReply, type Upid } from '../replies/task.ts'
@@ -16,10 +16,10 @@ export const taskReads = ({ api, read }: Client) => ({
         .nodes.$(node)
         .tasks.$get({ ...filter }),
     ),
-  /** The last tasks of the whole cluster, about 25 per node. Consoles are left out, as recent-tasks.ts describes. */
+  /** Lists the cluster's recent tasks, about 25 per node, without VNC consoles. See `recent-tasks.ts`. */
   clusterTasks: createRecentTaskReader({ api, read }),
   task: (upid: Upid, options?: CallOptions) => read(TaskReply, taskAt({ api }, upid, options).status.$get()),
-  /** `start` counts from 0; `limit` 0 = all. */
+  /** Returns a page of a task's log. `start` is zero-based, and a `limit` of 0 means all lines. */
   taskLog: (upid: Upid, page: { start: number; limit: number }, options?: CallOptions) =>
     read(TaskLogReply, taskAt({ api }, upid, options).log.$get(page), ({ data, total }) => ({ lines: data, total })),
 })
@@ -44,7 +44,7 @@ const taskAt = ({ api }: Pick<Client, 'api'>, upid: Upid, options: CallOptions |
   api(options).nodes.$(parseUpid(upid).node).tasks.$(upid)
 
 export interface TaskFilter {
-  /** `archive` has the ended tasks, and `active` the running ones. */
+  /** `archive` selects finished tasks, and `active` selects running ones. */
   source?: 'archive' | 'active' | 'all'
   /** Seconds since the epoch, on the node's clock. */
   since?: number

@@ -1,9 +1,9 @@
 /**
- * Opens a terminal on a node as the web interface does, for work that has no API call, such as installing updates.
+ * Opens a terminal on a node the way the web interface does, for work that has no API call, such as installing updates.
  *
- * `termproxy` returns a port and a ticket. A WebSocket to `vncwebsocket` on the same endpoint then sends `user:ticket`,
- * gets `OK`, and from there on carries the program's input and output. The protocol is recorded in
- * test/recordings/operations/term.jsonl.gz.
+ * The `termproxy` call returns a port and a ticket. We then open a WebSocket to `vncwebsocket` on the same endpoint,
+ * send `user:ticket` and receive `OK`. From then on, the socket carries the program's input and output. There is a
+ * recorded session in `test/recordings/operations/term.jsonl.gz`.
  */
 import { stripVTControlCharacters } from 'node:util'
 import type { WebSocket } from 'undici'
@@ -11,22 +11,25 @@ import { z } from 'zod'
 import { Text } from '../replies/parse.ts'
 import { type Client, parseWritten } from './api.ts'
 
-/** What the terminal runs. Proxmox ignores this for everybody but root@pam. */
+/** The program to run in the terminal. Proxmox ignores this for every user except `root@pam`. */
 export interface TerminalProgram {
   command: 'upgrade' | 'ceph_install' | 'login'
-  /** The arguments of `pveceph install`. */
+  /** The arguments for `pveceph install`. */
   options?: readonly string[]
 }
 
 const TermproxyReply = z.object({ user: z.string(), ticket: z.string(), port: Text })
 
-/** Proxmox waits this long for the connection. */
+/** How long Proxmox waits for us to connect. */
 const connectTimeoutMs = 10_000
-/** Proxmox closes a terminal after five minutes without input. */
+/** How often we ping. Proxmox closes a terminal after five minutes without input. */
 const pingIntervalMs = 30_000
 const maxOutputLength = 64 * 1024
 
-/** The program starts when the connection is made. If that fails, the terminal is closed and has no output. */
+/**
+ * Opens a terminal, whose program starts once the WebSocket connects. If the connection fails, the returned terminal
+ * closes without any output.
+ */
 export async function openTerminal(
   client: Pick<Client, 'api' | 'openSocket'>,
   node: string,
@@ -36,7 +39,7 @@ export async function openTerminal(
   const call = client.api({ prefer: node }).nodes.$(node).termproxy.$post(params)
   const { user, ticket, port } = await parseWritten(TermproxyReply, call)
 
-  // The port is open only on the node that has answered, which reaches other nodes by ssh.
+  // Connect to the node that responded. The port is only open there, and that node reaches others over SSH.
   const { endpoint } = await call
   const query = new URLSearchParams({ port, vncticket: ticket })
   const socket = await client.openSocket(endpoint, `/nodes/${encodeURIComponent(node)}/vncwebsocket?${query}`)
@@ -44,8 +47,9 @@ export async function openTerminal(
 }
 
 /**
- * An open terminal. It sends the frames `0:LENGTH:TEXT` for input, `1:COLUMNS:ROWS:` for its size, and `2` as a ping. It reports no
- * errors of the connection, because they can contain the address with the ticket.
+ * An open terminal session. We send three kinds of frames: `0:LENGTH:TEXT` for input, `1:COLUMNS:ROWS:` to set the
+ * size, and `2` as a ping. Connection errors just close the terminal and aren't reported, because they can contain the
+ * URL with the ticket.
  */
 export class Terminal {
   readonly #socket: WebSocket
@@ -71,18 +75,18 @@ export class Terminal {
     socket.addEventListener('error', () => this.close())
   }
 
-  /** Its WebSocket never opened, so its program has not started. */
+  /** Whether the terminal closed before its WebSocket opened, in which case the program never started. */
   get hasNoSocket(): boolean {
     return this.#state === 'closed' && !this.#hasOpened
   }
 
-  /** The last 64 KiB as a screen shows them: without colours, and without progress text that was overwritten. */
+  /** The last 64 KiB of output as plain text, without colours or progress text that was overwritten using `\r`. */
   get output(): string {
     const lines = stripVTControlCharacters(this.#rawOutput).split('\n')
     return lines.map((line) => line.split('\r').findLast((part) => part !== '') ?? '').join('\n')
   }
 
-  /** Waits for output that has arrived since the last call. */
+  /** Waits for new output. Returns immediately if some has arrived since the previous call. */
   async waitForOutput(timeoutMs: number): Promise<'output' | 'timeout' | 'closed'> {
     if (!this.#hasUnreadOutput && this.#state !== 'closed') {
       const timer = setTimeout(() => this.#wakeReader(), timeoutMs)
@@ -105,7 +109,10 @@ export class Terminal {
     if (this.#state === 'open') this.#socket.send(`0:${Buffer.byteLength(line) + 1}:${line}\n`)
   }
 
-  /** Proxmox leaves the connection and a root shell open after the program has ended, so every terminal must be closed. */
+  /**
+   * Closes the terminal. Always call this, since Proxmox leaves the connection and a root shell open after the program
+   * exits.
+   */
   close(): void {
     if (this.#state === 'closed') return
 
@@ -121,7 +128,7 @@ export class Terminal {
     if (this.#state === 'connecting') {
       this.#state = 'open'
       clearTimeout(this.#connectTimer)
-      // A wide screen keeps programs from wrapping their lines.
+      // Set a wide screen so that programs don't wrap their lines.
       this.#socket.send('1:200:50:')
       text = text.replace(/^OK/, '')
     }

@@ -1,21 +1,21 @@
 /**
- * The errors of the Proxmox client. Each says whether the call may have changed something, and so whether it can be
- * repeated.
+ * The errors that the Proxmox client throws. Each indicates whether the call may have changed something, and therefore
+ * whether it is safe to retry.
  *
- * A write can fail before it is sent (`Unreachable`), be refused (`PveError`), or be sent and get no answer
- * (`OutcomeUnknown`). Even an error status does not always mean that nothing happened, because a node forwards a call
- * about another node and a reverse proxy may stand in front. For example, 595 means that the first node could not
- * connect to the second, whereas 596 can come after the request was passed on.
+ * A write can fail before it is sent (`Unreachable`), be rejected (`PveError`), or be sent without getting a response
+ * (`OutcomeUnknown`). Even an error status doesn't always mean that nothing happened, because nodes forward calls to
+ * each other and there may be a reverse proxy in front. For example, 595 means that the first node couldn't connect to
+ * the second, but 596 can occur after the request has been forwarded.
  */
 import { Unavailable } from '../../core/errors.ts'
 import { isTimeout, lateAnswer, type Unobserved, unobserved } from '../../core/observed.ts'
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 
-/** A call as errors show it: without query and body, which may contain secrets. */
+/** Identifies a request in error messages. It omits the query and body, which may contain secrets. */
 export interface Call {
   method: Method
-  /** Below `/api2/json`. */
+  /** The path relative to `/api2/json`. */
   path: string
 }
 
@@ -30,34 +30,36 @@ class CallFailed extends Error {
   }
 }
 
-/** What Proxmox said in an answer with an error status. */
-interface Refusal {
-  /** The origin that answered. */
+/** The contents of an error response from Proxmox. */
+interface ErrorResponse {
+  /** The origin of the endpoint that responded. */
   endpoint: string
   status: number
-  /** The reason phrase of the status line: the first line of `text`, or all of it (401, 595 and 596 have no body). */
+  /**
+   * The HTTP reason phrase. This is the first line of `text`, or all of it for 401, 595 and 596, which have no body.
+   */
   reason: string
   /** Proxmox's message, possibly with several lines. */
   text: string
-  /** Invalid parameter → reason; empty for other errors. */
+  /** Maps each invalid parameter to the reason. Empty for other kinds of errors. */
   fields: Readonly<Record<string, string>>
 }
 
 /**
- * Proxmox answered with an error status. Safe to retry unless `mayHaveTakenEffect`.
- * `message`: `POST /nodes/pve1/qemu 400: Parameter verification failed. …`
+ * Thrown when Proxmox responds with an error status. The call is safe to retry unless `mayHaveTakenEffect` is set. The
+ * message looks like `POST /nodes/pve1/qemu 400: Parameter verification failed. …`.
  */
-export class PveError extends CallFailed implements Refusal {
+export class PveError extends CallFailed implements ErrorResponse {
   override readonly name: string = 'PveError'
   readonly endpoint: string
   readonly status: number
   readonly reason: string
   readonly text: string
   readonly fields: Readonly<Record<string, string>>
-  /** The write may have taken effect: the answer of the responsible node was lost behind a gateway or another node. */
+  /** Whether this was a write that may have succeeded, with its response lost at a gateway or forwarding node. */
   readonly mayHaveTakenEffect: boolean
 
-  constructor(call: Call, { endpoint, status, reason, text, fields }: Refusal) {
+  constructor(call: Call, { endpoint, status, reason, text, fields }: ErrorResponse) {
     const fieldErrors = Object.entries(fields).map(([name, why]) => `${name}: ${why.trim()}`)
     super(call, ` ${status}: ${text}${fieldErrors.length > 0 ? ` (${fieldErrors.join('; ')})` : ''}`)
 
@@ -69,53 +71,55 @@ export class PveError extends CallFailed implements Refusal {
     this.mayHaveTakenEffect = call.method !== 'GET' && mayHaveArrivedWith(status) && !notForwardedPattern.test(reason)
   }
 
-  /** The node that answered had no answer from the node that the call is about (AnyEvent::HTTP's status 595 to 599). */
+  /** Whether the forwarding node got no response from the target node (`AnyEvent::HTTP` statuses 595 to 599). */
   get nodeUnreachable(): boolean {
     return this.status >= 595 && this.status <= 599
   }
 
-  /** pveproxy has stopped waiting for the worker that has the call. That worker goes on. */
+  /** Whether `pveproxy` gave up waiting for the process that is handling the call. That process keeps running. */
   get hasProxyTimedOut(): boolean {
     return this.status === 596 && this.reason.includes('timed out')
   }
 
-  /** What `observe` makes of this error. */
+  /** The "unknown" result, with a reason, that `observe` returns instead of throwing this error. */
   get reading(): Unobserved {
     if (this.hasProxyTimedOut) return lateAnswer
     if (this.nodeUnreachable) return unobserved('no-answer')
     if (this.status !== 403) return unobserved('error', this.text)
 
-    // Proxmox names no privilege where one of several paths would do. All such reads accept this one.
+    // Extract the privilege from a message like `Permission check failed (/vms/100, VM.Audit)`. Proxmox omits it if any
+    // of several paths would do, but all such reads accept `Sys.Audit` on `/`.
     const [, path = '/', privilege = 'Sys.Audit'] = /\(([^,()]+), ([^()]+)\)/.exec(this.text) ?? []
     return unobserved('privilege', `${privilege} (${path})`)
   }
 }
 
-/** A reverse proxy sends these in place of the node's answer (RFC 9110, 15.6). Those from 520 to 530 are Cloudflare's. */
+/** Returns whether a status comes from a reverse proxy, not a node (RFC 9110, 15.6). 520 to 530 are Cloudflare's. */
 export const isGatewayStatus = (status: number): boolean =>
   (status >= 502 && status <= 504) || (status >= 520 && status <= 530)
 
 /**
- * With these the call may have reached the responsible node: some gateways even send 503 when a connection breaks after the
- * request. 595 is not here: the node could not be connected to.
+ * Returns whether a request may have reached the target node despite this status. Some gateways even send 503 if the
+ * connection breaks after the request was sent. 595 is excluded, because it means that no connection was made.
  */
 const mayHaveArrivedWith = (status: number): boolean => isGatewayStatus(status) || (status >= 596 && status <= 599)
-/** The first node did not trust the certificate of the second one and sent it nothing. */
+/** Matches the error for when the forwarding node didn't trust the target's certificate, and so sent it nothing. */
 const notForwardedPattern = /certificate verify failed/
 
 /** A failed attempt at one endpoint. */
 export interface Attempt {
   endpoint: string
   cause: unknown
-  /** It received the request but did not answer in time. */
+  /** Set if the endpoint received the request but didn't respond in time. */
   timedOut?: boolean
-  /** The time ended on the way to it: in the TLS handshake, in the wait for a free connection, or at a gateway. */
+  /** Set if time ran out on the way there: in the TLS handshake, waiting for a free connection, or at a gateway. */
   isLate?: boolean
 }
 
 /**
- * No endpoint answered in time to a read, or none could be connected to for a write. So nothing was changed: safe to retry. The
- * code is `proxmox-slow` if the time ended at an endpoint that was reached, else `proxmox-unreachable`.
+ * Thrown when no endpoint responded to a read in time, or we couldn't connect to any for a write. Nothing was changed,
+ * so the call is safe to retry. The code is `proxmox-slow` if we reached an endpoint but ran out of time, and
+ * `proxmox-unreachable` otherwise.
  */
 export class Unreachable extends Unavailable {
   readonly attempts: readonly Attempt[]
@@ -131,7 +135,7 @@ export class Unreachable extends Unavailable {
   }
 }
 
-/** A write was sent but its answer was lost. Never retry it: first look whether it took effect. */
+/** Thrown when a write was sent but its response was lost. Don't retry it without checking whether it took effect. */
 export class OutcomeUnknown extends CallFailed {
   override readonly name = 'OutcomeUnknown'
   readonly mayHaveTakenEffect = true
@@ -141,12 +145,12 @@ export class OutcomeUnknown extends CallFailed {
   }
 }
 
-/** The server's certificate is not one of the pinned ones. Nothing was sent. A retry does not help. */
+/** Thrown when the server's certificate isn't one of the pinned ones. Nothing was sent, and retrying won't help. */
 export class CertificateMismatch extends Error {
   override readonly name = 'CertificateMismatch'
   readonly endpoint: string
   readonly expected: readonly string[]
-  /** SHA-256, `AB:CD:…`; absent if the server showed none. */
+  /** The SHA-256 fingerprint (`AB:CD:…`) of the server's certificate, or `undefined` if it presented none. */
   readonly got: string | undefined
 
   constructor(endpoint: string, expected: readonly string[], got: string | undefined) {
@@ -157,11 +161,11 @@ export class CertificateMismatch extends Error {
   }
 }
 
-/** The server's certificate is not trusted. Nothing was sent. A retry does not help. */
+/** Thrown when the server's certificate isn't trusted. Nothing was sent, and retrying won't help. */
 export class CertificateUntrusted extends Error {
   override readonly name = 'CertificateUntrusted'
   readonly endpoint: string
-  /** The code of OpenSSL or Node: `CERT_HAS_EXPIRED`, `ERR_TLS_CERT_ALTNAME_INVALID`, … */
+  /** The error code from OpenSSL or Node, such as `CERT_HAS_EXPIRED` or `ERR_TLS_CERT_ALTNAME_INVALID`. */
   readonly code: string
 
   constructor(endpoint: string, code: string) {
@@ -171,10 +175,10 @@ export class CertificateUntrusted extends Error {
   }
 }
 
-/** Status 200 with an unexpected body: the login page of a proxy, truncated JSON, an entry of the wrong type. */
+/** Thrown for a 200 response with an unexpected body, such as a proxy's login page or a field of the wrong type. */
 export class BadReply extends CallFailed {
   override readonly name = 'BadReply'
-  /** The path of the wrong value, such as `data.3.vmid`; absent if the body is not JSON. */
+  /** The path of the invalid value, such as `data.3.vmid`. `undefined` if the body isn't JSON. */
   readonly field: string | undefined
 
   constructor(call: Call, problem: string, field?: string) {
@@ -183,12 +187,12 @@ export class BadReply extends CallFailed {
   }
 }
 
-/** A name, typed or from an answer, that would change the path of a call, such as `..`. Nothing was sent. */
+/** Thrown before sending if a name (from a user or a response) would alter the request path, such as `..`. */
 export class InvalidName extends TypeError {}
-/** The body begins as JSON and cannot be parsed. Reading again may help. */
+/** Thrown when the body starts like JSON but can't be parsed. Retrying the read may help. */
 export class TruncatedReply extends BadReply {}
 
-/** The account requires a second factor at login, which a program cannot provide. */
+/** Thrown when the account requires a second factor to log in, which Quorum can't provide. */
 export class TfaRequired extends Error {
   override readonly name = 'TfaRequired'
   readonly user: string
@@ -208,6 +212,9 @@ function describeCause(cause: unknown): string {
   return typeof code === 'string' && !text.includes(code) ? `${code} ${text}` : text
 }
 
-/** Whether a job can go on with its other guests. A time-out that pveproxy reports is that of one node, since the cluster answers. */
+/**
+ * Returns whether an outage only affects this one call, so that a job can continue with its other guests. That includes
+ * a timeout reported by `pveproxy`, which shows that the cluster is responding and just one node is slow.
+ */
 export const concernsOneCall = ({ code, cause }: Unavailable): boolean =>
   code === 'proxmox-slow' ? cause instanceof PveError : ['node-unreachable', 'outcome-unknown'].includes(code)

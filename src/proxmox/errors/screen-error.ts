@@ -1,3 +1,5 @@
+/** The error that is thrown when taking a screenshot of a VM through its VNC console fails. */
+
 export type ScreenFailure = 'closed' | 'timeout' | 'too-large' | 'password-refused' | 'protocol'
 
 const descriptions: Record<ScreenFailure, string> = {
@@ -9,7 +11,7 @@ const descriptions: Record<ScreenFailure, string> = {
 }
 
 interface ScreenErrorDetails {
-  /** Our own words, never the server's, which could repeat the ticket. */
+  /** A description that we wrote ourselves. Never use the server's text, which could contain the ticket. */
   problem?: string
   hasNoSocket?: boolean
   width?: number
@@ -17,16 +19,16 @@ interface ScreenErrorDetails {
 }
 
 /**
- * A VM's console gave no picture. Nothing was changed, so it is safe to retry.
+ * Thrown when a VM's console doesn't deliver a screenshot. Nothing was changed, so it is safe to retry.
  *
- * It never has a `cause`, because errors of the connection can contain its address with the ticket.
+ * It never has a `cause`, because connection errors can contain the console's URL, which includes the ticket.
  */
 export class ScreenError extends Error {
   override readonly name = 'ScreenError'
   readonly reason: ScreenFailure
-  /** For `closed`: the WebSocket never opened, although the API answers. */
+  /** For `closed`: whether the WebSocket never opened, even though the API is responding. */
   readonly hasNoSocket: boolean
-  /** The announced size, for `too-large`. */
+  /** For `too-large`: the screen size that the server announced. */
   readonly width: number | undefined
   readonly height: number | undefined
 

@@ -1,8 +1,9 @@
 /**
- * Turns an HTTP response of Proxmox into an `ApiReply` or an error.
+ * Converts an HTTP response from Proxmox into an `ApiReply` or an error.
  *
- * Success is always status 200 with a JSON body `{"data": …}`. A refusal has its text in the body's `message` and its
- * first line in the HTTP reason phrase. Some, such as 401 and 595, have no body, so the reason phrase is the fallback.
+ * A successful response always has status 200 and a JSON body of the form `{"data": …}`. An error response has its text
+ * in the body's `message`, and the first line of that text in the HTTP reason phrase. Some errors, such as 401 and 595,
+ * have no body, so we fall back to the reason phrase.
  */
 import { replaceTimestampMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
@@ -10,9 +11,9 @@ import { type ApiReply, limitLength } from '../replies/reply.ts'
 import type { HttpResponse } from './exchange.ts'
 
 /**
- * Parses a response. `redact` removes secrets from texts that go into errors.
- * @throws PveError for every status except 200, the only one for success
- * @throws BadReply for a body that is not Proxmox's JSON
+ * Parses a response. `redact` removes secrets from any text that ends up in an error.
+ * @throws PveError for any status other than 200
+ * @throws BadReply if the body isn't the JSON that Proxmox sends
  */
 export function readAnswer(call: Call, answer: HttpResponse, redact: (text: string) => string): ApiReply {
   const { method, path } = call
@@ -29,14 +30,15 @@ export function readAnswer(call: Call, answer: HttpResponse, redact: (text: stri
   return { method, path, endpoint: answer.endpoint, data: body.data, total: body.total, changes: body.changes }
 }
 
-/** Whether a node has failed to forward the call to another node before sending any of it, so that a retry is safe. */
+/** Returns whether a node failed to forward the call before it had sent any of it, which makes a retry safe. */
 export function wasNotForwarded(call: Call, answer: HttpResponse): boolean {
   if (answer.status !== 596) return false
   const { mayHaveTakenEffect, hasProxyTimedOut } = toPveError(call, answer, parseObject(answer.body), (text) => text)
   return !mayHaveTakenEffect && !hasProxyTimedOut
 }
 
-// The content type is not checked, since proxies may change it.
+// Parses the body as a JSON object, or returns `undefined`. Ignores the content type, since proxies may change it.
+// `replaceTimestampMarks` keeps the response from injecting timestamp markup into chat messages.
 function parseObject(text: string): Record<string, unknown> | undefined {
   try {
     const value: unknown = JSON.parse(replaceTimestampMarks(text))
@@ -70,4 +72,5 @@ function toPveError(
   })
 }
 
+/** The maximum number of parameter errors that we keep from one response. */
 const maxFields = 20

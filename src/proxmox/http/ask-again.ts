@@ -1,15 +1,15 @@
 /**
- * Keeps one overloaded node from counting as off.
+ * Prevents an overloaded node from being mistaken for one that is powered off.
  *
- * Time limits follow the pace of the whole cluster, so a single slow node misses a short one. But it has accepted the
- * request, which a node without power does not. That alone is no proof of life either: the connection may be an old
- * one, or end at a reverse proxy.
+ * Our timeouts adapt to the speed of the whole cluster, so a single slow node can miss a short one. Unlike a
+ * powered-off node, though, it has accepted the request. That alone doesn't prove that it is alive, because the
+ * connection may be an old one or may end at a reverse proxy, so we retry with a longer timeout.
  */
 
 import { Unreachable } from '../errors/errors.ts'
 import type { CallOptions } from './call-options.ts'
 
-/** Repeats a read once, with much more time, if it was accepted and not answered. */
+/** Runs a read, and retries it once with a much longer timeout if it was accepted but got no response. */
 export async function askAgainIfSlow<Options extends CallOptions, T>(
   read: (options: Options) => Promise<T>,
   options: Options,

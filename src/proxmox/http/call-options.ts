@@ -1,15 +1,18 @@
+/** The options that Proxmox client calls accept for cancellation, timeouts and choosing which node to contact. */
 import type { Wait } from './time-limits.ts'
 
 export interface CallOptions {
   signal?: AbortSignal
-  /** How long the answer is worth waiting for, over all endpoints that are tried. A slow cluster gets more time. */
+  /** A named timeout, such as `urgent`, that covers all endpoints tried. It is extended if the cluster is slow. */
   wait?: Wait
-  /** A limit that ignores how fast the cluster answers. Quorum's own code names a `wait` instead. */
+  /** A fixed timeout that ignores how fast the cluster is responding. Quorum's own code uses `wait` instead. */
   timeoutMs?: number
-  /** The node to ask first, if one of the endpoints is its own. */
+  /** The node to try first, if we know an endpoint for it. */
   prefer?: string
-  /** Nodes to ask last: one that a drill shuts down, or one whose answer another node should confirm. */
+  /**
+   * Nodes to try last, such as one that a drill is shutting down, or one whose response another node should confirm.
+   */
   avoid?: readonly string[]
-  /** Is told which endpoint has answered, for each request of the call. */
+  /** Called with the endpoint that responded, once for each request that the call makes. */
   onAnswer?(endpoint: string): void
 }
