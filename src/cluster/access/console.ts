@@ -1,8 +1,9 @@
 /**
- * The privilege for a VM's screen and keyboard, which is optional.
+ * Helpers for `VM.Console`, the optional privilege that gives access to a VM's screen and keyboard.
  *
- * Proxmox has no privilege that allows looking without typing. So no command requires it, `quorum setup` asks before
- * it gives it to the token `act`, and the token `read`, which the bot holds, never gets it.
+ * Proxmox has no privilege for viewing a console without typing in it. So we don't make it a required privilege of any
+ * command, and `quorum setup` asks before granting it to the `act` token. The `read` token, which the bot holds, never
+ * gets it.
  */
 import type { Permission } from '../../core/permissions.ts'
 import { shellOptions } from '../../core/shell.ts'
@@ -11,21 +12,23 @@ import { getPrivilegeCoverage, type TokenRights } from './rights.ts'
 export const consolePrivilege = 'VM.Console'
 export const consolePermission = { path: '/vms/{vmid}', privileges: [consolePrivilege] } as const satisfies Permission
 
-/** Whether a token has the privilege on at least one guest. */
+/** Returns whether a token has the privilege on at least one guest. */
 export const hasConsolePrivilege = (permissions: TokenRights['permissions']): boolean =>
   getPrivilegeCoverage(permissions, consolePermission.path, consolePrivilege) !== 'nowhere'
 
-/** The user that `quorum setup` creates. Its token `act` has the role Quorum, and its token `read` does not. */
+/** The user that `quorum setup` creates. Its `act` token has the `Quorum` role, and its `read` token doesn't. */
 export const setupUser = 'quorum@pve'
 
-/** Extending the role keeps the limits of somebody who has given it on one pool only. */
+/** Adds the privilege to the existing role, which preserves any limits, such as a grant on a single pool. */
 export const extendRoleWithConsoleLine: string = `pveum role modify Quorum --append 1 --privs "${consolePrivilege}"`
 
 const consoleRole = 'QuorumConsole'
 
 /**
- * The `pveum` lines, separated by line breaks, that give an acting token the privilege. The roles of a token that setup
- * did not create are unknown, so it gets a new one. A token never has more than its user, so both get that role.
+ * Returns the `pveum` commands, one per line, that grant the privilege to the token that makes changes.
+ *
+ * If `quorum setup` didn't create the token, we don't know its roles, so we add a new role. Both the token and its user
+ * get that role, because a token can't have more privileges than its user.
  */
 export function describeConsoleGrant(identity: { user: string; tokenid?: string | undefined }): string {
   const { user, tokenid } = identity
@@ -38,7 +41,7 @@ export function describeConsoleGrant(identity: { user: string; tokenid?: string 
   ].join('\n')
 }
 
-/** The same for a token's id, such as `quorum@pve!act`. */
+/** Like `describeConsoleGrant`, but takes a token ID such as `quorum@pve!act`. */
 export function describeConsoleGrantTo(token: string): string {
   const [user = '', tokenid] = token.split('!')
   return describeConsoleGrant({ user, tokenid })

@@ -1,6 +1,6 @@
 /**
- * Texts that the `access` commands share. They show a change of Proxmox's permissions by its effect: the roles that
- * somebody has on a path before and after, with where each comes from, and the privileges that they gain or lose.
+ * Texts and card fields that the `access` commands share. They describe a Proxmox permission change by its effect: the
+ * roles on a path before and after, where each role comes from, and the privileges that are gained or lost.
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -9,7 +9,7 @@ import type { Field } from '../../core/message.ts'
 import type { Difference, EntryChange, HeldRole } from './granting.ts'
 import type { GroupMembers } from './realm-members.ts'
 
-/** What the arguments of several `access` commands are. */
+/** Help texts for the arguments that several `access` commands have in common. */
 export const accessArgs = {
   en: {
     who: 'User (ana@pve), group or token (ana@pve!x)',
@@ -56,8 +56,8 @@ const texts = defineTexts({
 })
 
 /**
- * `PVEVMUser (from /pool/web), PVEAuditor (from /, through group staff)`.
- * @param path roles from entries on this path are shown without it
+ * Formats roles, for example as `PVEVMUser (from /pool/web), PVEAuditor (from /, through group staff)`.
+ * @param path A role that is granted directly on this path is shown without its origin.
  */
 export function describeRoles(roles: readonly HeldRole[], language: Language, path?: string): string {
   const strings = texts[language]
@@ -68,6 +68,7 @@ export function describeRoles(roles: readonly HeldRole[], language: Language, pa
   return roles.map(describe).join(', ') || strings.none
 }
 
+/** Builds the card fields that show whom a permission change affects, and what they gain or lose. */
 export function changeFields(
   { type, who, path, propagate, remove }: EntryChange,
   { before, after, gains, loses }: Difference,
@@ -90,6 +91,6 @@ export function changeFields(
   return fields
 }
 
-/** A warning if no worker has a token for access management: the job would fail. */
+/** Returns a warning if no worker has a token for access management, since the job would then fail. */
 export const tokenWarnings = (token: string | undefined, language: Language): string[] =>
   token === undefined ? [texts[language].noToken] : []

@@ -1,9 +1,9 @@
 /**
- * Works out which person somebody means in a command such as `team add @ana operator`.
+ * Works out which user a command such as `team add @ana operator` refers to.
  *
- * People are named by a mention (`<@U123>` in Slack, `<@123>` in Discord), by an identity such as `web:ana`, or by a
- * plain name. One person can have accounts on several platforms. The answer decides who gets a role, so only whole
- * names match, and a name that fits several accounts is refused instead of guessed.
+ * A user can be specified by a mention (`<@U123>` in Slack, `<@123>` in Discord), by an identity such as `web:ana`, or
+ * by a plain name. One person can have accounts on several platforms. The result decides who gets a role, so we only
+ * match whole names, and reject a name that matches several accounts rather than guessing.
  */
 import { identity, name as personName } from '../../config/people-kinds.ts'
 import type { Target } from '../../core/message.ts'
@@ -12,18 +12,18 @@ import type { Services } from '../../core/services.ts'
 import { personError } from './team-errors.ts'
 import { isSamePerson } from './team-record.ts'
 
-/** An account in Slack or Discord. The first name is the user name. */
+/** A Slack or Discord account. The first entry of `names` is the username. */
 export interface ChatAccount {
   id: string
   names: string[]
 }
 
-/** The account and the person that a typed word refers to. */
+/** The account that an argument refers to, and the team member who owns it. */
 export interface Colleague {
   account: Identity
-  /** There is no person if neither quorum.yaml nor the chat has given this account a name. */
+  /** `undefined` if the account hasn't been given a name, either in quorum.yaml or in the chat. */
   person: Person | undefined
-  /** The name that a mention carried. */
+  /** The name that was used to refer to the account, such as the label of a Slack mention. */
   label?: string | undefined
 }
 
@@ -34,11 +34,12 @@ type Directory = Pick<Services, 'access' | 'searchAccounts'>
 
 const slackMention = /^<@([UW][A-Z0-9]+)(?:\|([^<>]*))?>$/
 const discordMention = /^<@!?(\d{1,20})>$/
+/** Matches references to groups, such as `<@&123>`, `<!here>`, `@everyone` or `slack:group:…`. */
 const groupMention = /^(?:<@&|<!|@(?:everyone|here|channel)$|(?:slack|discord|web):(?:\*|group:|role:))/
 
 /**
- * Reads a mention, an identity such as `web:ana`, or a name. A name is a person of the team, else an account on the platform
- * where it was typed.
+ * Resolves a mention, an identity such as `web:ana`, or a name. A plain name is looked up in the team first, and then
+ * among the accounts of the platform on which it was typed.
  * @throws UserError `is-a-group`, `unknown-person`, `ambiguous-person`
  */
 export async function findColleague(typed: string, channel: Target, directory: Directory): Promise<Colleague> {
@@ -54,10 +55,11 @@ export async function findColleague(typed: string, channel: Target, directory: D
   const person =
     access.people.find((member) => member.name === name) ??
     access.people.find((member) => isSamePerson(member.name, name))
-  // Somebody who has only a push contact has no account.
+  // A person who only has a contact for push notifications has no account.
   const firstAccount = person?.ids[0]
   const teamMatch = firstAccount === undefined ? undefined : { account: firstAccount, person }
-  // A Slack app that does not escape commands sends a mention as `@ana`, who need not be the ana of quorum.yaml.
+  // If the Slack app doesn't escape commands, a mention arrives as plain `@ana`. That may not be the ana in
+  // quorum.yaml, so search the platform first.
   const isMention = typed.startsWith('@') && platform !== 'web'
   if (teamMatch && !isMention) return teamMatch
 
@@ -79,7 +81,7 @@ function parseAccount(typed: string): Omit<Colleague, 'person'> | undefined {
   return identity.safeParse(typed).success ? { account: typed } : undefined
 }
 
-/** Only a whole name counts, since the answer decides who gets a role. */
+/** Returns the platform's accounts with this ID or name. Partial matches don't count, since a role is at stake. */
 async function findAccountsNamed(name: string, platform: string, { searchAccounts }: Directory): Promise<Identity[]> {
   if (platform === 'web') return identity.safeParse(`web:${name}`).success ? [`web:${name}`] : []
 
@@ -90,7 +92,7 @@ async function findAccountsNamed(name: string, platform: string, { searchAccount
   return [...new Set(matches.map(({ id }) => `${platform}:${id}`))]
 }
 
-/** A name for an account that has none: the one that its platform shows, else the account itself. */
+/** Suggests a name for an unnamed account from its display name (`Ana López` becomes `Ana.López`), or else its ID. */
 export async function suggestName({ account, label }: Colleague, { searchAccounts }: Directory): Promise<string> {
   const [platform = '', id = ''] = account.split(':')
   let displayName = platform === 'web' ? id : label
@@ -110,7 +112,7 @@ export const isPersonName = (text: string): boolean => personName.safeParse(text
 
 export const nameOfColleague = ({ account, person }: Colleague): string => person?.name ?? account
 
-/** The grants that reach any of these accounts, also through groups. */
+/** Returns the grants that apply to any of these accounts, directly or through a group. */
 export async function grantsOfAccounts(accounts: readonly Identity[], { access }: Directory): Promise<Grant[]> {
   const grants = await Promise.all(accounts.map((account) => access.grantsOf(account)))
   return [...new Set(grants.flat())]

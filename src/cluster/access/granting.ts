@@ -1,12 +1,12 @@
 /**
- * Models Proxmox's access control, so that a plan can show what granting or revoking a role would really change.
+ * Models Proxmox's access control, so that a plan can show the real effect of granting or revoking a role.
  *
- * A role is a set of privileges. An entry of the access control list (ACL) gives a role to a user, group or token on a
- * path such as `/vms/100`, and with `propagate` also on the paths below. Entries do not add up: the most specific ones
- * replace the rest. For example, giving PVEAuditor on `/vms/100` to somebody who is PVEVMAdmin on `/` takes away their
- * right to start that VM.
+ * A role is a set of privileges. An entry in the access control list (ACL) gives a role to a user, group or token on a
+ * path such as `/vms/100`, and with `propagate` also on the paths below it. Entries aren't additive: the most specific
+ * ones replace all others. For example, giving PVEAuditor on `/vms/100` to a user who is PVEVMAdmin on `/` takes away
+ * their right to start that VM.
  *
- * Nothing here changes the cluster. The effect is computed on a copy of the list.
+ * Nothing in this module changes the cluster. Effects are computed on a copy of the ACL.
  */
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
@@ -16,7 +16,7 @@ import type { AccessRole, AclEntry, Proxmox, ProxmoxUser } from '../../proxmox/p
 export type AccessClient = NonNullable<ReturnType<ProxmoxAccessPort['get']>>
 
 /**
- * The client with the token for access management.
+ * Returns the Proxmox client that uses the cluster's token for access management.
  * @throws UserError `no-access-token`
  */
 export function accessClient(access: ProxmoxAccessPort, cluster: string): AccessClient {
@@ -27,7 +27,7 @@ export function accessClient(access: ProxmoxAccessPort, cluster: string): Access
 
 export interface Grantee {
   type: 'user' | 'group' | 'token'
-  /** `user@realm`, `user@realm!token`, or a group. */
+  /** `user@realm`, `user@realm!token`, or a group name. */
   who: string
 }
 
@@ -35,7 +35,7 @@ const maxSuggestionCount = 8
 
 type Group = Awaited<ReturnType<Proxmox['accessGroups']>>[number]
 
-/** What Proxmox says about access, read once for a plan. */
+/** A snapshot of Proxmox's access configuration, read once per plan. */
 export interface AccessFacts {
   acl: readonly AclEntry[]
   roles: readonly AccessRole[]
@@ -54,8 +54,8 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
 }
 
 /**
- * The user (`ana@pve`), token (`ana@pve!x`) or group (`helpdesk`) with this name.
- * @throws UserError `access-who`
+ * Looks up a user (`ana@pve`), token (`ana@pve!x`) or group (`helpdesk`) by name.
+ * @throws UserError `access-who`, with suggestions, if it doesn't exist
  */
 export function findGrantee(input: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Grantee {
   const who = input.trim()
@@ -90,7 +90,7 @@ const validPaths = [
 ]
 
 /**
- * The path of Proxmox's access control that was typed; `vm:100` and `pool/web` are accepted too.
+ * Normalizes and validates an ACL path. For example, `vm:100` becomes `/vms/100` and `pool/web` becomes `/pool/web`.
  * @throws UserError `access-path`
  */
 export function parseAccessPath(input: string): string {
@@ -100,7 +100,10 @@ export function parseAccessPath(input: string): string {
   throw new UserError('access-path', { given: input })
 }
 
-/** @throws UserError `access-role` */
+/**
+ * Looks up a role by name, ignoring case.
+ * @throws UserError `access-role`
+ */
 export function findRole(input: string, roles: readonly AccessRole[]): AccessRole {
   const role = roles.find(({ name }) => name.toLowerCase() === input.trim().toLowerCase())
   if (role) return role
@@ -109,15 +112,15 @@ export function findRole(input: string, roles: readonly AccessRole[]): AccessRol
 
 export interface HeldRole {
   role: string
-  /** The path of the entry that gives it. */
+  /** The path of the ACL entry that grants the role. */
   from: string
-  /** The group whose entry gives it; absent for an entry of the subject itself. */
+  /** The group through which the role is granted. Omitted if it is granted directly. */
   group?: string
 }
 
 /**
- * The roles that somebody has on a path, by the rules of Proxmox: entries on a longer path replace all inherited ones, and
- * entries of a user replace those of the user's groups.
+ * Returns the roles that `subject` has on a path, following Proxmox's rules. Entries on a longer path replace all
+ * inherited ones, and on the same path a user's own entries replace those of their groups.
  */
 export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, subject: Grantee, path: string) {
   const userGroups = subject.type === 'user' ? groups.filter(({ members }) => members.includes(subject.who)) : []
@@ -138,6 +141,7 @@ export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, su
   return roles
 }
 
+/** Returns a path and its ancestors, shortest first. `/vms/100` gives `/`, `/vms` and `/vms/100`. */
 function listPathPrefixes(path: string): string[] {
   const parts = path.split('/').filter((part) => part !== '')
   return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
@@ -161,7 +165,7 @@ function applyChange(acl: readonly AclEntry[], change: EntryChange): AclEntry[] 
   return remove ? others : [...others, ...roles.map((role) => ({ path, type, who, role, propagate }))]
 }
 
-/** Whether the access control list already contains the change. */
+/** Returns whether the ACL already reflects the change. */
 export function isApplied(acl: readonly AclEntry[], change: EntryChange): boolean {
   const { roles, propagate, remove } = change
   const subjectEntries = acl.filter(matchesPathAndSubject(change))
@@ -176,7 +180,7 @@ export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly Acc
   return new Set(roles.filter(({ name }) => heldNames.includes(name)).flatMap(({ privileges }) => privileges))
 }
 
-/** Whether this is a token of Quorum, its user, or a group of that user: a change then affects Quorum itself. */
+/** Returns whether the grantee is one of Quorum's tokens, the user of such a token, or a group with that user. */
 export function affectsQuorumItself(
   { type, who }: Grantee,
   ownTokens: readonly string[],
@@ -188,17 +192,17 @@ export function affectsQuorumItself(
   return groups.some(({ group, members }) => group === who && members.some((member) => users.includes(member)))
 }
 
-/** Whether this role lets its holder give permissions to anybody, also to themselves. */
+/** Returns whether the role lets its holder grant permissions to anyone, including themselves. */
 export const givesRights = ({ privileges }: AccessRole): boolean => privileges.includes('Permissions.Modify')
 
-/** What a change means for somebody's permissions on its path. */
+/** The effect of a change on the grantee's permissions on its path. */
 export interface Difference {
   before: HeldRole[]
   after: HeldRole[]
-  /** Privileges, sorted. */
+  /** The privileges that are gained. Like `loses`, the list is sorted. */
   gains: string[]
   loses: string[]
-  /** Inherited roles that are lost, because an entry on this path replaces all inherited ones. */
+  /** The inherited roles that are lost because an entry on this path replaces all inherited ones. */
   shadowed: HeldRole[]
 }
 
@@ -221,8 +225,9 @@ export function computeAccessDifference(facts: AccessFacts, change: EntryChange)
 }
 
 /**
- * Two changes must be confirmed by an argument: of Quorum's own permissions (`ours:yes`), and full control of the cluster
- * for somebody (`everything:yes`).
+ * Throws if a risky change hasn't been confirmed with an extra argument. Changing Quorum's own permissions requires
+ * `ours:yes`, and granting full control of the cluster requires `everything:yes`.
+ * @param confirmed Those two flags, Quorum's token IDs (`own`), and the command line to suggest (`line`).
  * @throws UserError `access-ours`, `access-everything`
  */
 export function refuseUnconfirmed(
@@ -241,7 +246,7 @@ export function refuseUnconfirmed(
 }
 
 /**
- * Refuses a path whose guest, node or storage does not exist; Proxmox itself accepts any name.
+ * Throws if the path refers to a guest, node or storage that doesn't exist. Proxmox itself accepts any name.
  * @throws UserError `access-absent`
  */
 export function refuseAbsent(

@@ -1,9 +1,9 @@
 /**
- * Finds the privileges that an activity needs, and the smallest Proxmox role that has them.
+ * Finds the privileges that an activity needs, and the smallest Proxmox role that has them. Used by `access grant`.
  *
- * Proxmox grants roles, which are sets of privileges, on paths such as `/pool/web`. With the argument `may:` an admin
- * says what somebody should be able to do instead: `may:power` stands for VM.Audit and VM.PowerMgmt. A role rarely fits
- * exactly, so the result also lists what it gives beyond that, and what would be needed on other paths.
+ * Instead of choosing a role, an admin can use the `may:` argument to say what a user should be able to do. For
+ * example, `may:power` means VM.Audit and VM.PowerMgmt. A role rarely fits exactly, so we also report the extra
+ * privileges that it includes, and the privileges that would be needed on other paths.
  */
 import { UserError } from '../../core/errors.ts'
 import { type Permission, privilegesByPath } from '../../core/permissions.ts'
@@ -13,7 +13,7 @@ import { permissionsOf } from '../../syntax/command-permissions.ts'
 
 const configParts = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
 
-/** The activities that the argument `may:` accepts, each with the privileges that Proxmox requires for it. */
+/** The activities that `may:` accepts, with the privileges that Proxmox requires for each. */
 const activities: Readonly<Record<string, readonly string[]>> = {
   see: ['VM.Audit'],
   power: ['VM.Audit', 'VM.PowerMgmt'],
@@ -26,14 +26,16 @@ const activities: Readonly<Record<string, readonly string[]>> = {
 }
 
 export interface WantedAccess {
-  /** Required on the chosen path, sorted. */
+  /** The privileges that are required on the chosen path, sorted. */
   privileges: string[]
-  /** Required on other paths, so that a role on the chosen path does not give them. */
+  /** The privileges that are required on other paths, which a role on the chosen path doesn't cover. */
   elsewhere: { path: string; privileges: string[] }[]
 }
 
 /**
- * The privileges that `may:` stands for: an activity from the list above, a command of Quorum (`vm start`), or a group (`vm`).
+ * Returns the privileges for a value of `may:`, which can be one of the `activities`, a Quorum command (`vm start`) or
+ * a command group (`vm`).
+ * @param major the major version of Proxmox VE
  * @throws UserError `access-wish`, `access-wish-elsewhere`
  */
 export function findWantedAccess(input: string, path: string, catalogue: Catalogue, major: number): WantedAccess {
@@ -67,7 +69,7 @@ export function findWantedAccess(input: string, path: string, catalogue: Catalog
   }
 }
 
-/** Whether a role applies to calls that Proxmox checks on another path: `/pool/web` applies to the guests in the pool. */
+/** Returns whether a role on `rolePath` can cover `checkedPath`. For example, a pool covers its guests and storages. */
 function appliesTo(rolePath: string, checkedPath: string): boolean {
   if (rolePath === '/') return true
 
@@ -78,11 +80,11 @@ function appliesTo(rolePath: string, checkedPath: string): boolean {
 
 export interface RoleChoice {
   role: AccessRole
-  /** Privileges of the role that were not wanted. */
+  /** The role's privileges that weren't requested. */
   surplus: string[]
 }
 
-/** The role with all these privileges and the fewest others; undefined when no role has them all. */
+/** Returns the role that has all of these privileges and the fewest others, or `undefined` if no role has them all. */
 export function smallestRole(roles: readonly AccessRole[], privileges: readonly string[]): RoleChoice | undefined {
   const [role] = roles
     .filter((candidate) => privileges.every((privilege) => candidate.privileges.includes(privilege)))

@@ -1,10 +1,10 @@
 /**
- * Generates the lines for `pveum`, Proxmox's CLI for users and permissions, that give Quorum only the privileges that
- * its commands need, and the manual page that shows them.
+ * Generates the `pveum` commands that give Quorum only the privileges that its commands need, and the documentation
+ * page that lists them. `pveum` is Proxmox's CLI for users and permissions.
  *
- * Every command declares its privileges, and the role is their union. The lines create separate tokens: `read` for the
- * bot that faces the chat, `act` for the workers that make changes, and optionally `access`. A token with `--privsep 1`
- * has only the permissions given to it; with `--privsep 0` it has all those of its user.
+ * Every command declares its privileges, and the `Quorum` role is their union. The script creates separate tokens:
+ * `read` for the bot, which is exposed to the chat, `act` for the workers that make changes, and optionally `access`. A
+ * token with `--privsep 1` only has the permissions granted to it, while one with `--privsep 0` has all of its user's.
  */
 import { privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -17,17 +17,18 @@ const newestMajor = 9
 
 const roleLine = (privileges: readonly string[]): string => `pveum role add Quorum --privs "${privileges.join(',')}"`
 
-/** The first line of the script for older versions, which refuse a role with a privilege that they do not know. */
+/** Returns the script's first line for each older version, since Proxmox rejects a role with an unknown privilege. */
 export function olderRoleLines(catalogue: Catalogue): Record<string, string> {
   const version8Privileges = listAllPrivileges(catalogue, 'act', 8)
   return {
     'Proxmox VE 8.2, 8.3, 8.4': roleLine(version8Privileges),
-    // Sys.AccessNetwork came with an update of 8.1 (libpve-access-control 8.1.2).
+    // Sys.AccessNetwork was only added in an update to 8.1 (libpve-access-control 8.1.2).
     'Proxmox VE 8.0, 8.1': roleLine(version8Privileges.filter((privilege) => privilege !== 'Sys.AccessNetwork')),
     'Proxmox VE 7': roleLine(listAllPrivileges(catalogue, 'act', 7)),
   }
 }
 
+/** Returns the commands that create Quorum's roles, its user, and the `act` and `read` tokens. */
 export function privilegeScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
     roleLine(listAllPrivileges(catalogue, 'act', major)),
@@ -40,7 +41,7 @@ export function privilegeScript(catalogue: Catalogue, major = newestMajor): stri
   ]
 }
 
-/** The same for the account that manages access. It is separate, since it can give itself every permission. */
+/** Returns the commands that create the `access` token. It has its own user, because it can grant itself anything. */
 export function accessScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
     `pveum role add QuorumAccess --privs "${listAllPrivileges(catalogue, 'access', major).join(',')}"`,
@@ -62,7 +63,7 @@ clusters:
 
 const formatScript = (lines: readonly string[]): string => ['```sh', ...lines, '```'].join('\n')
 
-/** The text of docs/reference/least-privilege.md. */
+/** Returns the contents of docs/reference/least-privilege.md. */
 export function renderLeastPrivilegePage(catalogue: Catalogue): string {
   const olderRoles = Object.entries(olderRoleLines(catalogue)).map(
     ([versions, line]) => `${versions}:\n\n${formatScript([line])}`,
@@ -133,7 +134,7 @@ ${rootCalls.join('\n')}
 `
 }
 
-/** Leaves out the entries that list a command under a second path. */
+/** Lists each command once, skipping the catalogue entries that are aliases under a second path. */
 const listCommands = (catalogue: Catalogue) => catalogue.entries.filter(({ path, file }) => path === file)
 
 function listPrivilegeRows(catalogue: Catalogue): string[][] {

@@ -1,6 +1,7 @@
 /**
- * Reading the log of a node needs a privilege that PVEAuditor lacks. It has a role of its own, because every built-in
- * role with it would give the token `read` more.
+ * Defines the role that lets Quorum read a node's logs, which requires a privilege that PVEAuditor doesn't have.
+ *
+ * We use a dedicated role, because every built-in role with that privilege would give the `read` token others too.
  */
 import { shellOptions } from '../../core/shell.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
@@ -11,8 +12,9 @@ export const logRole = 'QuorumLogs'
 export const addLogRoleLine = `pveum role add ${logRole} --privs "${logPrivilege}"`
 
 /**
- * The `pveum` lines that let a token read logs. A token never has more than its user, so both get the role.
- * @param roles those of the cluster, if they are known
+ * Returns the `pveum` commands that let a token read logs, creating or repairing the role if necessary. Both the token
+ * and its user get the role, because a token can't have more privileges than its user.
+ * @param roles the cluster's existing roles, if they are known
  */
 export function listLogGrantLines(token: string, roles: readonly AccessRole[] = []): string[] {
   const [user, tokenName] = token.split('!')

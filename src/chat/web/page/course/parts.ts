@@ -1,8 +1,8 @@
 /**
- * The entry to the course's part of the page, which is loaded only where the course is on.
+ * The entry point for the built-in Proxmox course in the web chat. The page only loads it if the course is enabled.
  *
- * The course adds "rooms", which are channels with a panel beside them. A student's room is their private channel with
- * the open lesson, and a teacher's room is the channel `class` with the progress of all students.
+ * The course adds "rooms", which are channels with a side panel. A student's room is their private channel with the
+ * current lesson. A teacher's room is the `class` channel with the progress of all students.
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -23,13 +23,13 @@ import { courseStrings } from './texts.ts'
 
 const phoneWidth = matchMedia('(max-width: 760px)')
 
-/** A channel that has a panel beside it. */
+/** A channel with a side panel. */
 export interface Room {
   channel: string
   title: string
-  /** The name of the panel's tab on a phone. */
+  /** The label of the panel's tab on a phone. */
   tab: string
-  /** The commands that it offers while it is empty. */
+  /** Commands to suggest if the channel is empty. */
   starters: string[]
 }
 
@@ -42,21 +42,23 @@ export function roomsOf({ channel, mayStudy, isTeacher }: Member, language: Lang
   return rooms
 }
 
-/** A `learn` command is answered in the student's own channel, so it is sent there. */
+/**
+ * Returns whether the text is a `learn` command. We send those to the student's own channel, where they are answered.
+ */
 export const isLearnLine = (text: string): boolean => /^\s*\/?(?:pve\s+)?(?:learn|aprender)\b/i.test(text)
 
-/** The links in the menu. They also lead a person out of a channel that they cannot use. */
+/** Renders the sidebar links to the user's rooms. Also redirects the user away from a channel that they can't use. */
 export function Links({ member, onClose }: { member: Member; onClose: () => void }): VNode | null {
-  const { language, channel: open } = usePage()
+  const { language, channel: openChannel } = usePage()
   const rooms = roomsOf(member, language)
   useEffect(() => {
-    if (!rooms[0] || rooms.some(({ channel }) => channel === open)) return
+    if (!rooms[0] || rooms.some(({ channel }) => channel === openChannel)) return
     if (courseKind === 'class') location.replace(hrefOf(rooms[0].channel, 'panel'))
-    else if (open.startsWith('learn.')) location.replace(hrefOf(member.channel))
-  }, [open, member])
+    else if (openChannel.startsWith('learn.')) location.replace(hrefOf(member.channel))
+  }, [openChannel, member])
   if (rooms.length === 0) return null
   const renderLink = ({ channel, title }: Room): VNode =>
-    html`<li><a href=${hrefOf(channel)} aria-current=${channel === open ? 'page' : undefined} onClick=${onClose}>${title}</a></li>`
+    html`<li><a href=${hrefOf(channel)} aria-current=${channel === openChannel ? 'page' : undefined} onClick=${onClose}>${title}</a></li>`
   const { course } = courseStrings[language]
   return html`<nav class="channels" aria-label=${course}><h2>${course}</h2><ul>${rooms.map(renderLink)}</ul></nav>`
 }
@@ -70,11 +72,13 @@ interface PanelProps {
   post(line: string): Promise<ApiError | undefined>
 }
 
-/** The lesson, or the class for its teacher. Every button sends a command to the chat, where its answer appears. */
+/**
+ * Renders the lesson panel or the teacher's panel. Their buttons send commands to the chat, where the replies appear.
+ */
 export function Panel({ member, room, speaker, lab, threads, post }: PanelProps): VNode {
   const [fault, setFault] = useState<ApiError>()
   const send = async (line: string): Promise<void> => setFault(await post(line))
-  const isPhone = usePhone()
+  const isPhone = useIsPhone()
   const isOwnCourse = room.channel === member.channel
 
   const content = isOwnCourse
@@ -82,7 +86,7 @@ export function Panel({ member, room, speaker, lab, threads, post }: PanelProps)
         <p class="none">${teacherStrings[speaker.language].teacherReads}</p>`
     : html`<${TeacherPanel} speaker=${speaker} send=${send} post=${post} />`
 
-  // A phone shows the panel in place of the chat, so there it is the main part of the page.
+  // On a phone the panel replaces the chat, so it becomes the page's `main` landmark.
   return html`<div class="panel-box" role=${isPhone ? 'main' : undefined}>
       <section class=${isOwnCourse ? 'panel' : 'panel teacher'} aria-label=${room.tab}>
         ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}${content}
@@ -91,7 +95,7 @@ export function Panel({ member, room, speaker, lab, threads, post }: PanelProps)
     ${isOwnCourse && html`<${TeacherNews} threads=${threads} />`}`
 }
 
-function usePhone(): boolean {
+function useIsPhone(): boolean {
   const [isPhone, setPhone] = useState(phoneWidth.matches)
   useEffect(() => {
     const handleChange = (): void => setPhone(phoneWidth.matches)

@@ -1,6 +1,6 @@
 /**
- * Lets a teacher read a student's chat. It polls for what has changed since the newest sequence number (`seq`) that it
- * has, and draws the result with the chat's own components in a read-only page context.
+ * Lets a teacher read a student's chat. It polls for changes after the highest sequence number (`seq`) that it has
+ * seen, and renders them with the regular chat components in a read-only context.
  */
 import type { VNode } from 'preact'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
@@ -27,7 +27,7 @@ interface StudentChatProps {
   onClose(): void
 }
 
-/** The chat of one student as it goes on. The server sends it without buttons and forms. */
+/** Shows a live view of one student's chat. The server sends the messages without buttons and forms. */
 export function StudentChat({ speaker, student: { identity, name }, onClose }: StudentChatProps): VNode {
   const page = usePage()
   const strings = teacherStrings[page.language]
@@ -45,7 +45,7 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
     [page, name],
   )
 
-  // The name that had the focus is no longer on the page.
+  // Move the focus to the back button, because the student's name that was clicked is no longer on the page.
   const backButton = useRef<HTMLButtonElement>(null)
   useEffect(() => backButton.current?.focus(), [])
 

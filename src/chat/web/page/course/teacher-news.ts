@@ -1,3 +1,4 @@
+/** The banner that shows a student the latest announcement from their teacher. */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { html } from '../html.ts'
@@ -5,12 +6,12 @@ import { usePage } from '../page-context.ts'
 import type { Thread } from '../timeline.ts'
 import { teacherStrings } from './teacher-texts.ts'
 
-const closedKey = 'quorum-closed-news'
+const dismissedIdStorageKey = 'quorum-closed-news'
 
-/** An older card is about another session of the class, and can be read in the chat. */
+/** Older announcements belong to an earlier class session, so they only appear in the chat. */
 const maxAgeMs = 2 * 3600_000
 
-/** The teacher's latest card stays in view until the student closes it, also on a phone that shows the lesson or the cluster. */
+/** Shows the announcement until the student closes it, even on a phone that has the lesson or cluster tab open. */
 export function TeacherNews({ threads }: { threads: readonly Thread[] }): VNode | null {
   const strings = teacherStrings[usePage().language]
   const [closedId, setClosedId] = useState(readClosedId)
@@ -29,10 +30,10 @@ export function TeacherNews({ threads }: { threads: readonly Thread[] }): VNode 
   </aside>`
 }
 
-/** A browser that blocks storage throws. The card then returns after a reload. */
+/** Returns the ID of the dismissed announcement. If storage is blocked, the banner reappears after a reload. */
 function readClosedId(): string | null {
   try {
-    return localStorage.getItem(closedKey)
+    return localStorage.getItem(dismissedIdStorageKey)
   } catch {
     return null
   }
@@ -40,8 +41,8 @@ function readClosedId(): string | null {
 
 function storeClosedId(id: string): void {
   try {
-    localStorage.setItem(closedKey, id)
+    localStorage.setItem(dismissedIdStorageKey, id)
   } catch {
-    // The card stays closed until the page is loaded again.
+    // Storage is blocked, so the banner only stays closed until the page is reloaded.
   }
 }

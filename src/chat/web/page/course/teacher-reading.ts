@@ -1,3 +1,4 @@
+/** A polling hook for the teacher's panel. */
 import { useEffect, useState } from 'preact/hooks'
 import { toApiError } from '../api.ts'
 import type { ApiError } from '../wire.ts'
@@ -5,12 +6,12 @@ import type { ApiError } from '../wire.ts'
 const intervalMs = 2000
 
 export interface Reading<T> {
-  /** The latest answer. It is kept while a later request fails. */
+  /** The last successful result, which is kept if a later request fails. */
   value?: T | undefined
   fault?: ApiError
 }
 
-/** Calls `read` again and again with its previous result, one call at a time. It begins again when `inputs` change. */
+/** Polls `read`, one call at a time, passing it the previous result. Starts over when `inputs` change. */
 export function useReading<T>(read: (previous: T | undefined) => Promise<T>, inputs: unknown[]): Reading<T> {
   const [reading, setReading] = useState<Reading<T>>({})
 

@@ -1,6 +1,6 @@
 /**
- * The teacher's two tables of the class: where each student is now, and the gradebook with a column for each lesson. A
- * student's name is a button that opens their chat.
+ * The teacher's two tables: each student's current progress, and the gradebook with one column per lesson. Clicking a
+ * student's name opens their chat.
  */
 import type { ComponentChildren, VNode } from 'preact'
 import { arrangeTable } from '../../../../core/table.ts'
@@ -14,10 +14,10 @@ import type { ChosenStudent } from './teacher-chat.ts'
 import { useReading } from './teacher-reading.ts'
 import { teacherStrings } from './teacher-texts.ts'
 
-/** So many fit on a laptop's screen. Further lessons get another table, so that no column is hidden there. */
+/** How many lesson columns fit on a laptop screen. Further lessons go in another table, so that none are hidden. */
 const lessonsPerTable = 14
 
-/** Follows a grade below the pass mark, so that its colour is not the only sign. */
+/** Appended to a failing grade, so that colour isn't the only indicator. */
 const failedSign = '✗'
 
 type Choose = (student: ChosenStudent) => void
@@ -56,7 +56,7 @@ export function GradebookTables({ speaker, onChoose }: { speaker: Speaker; onCho
     <ol class="none lesson-titles">${titles.map((title) => html`<li>${title}</li>`)}</ol>`
 }
 
-/** The lessons from the index `first`. The first table also has the mean and the exam. */
+/** Renders the grades for the lessons starting at index `first`. The first table also has the mean and the exam. */
 function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; first: number; onChoose: Choose }): VNode {
   const { language } = usePage()
   const strings = teacherStrings[language]
@@ -111,7 +111,7 @@ function NameCell({ student, note, onChoose }: { student: ChosenStudent; note?: 
   </th>`
 }
 
-/** A table whose names and headings stay in view while it scrolls. */
+/** A scrollable table with sticky headings and student names. */
 function Sheet({ label, kind, children }: { label: string; kind: string; children: ComponentChildren }): VNode {
   return html`<div class="sheet ${kind}" role="group" aria-label=${label} tabindex="0"><table>${children}</table></div>`
 }

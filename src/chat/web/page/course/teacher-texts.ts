@@ -1,3 +1,5 @@
+/** The UI strings for the teacher features of the course, in English and Spanish. */
+
 const en = {
   class: 'Class',
   places: (count: number, size: number) => `${count} of ${size} places taken`,

@@ -1,9 +1,9 @@
 /**
- * The teacher's panel of the course: the invitation, a message to all, the students' progress or grades, the
- * exports, the exam's state, and switches that cut a node in every student's simulated cluster.
+ * The teacher's panel in the course. It has the invitation, a form for messaging all students, their progress and
+ * grades, exports, the exam controls, and buttons that cut a node's power in every student's simulated cluster.
  *
- * The panel only reads through the API. Its actions are ordinary `class …` commands sent to the chat, so they pass the
- * same checks as typed ones.
+ * The panel only uses the course API for reading. Its actions are ordinary `class …` commands sent to the chat, so they
+ * go through the same checks as typed commands.
  */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
@@ -21,10 +21,10 @@ import { teacherStrings } from './teacher-texts.ts'
 const nodes = ['pve1', 'pve2', 'pve3']
 const views = ['progress', 'gradebook'] as const
 
-/** The limit of `class say`. */
+/** The length limit of the `class say` command. */
 const maxMessageLength = 500
 
-/** A line has no escapes, so a message is put between quotes that it does not contain. */
+/** The command syntax has no escape sequences, so we wrap a message in a kind of quotes that it doesn't contain. */
 const quotePairs = ['""', '«»', '“”', '‘’', '``', "''"]
 
 type Post = (line: string) => Promise<ApiError | undefined>
@@ -58,7 +58,7 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
     return html`<p class="none">${strings.chooseName}</p><${ProgressTable} roster=${roster} onChoose=${setStudent} />`
   }
 
-  // The grades and the personal PINs are not shown at first, because this page may be on the projector.
+  // Hide the grades and personal PINs by default, because this page may be on a projector.
   return html`
     ${faultPart}
     ${invitation && html`<p class="invitation">${strings.joinAt}<strong>${invitation.url}</strong><strong>PIN ${invitation.pin}</strong></p>`}
@@ -92,7 +92,7 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
     }`
 }
 
-/** The text stays in its field if it could not be sent. */
+/** The form for messaging all students. It keeps the text if sending fails. */
 function MessageForm({ post }: { post: Post }): VNode {
   const strings = teacherStrings[usePage().language]
   const [text, setText] = useState('')

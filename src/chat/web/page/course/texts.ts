@@ -1,3 +1,5 @@
+/** The UI strings of the student's course panel, in English and Spanish. */
+
 const en = {
   myCourse: 'My course',
   course: 'Course',

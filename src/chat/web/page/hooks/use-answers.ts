@@ -1,23 +1,25 @@
 /**
- * Finds the messages that answer the last pressed button, so that the list can bring them into view.
+ * Finds the bot's responses to the last button that the user pressed, so that the message list can scroll to them.
  *
- * The server does not say which message answers a click. A question or a form is answered on its own card. Most other
- * buttons are answered at the end of their thread, which may be far away, and a few at the end of the channel.
+ * The server doesn't say which message responds to a click, so we infer it. For a question or a form, the card itself
+ * is edited. Most other buttons get a reply at the end of their thread, which may be far away, and a few get one at the
+ * end of the channel.
  */
 import { useRef } from 'preact/hooks'
 import type { Thread } from '../timeline.ts'
 import type { ChatMessage } from '../wire.ts'
 
 export interface Answers {
-  /** Begins to look for the answers to a button of this card. */
+  /** Starts tracking the responses to a click on this card. */
   expect(cardId: string): void
-  /** Oldest first. Undefined if no click counts any more. */
+  /** Returns the responses, oldest first, or `undefined` if no click is tracked or the conversation has moved on. */
   list(): ChatMessage[] | undefined
   forget(): void
 }
 
 interface Press {
   card: ChatMessage
+  /** The IDs of all messages that existed at the time of the click. */
   earlierIds: ReadonlySet<string>
 }
 
@@ -25,17 +27,17 @@ export const listMessages = ({ card, replies }: Thread): Thread['replies'] => [c
 
 export function useAnswers(threads: readonly Thread[]): Answers {
   const press = useRef<Press | undefined>(undefined)
-  // Observers keep the functions of the first rendering.
-  const shown = useRef(threads)
-  shown.current = threads
+  // Keep the threads in a ref, because observers hold on to the functions from the first render.
+  const latestThreads = useRef(threads)
+  latestThreads.current = threads
 
   return {
     expect(cardId) {
-      const messages = shown.current.flatMap(listMessages)
+      const messages = latestThreads.current.flatMap(listMessages)
       const card = messages.find(({ id }) => id === cardId)
       press.current = card && { card, earlierIds: new Set(messages.map(({ id }) => id)) }
     },
-    list: () => press.current && listAnswers(press.current, shown.current),
+    list: () => press.current && listAnswers(press.current, latestThreads.current),
     forget() {
       press.current = undefined
     },
@@ -47,16 +49,16 @@ function listAnswers({ card, earlierIds }: Press, threads: readonly Thread[]): C
   const isDecided = ({ id, revision }: ChatMessage): boolean =>
     id === card.id && revision > card.revision && card.message.state === 'waiting'
 
-  const ownThread = threads
+  const clickedThread = threads
     .map(listMessages)
     .find((messages) => messages.some(({ id, formerIds }) => id === card.id || formerIds?.includes(card.id)))
-  const inThread = ownThread?.filter((listed) => isNew(listed) || isDecided(listed)) ?? []
+  const inThread = clickedThread?.filter((listed) => isNew(listed) || isDecided(listed)) ?? []
   const newCards = threads.map((thread) => thread.card).filter(isNew)
   const answers = inThread.length > 0 ? inThread : newCards.slice(0, 1)
 
-  // After a typed line or unasked news, such as an incident, the conversation has moved on. A card with a request does
-  // not count, because the click itself may have posted it, as "Ask an admin" does.
-  const isNews = (other: ChatMessage): boolean => !answers.includes(other) && other.message.request === undefined
-  const hasMovedOn = answers.some(({ author }) => author !== 'quorum') || newCards.some(isNews)
+  // The conversation has moved on if a user has typed something or an unrelated card, such as an incident, has arrived.
+  // Ignore cards with a `request`, because the click itself may have posted one, as "Ask an admin" does.
+  const isUnrelated = (other: ChatMessage): boolean => !answers.includes(other) && other.message.request === undefined
+  const hasMovedOn = answers.some(({ author }) => author !== 'quorum') || newCards.some(isUnrelated)
   return hasMovedOn ? undefined : answers
 }

@@ -1,6 +1,6 @@
 /**
- * The Preact state of the open channel: its messages, the state of the connection, where the "new messages" line goes,
- * and what a screen reader should announce. follow.ts does the networking.
+ * Holds the state of the open channel: its messages, the connection state, the position of the "new messages" divider,
+ * and what screen readers should announce. The networking is in follow.ts.
  */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type ConnectionState, follow } from '../follow.ts'
@@ -10,13 +10,13 @@ import type { ApiError, ChatMessage } from '../wire.ts'
 export interface Channel {
   timeline: Timeline
   link: ConnectionState
-  /** Why the channel cannot be read. */
+  /** Why the channel can't be read, or `undefined` if it can. */
   fault: ApiError | undefined
-  /** The newest message or change of state since the channel was opened, for screen readers. */
+  /** The latest new message or state change since the channel was opened, for screen readers. */
   news: ChatMessage | undefined
-  /** The id of the first message that was posted while the person did not look. */
+  /** The ID of the first card that was posted while the user was away. */
   firstUnread: string | undefined
-  /** Whether the server has lost messages that the page showed. It is reset by the next answer. */
+  /** Whether the server has lost messages that the page was showing. Cleared by the bot's next message. */
   isHistoryReplaced: boolean
 }
 
@@ -30,8 +30,8 @@ const initialState: Channel = {
 }
 
 /**
- * Follows a channel. `readUntil`: when the newest message that the person has seen there was posted, ISO 8601. `reconnect`
- * reads a channel again that could not be read.
+ * Subscribes to a channel. Call the returned `reconnect` to retry a channel that couldn't be read.
+ * @param readUntil the post time (ISO 8601) of the newest message that the user has seen in the channel
  */
 export function useChannel(channel: string, readUntil: string | undefined): Channel & { reconnect(): void } {
   const [state, setState] = useState(initialState)
@@ -39,7 +39,7 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
   useEffect(() => {
     setState(initialState)
     let newest = readUntil ?? ''
-    /** Set while the page is hidden: what is posted later is marked as new when it is shown again. */
+    /** Messages after this time in the next batch count as unread. Set initially and whenever the page is hidden. */
     let seenUntil = readUntil
     const handleVisibilityChange = () => {
       if (document.visibilityState === 'hidden') seenUntil = newest
@@ -52,7 +52,7 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
         newest = newestOf([{ at: newest }, ...messages])
         const unread = until === undefined ? undefined : findFirstPostedAfter(messages, until)
         setState((previous) => {
-          const news = isFirst ? undefined : messages.findLast((message) => isNews(message, previous.timeline))
+          const news = isFirst ? undefined : messages.findLast((message) => shouldAnnounce(message, previous.timeline))
           return {
             ...previous,
             timeline: merge(previous.timeline, messages),
@@ -75,7 +75,7 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
   return { ...state, reconnect: () => reconnect.current() }
 }
 
-/** The first card that Quorum posted in the channel itself after that time. */
+/** Returns the bot's first top-level card that was posted after the given time. */
 function findFirstPostedAfter(messages: readonly ChatMessage[], after: string): ChatMessage | undefined {
   const posted = messages.filter(
     ({ at = '', author, threadId, message }) => author === 'quorum' && !threadId && !message.replacedBy && at > after,
@@ -83,7 +83,8 @@ function findFirstPostedAfter(messages: readonly ChatMessage[], after: string): 
   return posted.sort((a, b) => (a.at ?? '').localeCompare(b.at ?? ''))[0]
 }
 
-function isNews(message: ChatMessage, timeline: Timeline): boolean {
+/** Returns whether to announce the message: it is from the bot, and is either new or has changed state. */
+function shouldAnnounce(message: ChatMessage, timeline: Timeline): boolean {
   if (message.message.replacedBy) return false
   return message.author === 'quorum' && timeline.get(message.id)?.message.state !== message.message.state
 }

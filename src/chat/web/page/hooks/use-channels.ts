@@ -1,18 +1,19 @@
+/** A hook that keeps the web chat's channel list up to date. */
 import { useEffect, useState } from 'preact/hooks'
 import { listChannels } from '../api.ts'
 import type { ListedChannel } from '../wire.ts'
 
 const intervalMs = 5000
 
-/** The channels that exist, fetched again every few seconds while the page is visible. */
+/** Returns the list of channels, which is refreshed every few seconds while the page is visible. */
 export function useChannels(): readonly ListedChannel[] {
   const [channels, setChannels] = useState<readonly ListedChannel[]>([])
   useEffect(() => {
     const refresh = () => {
       if (document.visibilityState === 'hidden') return
-      // When the server does not answer, the open channel says so.
+      // Ignore errors, because the open channel already reports an unreachable server.
       listChannels().then(
-        (answer) => setChannels(answer.channels),
+        (response) => setChannels(response.channels),
         () => undefined,
       )
     }

@@ -1,23 +1,24 @@
 /**
- * Keeps a person from clicking the buttons of a message twice. The server only queues a click, and its effect arrives
- * later as an edit or a reply. So the sent clicks are remembered together with the message's revision and number of
- * replies, and stop counting when either changes.
+ * Prevents users from clicking a message's buttons twice.
+ *
+ * The server only queues a click, and its effect arrives later as an edit or a reply. So we record each sent click
+ * along with the message's revision and reply count, and forget it when either of them changes.
  */
 import { useState } from 'preact/hooks'
 import { usePage } from '../page-context.ts'
 import type { ApiError, ChatMessage } from '../wire.ts'
 
 export interface Clicks {
-  /** Whether this action was sent, or another that decides about the card, and the card has not changed since. */
+  /** Returns whether to disable the button, because it or a deciding action (such as Confirm) has just been sent. */
   isSent(actionId: string): boolean
   click(actionId: string, values?: Record<string, string>): void
   fault: ApiError | undefined
 }
 
-/** After these the other buttons can still be used. */
+/** The actions that leave the card's other buttons enabled. */
 const nonDecidingActions = new Set(['log', 'note'])
 
-/** Each button can be clicked once, until the message changes, gets a reply, or the click has failed. */
+/** Tracks a message's clicks. Buttons stay disabled until the message is edited or gets a reply, or the click fails. */
 export function useClicks(listed: ChatMessage, replies: number): Clicks {
   const { act } = usePage()
   const moment = `${listed.revision}/${replies}`
@@ -30,7 +31,8 @@ export function useClicks(listed: ChatMessage, replies: number): Clicks {
     setSent({ moment, ids: [...sentIds, actionId] })
     const plan = listed.message.actions?.find(({ id }) => id === actionId)?.plan
     const clickError = await act({ messageId: listed.id, actionId, plan, values })
-    // The commands of the course are answered below, so their card gets no reply that would free its buttons.
+    // Re-enable the buttons after an error, and after a course command. Those are answered further down in the channel,
+    // so their card never gets a reply.
     if (!clickError && !/^run\.(?:learn|aprender|class)\./.test(actionId)) return
     setFault(clickError)
     setSent({ moment, ids: sentIds })

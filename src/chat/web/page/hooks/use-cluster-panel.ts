@@ -1,7 +1,8 @@
 /**
- * Chooses and polls the cluster that is shown next to a channel. A student's channel has their own simulated cluster,
- * and the teacher's has none. Any other channel has the shared simulated cluster (the "lab") or the real ones,
- * depending on how the server was started.
+ * Chooses and polls the cluster that is shown next to a channel.
+ *
+ * In the course, a student's channel shows their own simulated cluster and the teacher's shows none. Any other channel
+ * shows the shared simulated cluster (the "lab") or the real clusters, depending on how the server was started.
  */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -10,37 +11,37 @@ import { html } from '../html.ts'
 import type { ClusterOverview, Lab } from '../wire.ts'
 import { usePolling } from './use-polling.ts'
 
-/** What the server has outside of the course: `lab`, `real` or `none`. */
+/** The kind of cluster that the server has outside the course: `lab`, `real` or `none`. */
 const clusterKind = document.documentElement.dataset.cluster
 
 const labIntervalMs = 1000
 const realIntervalMs = 3000
 
-type Parts = typeof import('../cluster/panels.ts')
+type PanelsModule = typeof import('../cluster/panels.ts')
 
 interface ClusterPanel {
   /** The simulated cluster, if the channel has one. */
   lab: Lab | undefined
   isSimulated: boolean
-  /** What an empty channel says about the cluster. */
+  /** A summary of the cluster to show in an empty channel. */
   summary: string
-  /** The commands that an empty channel offers, if they are not the usual ones. */
+  /** Commands to suggest in an empty channel, or `undefined` to use the defaults. */
   starters: string[] | undefined
-  /** Only the shared lab has a tour, and only where the person can choose whom to speak as. */
-  Tour: Parts['Tour'] | undefined
-  /** Undefined while there is nothing to show. */
+  /** The guided tour. Only available in the shared lab, and only if the user can choose whom to speak as. */
+  Tour: PanelsModule['Tour'] | undefined
+  /** The rendered panel, or `undefined` while there is nothing to show. */
   view: VNode | undefined
 }
 
-/** The cluster next to a channel: a student's, the lab's, or the real ones that the person's roles allow. */
+/** Returns the channel's cluster panel. `place` is `practice` for a student's channel and `class` for the teacher's. */
 export function useClusterPanel(
   speaker: Speaker,
   channel: string,
   place: 'channel' | 'practice' | 'class',
 ): ClusterPanel {
   const isChannel = place === 'channel'
-  const commonLabAddress = isChannel && clusterKind === 'lab' ? '/api/lab' : undefined
-  const labAddress = place === 'practice' ? '/api/classroom/lab' : commonLabAddress
+  const sharedLabAddress = isChannel && clusterKind === 'lab' ? '/api/lab' : undefined
+  const labAddress = place === 'practice' ? '/api/classroom/lab' : sharedLabAddress
   const realAddress =
     isChannel && clusterKind === 'real' ? `/api/clusters?${new URLSearchParams({ channel })}` : undefined
   const lab = usePolling<Lab>(speaker, labAddress, labIntervalMs)
@@ -48,13 +49,13 @@ export function useClusterPanel(
   const clusters = real.value?.clusters ?? []
   const hasLab = lab.link === 'live' || lab.link === 'lost'
 
-  // The scripts of the panel are loaded once there is something to draw. A failed load is repeated with the next answer.
-  const [parts, setParts] = useState<Parts>()
+  // Load the panel's code lazily, once there is something to show. If that fails, the next response triggers a retry.
+  const [parts, setParts] = useState<PanelsModule>()
   useEffect(() => {
     if (!parts && (hasLab || clusters.length > 0)) import('../cluster/panels.ts').then(setParts, () => undefined)
   }, [hasLab, lab.value, real.value])
 
-  function draw(): VNode | undefined {
+  function renderPanel(): VNode | undefined {
     if (!parts) return undefined
     if (hasLab) return html`<${parts.LabPanel} polled=${lab} speaker=${speaker} address=${labAddress} />`
     if (clusters.length === 0) return undefined
@@ -65,7 +66,7 @@ export function useClusterPanel(
     isSimulated: hasLab,
     summary: parts?.summarize(clusters, speaker.language) ?? '',
     starters: parts?.startersFor(lab.value, clusters, speaker.language),
-    Tour: commonLabAddress && lab.value && speaker.user ? parts?.Tour : undefined,
-    view: draw(),
+    Tour: sharedLabAddress && lab.value && speaker.user ? parts?.Tour : undefined,
+    view: renderPanel(),
   }
 }

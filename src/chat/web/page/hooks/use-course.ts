@@ -1,15 +1,16 @@
+/** A hook that loads the built-in Proxmox course, if the server has it enabled. */
 import { useEffect, useState } from 'preact/hooks'
 import { getAs, type Speaker } from '../api.ts'
 import type { Member } from '../wire.ts'
 
-/** `off`, `on`, or `class` where the server has nothing but the course. */
+/** `off`, `on`, or `class` if the server offers only the course. */
 export const courseKind = document.documentElement.dataset.course ?? 'off'
 
 export type Course = Member & { parts: typeof import('../course/parts.ts') }
 
 const retryMs = 2000
 
-/** What the person is in the course, and its parts of the page, which are loaded only where the course is on. */
+/** Returns the user's role in the course and its UI module. `undefined` while loading, or if the course is off. */
 export function useCourse(speaker: Speaker): Course | undefined {
   const [course, setCourse] = useState<Course>()
   useEffect(() => {

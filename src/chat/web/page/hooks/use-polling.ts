@@ -1,20 +1,20 @@
 /**
- * Polls a JSON address for the cluster panel. The next request starts only after the previous answer, so a slow server
- * gets no pile of them. If `refresh` overtakes a request, the older answer is dropped.
+ * Polls a JSON endpoint for the cluster panel. The next request only starts after the previous response, so requests
+ * don't pile up on a slow server. If `refresh` is called during a request, the older response is dropped.
  */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
 import { Fault, getAs, type Speaker } from '../api.ts'
 
 export interface Polled<T> {
   value: T | undefined
-  /** `absent`: the server has no such address. `lost`: it does not answer, and `value` is its last answer. */
+  /** `absent` means that the endpoint returned 404. `lost` means that the request failed, and `value` is outdated. */
   link: 'unknown' | 'live' | 'lost' | 'absent'
 }
 
 const initialState: Polled<never> = { value: undefined, link: 'unknown' }
 const timeoutMs = 15_000
 
-/** Reads an address again and again while the page is visible. Without an address nothing is read. */
+/** Polls `address` while the page is visible. Does nothing if `address` is `undefined`. */
 export function usePolling<T>(
   speaker: Speaker,
   address: string | undefined,
@@ -33,11 +33,11 @@ export function usePolling<T>(
       clearTimeout(timer)
       if (isStopped || document.visibilityState === 'hidden') return
       const pollNumber = ++pollCount
-      const answer = await read<T>(speaker, address)
+      const result = await fetchOnce<T>(speaker, address)
       if (isStopped || pollNumber !== pollCount) return
 
-      setPolled((previous) => ({ ...previous, ...answer }))
-      if (answer.link !== 'absent') timer = setTimeout(poll.current, intervalMs)
+      setPolled((previous) => ({ ...previous, ...result }))
+      if (result.link !== 'absent') timer = setTimeout(poll.current, intervalMs)
     }
     const pollNow = (): void => void poll.current()
     document.addEventListener('visibilitychange', pollNow)
@@ -52,7 +52,7 @@ export function usePolling<T>(
   return { ...polled, refresh: useCallback(() => void poll.current(), []) }
 }
 
-async function read<T>(speaker: Speaker, address: string): Promise<Partial<Polled<T>>> {
+async function fetchOnce<T>(speaker: Speaker, address: string): Promise<Partial<Polled<T>>> {
   try {
     return { value: await getAs<T>(speaker, address, AbortSignal.timeout(timeoutMs)), link: 'live' }
   } catch (thrown) {

@@ -1,6 +1,8 @@
 /**
- * Marks the channels with unread messages. The server keeps no read state, so the browser stores the time of the newest
- * message that it has shown in each channel. A channel that was never opened counts from the first visit to the page.
+ * Works out which channels have unread messages.
+ *
+ * The server doesn't track what has been read, so the browser stores the time of the newest message that it has shown
+ * in each channel. For a channel that has never been opened, messages count as unread from the first visit to the page.
  */
 import { useEffect } from 'preact/hooks'
 import type { Settings } from '../settings.ts'
@@ -9,10 +11,11 @@ import { useChannels } from './use-channels.ts'
 
 export interface ChannelMark {
   name: string
-  /** It has messages that this browser has not shown. */
+  /** Whether the channel has messages that this browser hasn't shown. */
   unread: boolean
 }
 
+/** Returns the sorted channels with their unread flags, and saves the open channel and its read position. */
 export function useUnread(
   openChannel: string,
   timeline: Timeline,
@@ -24,7 +27,7 @@ export function useUnread(
 
   useEffect(() => change({ channel: openChannel }), [openChannel])
   useEffect(() => {
-    // Just after a change of channel the timeline still has the messages of the previous one.
+    // Right after a channel switch, the timeline still has the previous channel's messages.
     const belongsToOpenChannel = timeline.values().next().value?.channel === openChannel
     if (belongsToOpenChannel && newest > (read[openChannel] ?? '')) change({ read: { ...read, [openChannel]: newest } })
   }, [openChannel, newest])
