@@ -1,31 +1,30 @@
 /**
- * The rules that tell Proxmox's high availability (HA) on which nodes a guest may run, in one model for all versions.
+ * Models the rules that tell Proxmox's high availability (HA) where a guest may run, in the same way for all Proxmox
+ * versions. Guests are identified by their HA ID (`sid`), such as `vm:100`. There are two kinds of rule:
  *
- * A node affinity ranks nodes for some guests. With `pve1:2,pve2:1`, HA prefers pve1, then pve2, and then any other
- * node unless the rule is strict. Proxmox VE 9 stores that as a rule; older versions store a group, which each guest
- * names. A rule can also avoid its nodes, and then ranks all the others equally. A resource affinity, which only
- * version 9 has, keeps guests on one node or on different ones.
+ * - A node affinity ranks the nodes for some guests. With `pve1:2,pve2:1`, HA prefers pve1, then pve2, and then any
+ *   other node unless the rule is strict. A rule can also list nodes to avoid, and then ranks all others equally.
+ *   Proxmox VE 9 stores this as a rule, and older versions as a group that each guest refers to.
+ * - A resource affinity, new in version 9, keeps guests `together` on one node or `apart` on different ones.
  */
 import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port.ts'
 
 /** A node affinity rule, or a group before PVE 9. */
 export interface NodeAffinity {
   name: string
-  /**
-   * The nodes as the rule lists them, the highest priority first. Use `priorityOf` to learn what that means for a node.
-   */
+  /** The listed nodes, highest priority first. Use `priorityOf` to get a node's effective priority. */
   nodes: RankedNode[]
-  /** The rule means all nodes except the listed ones. */
+  /** Whether the rule is inverted, so that it selects all nodes except the listed ones. */
   avoidsNodes: boolean
-  /** HA uses no other node than those that the rule means, even if all of them are offline. */
+  /** Whether HA may only use the nodes that the rule selects, even if all of them are offline. */
   strict: boolean
   sids: string[]
   disabled: boolean
-  /** Keys of the rule that Quorum does not know. If there are any, it cannot tell what HA does with the guests. */
+  /** The rule's keys that Quorum doesn't recognize. If there are any, we can't predict what HA does with the guests. */
   unknownKeys: string[]
 }
 
-/** A resource affinity rule: guests that must be on one node, or on different ones. */
+/** A resource affinity rule, which keeps guests on the same node or on different ones. */
 export interface ResourceAffinity {
   name: string
   kind: 'together' | 'apart'
@@ -42,11 +41,11 @@ export interface Affinities {
 type Rule = Omit<HaRule, 'errors'>
 type Group = Pick<HaGroup, 'group' | 'nodes' | 'restricted'>
 
-/** The HA configuration as far as affinities depend on it. */
+/** The parts of the HA configuration that affinities are built from. */
 export interface HaConfiguration {
   rules?: readonly Rule[] | undefined
   groups?: readonly Group[] | undefined
-  /** Guests managed by HA. Before PVE 9 they name their group. */
+  /** The guests that HA manages. Before PVE 9, each one specifies its group. */
   managed: readonly Pick<HaResource, 'sid' | 'group'>[]
 }
 
@@ -84,11 +83,11 @@ function convertResourceRule({ rule, affinity, resources, disabled, unknownKeys 
   return { name: rule, kind, sids: resources.toSorted(), disabled, unknownKeys }
 }
 
-/** Sorts nodes by falling priority, then by name. */
+/** Returns the nodes sorted by descending priority, then by name. */
 export const sortByPriority = (nodes: readonly RankedNode[]): RankedNode[] =>
   nodes.toSorted((a, b) => b.priority - a.priority || a.node.localeCompare(b.node, 'en', { numeric: true }))
 
-/** Writes nodes as Proxmox does: `pve1:3,pve2:2`. */
+/** Formats nodes in Proxmox's syntax, such as `pve1:3,pve2:2`. */
 export const formatRankedNodes = (nodes: readonly RankedNode[], separator = ','): string =>
   sortByPriority(nodes)
     .map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`))
@@ -98,8 +97,8 @@ const nodeWithPriority = /^([a-z0-9](?:[a-z0-9-]*[a-z0-9])?)(?::(\d{1,4}))?$/i
 const maxPriority = 1000
 
 /**
- * Reads nodes with priorities as people type them: `pve1:3 pve2:2`, `pve1,pve2`. There is no result if the text names no node,
- * a node twice, or an invalid priority.
+ * Parses user input such as `pve1:3 pve2:2` or `pve1,pve2`. Returns `undefined` if the text is malformed or has no
+ * node, a duplicate node or an invalid priority.
  */
 export function parseNodes(text: string): RankedNode[] | undefined {
   const nodes: RankedNode[] = []
@@ -117,10 +116,10 @@ export function parseNodes(text: string): RankedNode[] | undefined {
   return nodes.length === 0 ? undefined : sortByPriority(nodes)
 }
 
-/** A prediction asks for the rules of each of thousands of guests, so every list of rules is indexed once. */
+/** An index by guest for each list of rules, because a prediction looks up the rules of thousands of guests. */
 const rulesBySidCache = new WeakMap<object, ReadonlyMap<string, unknown[]>>()
 
-/** Returns the enabled rules of a list that contain the guest. The list must not be changed afterwards. */
+/** Returns the enabled rules that contain the guest. `rules` is indexed on first use, so don't mutate it afterwards. */
 function listRulesOf<T extends NodeAffinity | ResourceAffinity>(rules: readonly T[], sid: string): readonly T[] {
   if (!rulesBySidCache.has(rules)) {
     const rulesBySid = new Map<string, T[]>()
@@ -135,7 +134,7 @@ function listRulesOf<T extends NodeAffinity | ResourceAffinity>(rules: readonly 
 export const findNodeAffinity = ({ nodeAffinities }: Affinities, sid: string): NodeAffinity | undefined =>
   listRulesOf(nodeAffinities, sid)[0]
 
-/** The enabled rules of one kind that contain the guest. */
+/** Returns the enabled `together` or `apart` rules that contain the guest. */
 export const listResourceAffinities = (
   { resourceAffinities }: Affinities,
   kind: ResourceAffinity['kind'],
@@ -149,7 +148,7 @@ export function findAppliedAffinity(affinities: Affinities, sid: string): NodeAf
   return listCompanions(affinities, sid).flatMap((member) => findNodeAffinity(affinities, member) ?? [])[0]
 }
 
-/** The priority of the nodes that a rule does not mean. HA uses them last, and never if the rule is strict. */
+/** The priority of the nodes that a rule doesn't select. HA uses them last, and never if the rule is strict. */
 export const lastResortPriority = -1
 
 /** Returns the priority that a node affinity gives to a node. */
@@ -159,14 +158,14 @@ export function priorityOf({ nodes, avoidsNodes }: NodeAffinity, node: string): 
   return listed?.priority ?? lastResortPriority
 }
 
-/** The nodes that a strict node affinity allows; without one, all. */
+/** Returns those of `nodes` that the guest may run on, which is all of them unless a strict node affinity applies. */
 export function allowedNodes(affinities: Affinities, sid: string, nodes: readonly string[]): string[] {
   const affinity = findAppliedAffinity(affinities, sid)
   if (!affinity?.strict) return [...nodes]
   return nodes.filter((node) => priorityOf(affinity, node) !== lastResortPriority)
 }
 
-/** Returns a function that tells the nodes on which HA may run a guest. */
+/** Returns a function that lists the nodes on which HA may run a given guest. */
 export function allowedNodesIn(snapshot: HaConfiguration & { nodes: readonly { name: string }[] }) {
   const affinities = toAffinities(snapshot)
   const names = snapshot.nodes.map(({ name }) => name)
@@ -183,7 +182,7 @@ export function preferredNodes(affinities: Affinities, sid: string, online: read
   return allowed.filter((node) => priorityOf(affinity, node) === highestPriority)
 }
 
-/** All guests that must be on the same node as this one, itself included. */
+/** Returns the guest's "companions": all guests that must be on the same node as it, including itself. */
 export function listCompanions({ resourceAffinities }: Affinities, sid: string): string[] {
   const companions = listRulesOf(mergeTogetherRules(resourceAffinities), sid).flatMap(({ sids }) => sids)
   return [...new Set([sid, ...companions])].sort()
@@ -192,8 +191,9 @@ export function listCompanions({ resourceAffinities }: Affinities, sid: string):
 const mergedRulesCache = new WeakMap<readonly ResourceAffinity[], ResourceAffinity[]>()
 
 /**
- * Merges together rules that share a guest, as Proxmox does. It takes them in the order of their lowest guest, and adds
- * each to the first earlier one that overlaps. So a rule that bridges two earlier ones does not unite them.
+ * Merges `together` rules that share a guest, the same way as Proxmox: sort them by their lowest guest ID, then add
+ * each rule to the first earlier one that it overlaps. A rule that overlaps two earlier ones therefore doesn't join
+ * those two.
  */
 function mergeTogetherRules(rules: readonly ResourceAffinity[]): ResourceAffinity[] {
   const cached = mergedRulesCache.get(rules)
@@ -214,8 +214,8 @@ function mergeTogetherRules(rules: readonly ResourceAffinity[]): ResourceAffinit
 }
 
 /**
- * Returns the guests from which HA keeps this one apart. Proxmox extends an apart rule by one step to the companions of
- * either side: if A is together with B, and B apart from C, then A is apart from C too.
+ * Returns the guests that HA keeps away from this one. Proxmox extends an `apart` rule by one step to the companions of
+ * either side: if A is together with B, and B is apart from C, then A is also apart from C.
  */
 export function listSeparatedSids(affinities: Affinities, sid: string): string[] {
   if (listRulesOf(affinities.resourceAffinities, sid).length === 0) return []
@@ -223,16 +223,16 @@ export function listSeparatedSids(affinities: Affinities, sid: string): string[]
   const listApartFrom = (member: string): string[] =>
     listResourceAffinities(affinities, 'apart', member).flatMap(({ sids }) => sids.filter((other) => other !== member))
 
-  const ofCompanions = listCompanions(affinities, sid).flatMap(listApartFrom)
+  const apartFromCompanions = listCompanions(affinities, sid).flatMap(listApartFrom)
   const companionsOfOthers = listApartFrom(sid).flatMap((other) => listCompanions(affinities, other))
-  return [...new Set([...ofCompanions, ...companionsOfOthers])]
+  return [...new Set([...apartFromCompanions, ...companionsOfOthers])]
 }
 
-/** Returns the apart rules that name this guest, or a guest that it must be together with. */
+/** Returns the `apart` rules that contain this guest or one of its companions. */
 export const listApartRules = (affinities: Affinities, sid: string): ResourceAffinity[] =>
   listCompanions(affinities, sid).flatMap((member) => listResourceAffinities(affinities, 'apart', member))
 
-/** Returns these guests and all that together or apart rules link to them, directly or through other guests. */
+/** Returns these guests plus all that are linked to them by `together` or `apart` rules, directly or indirectly. */
 export function listLinkedSids({ resourceAffinities }: Affinities, sids: Iterable<string>): string[] {
   const linkedSids = new Set(sids)
 
@@ -245,7 +245,7 @@ export function listLinkedSids({ resourceAffinities }: Affinities, sids: Iterabl
   return [...linkedSids]
 }
 
-/** Finds a rule that can affect the guest and has a key that Quorum does not know. */
+/** Finds a rule that can affect the guest and has a key that Quorum doesn't recognize. */
 export function findUnfamiliarRule(affinities: Affinities, sid: string): NodeAffinity | ResourceAffinity | undefined {
   const rules = listLinkedSids(affinities, [sid]).flatMap((member) => [
     ...listRulesOf(affinities.nodeAffinities, member),
@@ -256,15 +256,18 @@ export function findUnfamiliarRule(affinities: Affinities, sid: string): NodeAff
 
 /** The consequences of moving one guest. */
 export interface MoveEffects {
-  /** Guests that HA moves with it. */
+  /** The other guests that HA moves along with it. */
   along: string[]
-  /** Guests on the target node that must be separate from one of the moved guests. */
+  /** The guests on the target node that must be kept apart from one of the moved guests. */
   blocking: { sid: string; rule: string }[]
   /** The moved guests that a strict node affinity forbids on the target node. */
   barred: { sid: string; rule: string }[]
 }
 
-/** @param nodeBySid the node of each guest, or the one that it is being moved to */
+/**
+ * Works out which guests would move along if `sid` moved to `target`, and which rules the move would violate.
+ * @param nodeBySid each guest's current node, or its destination if it is being moved
+ */
 export function effectsOfMove(
   affinities: Affinities,
   sid: string,
@@ -292,7 +295,7 @@ export function effectsOfMove(
 
 const exampleNodeCount = 3
 
-/** Ranks the first nodes of the cluster for a suggested line: `pve1:2 pve2:1`. */
+/** Returns an example ranking of up to three nodes, such as `pve1:2 pve2:1`, for use in a suggested command. */
 export function suggestRanking(nodes: readonly { name: string }[]): string {
   const names = nodes
     .map(({ name }) => name)

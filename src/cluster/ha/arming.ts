@@ -1,11 +1,11 @@
 /**
- * Reads whether HA is armed, and builds the job steps that arm and disarm it.
+ * Reads whether high availability (HA) is armed, and builds the job steps that arm and disarm it.
  *
- * While HA is disarmed it neither fences a failed node nor restarts its guests elsewhere. In the mode `freeze` HA
- * guests stay as they are, and in `ignore` they can be started and moved by hand.
+ * While HA is disarmed, it doesn't fence a failed node or restart its guests elsewhere. In `freeze` mode, HA guests
+ * stay as they are. In `ignore` mode, they can be started and moved manually.
  *
- * Proxmox only queues both requests and answers OK before anything has happened. So each step reads the HA status to
- * learn whether its change is there, which is also how a job that resumes after a crash avoids a second request.
+ * Proxmox only queues these requests and responds OK before anything has happened. Each step therefore has an `isDone`
+ * check that reads the HA status. The same check keeps a job that resumes after a crash from sending the request again.
  */
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { ChangeEffect } from '../../core/worker.ts'
@@ -14,13 +14,13 @@ import type { HaEntry } from '../../proxmox/port.ts'
 type DisarmMode = 'freeze' | 'ignore'
 
 export interface Arming {
-  /** `armed`, `standby`, `disarming` or `disarmed`. A version that cannot disarm HA has `unknown`. */
+  /** `armed`, `standby`, `disarming` or `disarmed`. It is `unknown` on Proxmox versions that can't disarm HA. */
   state: string
   /** `ignore` or `freeze`, while HA is disarmed or being disarmed. */
   mode: string | undefined
 }
 
-/** The HA state changes only in the manager's next round. */
+/** How long to wait for the new state to appear. It only changes in the HA manager's next round. */
 const appearTimeoutMs = 25_000
 
 export function findArming(entries: readonly HaEntry[]): Arming {
@@ -31,7 +31,7 @@ export function findArming(entries: readonly HaEntry[]): Arming {
 export const readArming = async (proxmox: Pick<ProxmoxWriterPort, 'haStatus'>): Promise<Arming> =>
   findArming(await proxmox.haStatus())
 
-/** In `standby`, HA is armed and has nothing to do. */
+/** Returns whether HA is armed. That includes `standby`, in which it is armed but has nothing to do. */
 export const isArmed = ({ state }: Arming): boolean => state === 'armed' || state === 'standby'
 
 export const isDisarmedWith = (wanted: DisarmMode, { state, mode }: Arming): boolean =>
@@ -44,7 +44,7 @@ export const armEffect = (proxmox: ProxmoxWriterPort): ChangeEffect => ({
   appearTimeoutMs,
 })
 
-/** It is done once HA has begun to disarm. */
+/** Builds the step that disarms HA. It counts as done as soon as HA has started to disarm. */
 export const disarmEffect = (proxmox: ProxmoxWriterPort, mode: DisarmMode): ChangeEffect => ({
   call: 'POST /cluster/ha/status/disarm-ha',
   isDone: async () => (await readArming(proxmox)).mode === mode,

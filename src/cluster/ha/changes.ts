@@ -1,11 +1,12 @@
 /**
- * Describes edits of Proxmox's high availability (HA) configuration as plain data.
+ * Represents edits to Proxmox's high availability (HA) configuration as plain data.
  *
- * The configuration has sections of three kinds: resources (the guests that HA manages), affinity rules (from Proxmox
- * VE 9) and groups (before that). A command plans a list of changes, each with a section's settings before and after,
- * and the worker `ha-config` applies it. For example, `{ what: 'rule', id: 'web', was: null, to: {…} }` creates a rule.
+ * The configuration has three kinds of section: resources (the guests that HA manages), affinity rules (since Proxmox
+ * VE 9) and groups (before that). A command builds a list of changes, each with one section's settings before (`was`)
+ * and after (`to`), and the `ha-config` worker applies them. For example,
+ * `{ what: 'rule', id: 'web', was: null, to: {…} }` creates a rule.
  *
- * The list is stored with the queued job, so its keys must stay as they are.
+ * The list is stored with the queued job, so renaming a key would break jobs that are already in the queue.
  */
 import { z } from 'zod'
 import type { HaGroup, HaResource, HaRule } from '../../proxmox/port.ts'
@@ -17,7 +18,7 @@ const ResourceSettings = z.object({
   state: z.enum(['started', 'stopped', 'enabled', 'disabled', 'ignored']),
   maxRestart: z.int(),
   maxRelocate: z.int(),
-  /** Exists from Proxmox VE 9 on. */
+  /** Only exists since Proxmox VE 9. */
   failback: z.boolean().optional(),
   /** Exists only before Proxmox VE 9. */
   group: z.string().optional(),
@@ -25,35 +26,38 @@ const ResourceSettings = z.object({
 })
 export type ResourceSettings = z.infer<typeof ResourceSettings>
 
-/** Settings of an affinity rule. Only `prefer`, a node affinity, has nodes and may be strict. */
+/** The settings of an affinity rule. Only the kind `prefer` (a node affinity) has nodes and can be strict. */
 const RuleSettings = z.object({
   kind: z.enum(['prefer', 'together', 'apart']),
   sids: z.array(z.string()),
   nodes: rankedNodes,
   strict: z.boolean(),
-  /** The node affinity means all nodes except `nodes`. Absent otherwise, as in the jobs of earlier releases. */
+  /** Set if the node affinity selects all nodes except `nodes`. Otherwise omitted, as in jobs from earlier releases. */
   avoidsNodes: z.literal(true).optional(),
-  /** The keys of the rule that Quorum does not know. Absent if there are none. */
+  /** The rule's keys that Quorum doesn't recognize. Omitted if there are none. */
   unknownKeys: z.array(z.string()).optional(),
 })
 export type RuleSettings = z.infer<typeof RuleSettings>
 
-/** Settings of an HA group before PVE 9, or of the draft that stands in for a rule without guests. */
+/** The settings of an HA group before PVE 9, or of a "draft": an empty group that Quorum stores because PVE 9 can't. */
 export const GroupSettings = z.object({
   nodes: rankedNodes,
   strict: z.boolean(),
   nofailback: z.boolean(),
-  /** Only a draft can have this. */
+  /** Only set on drafts. */
   avoidsNodes: RuleSettings.shape.avoidsNodes,
 })
 export type GroupSettings = z.infer<typeof GroupSettings>
 
-/** Removes the marks of drains from the comment of a rule or group, because the owner has chosen its failback. */
+/**
+ * While a node is drained, Quorum turns failback off and records that with a "drain mark" in the comment of the rule or
+ * group. This field removes those marks, because the user has now set failback explicitly.
+ */
 const endsHolds = z
   .object({
-    /** The drained nodes. */
+    /** The drained nodes whose marks are removed. */
     nodes: z.array(z.string()),
-    /** What the owner has chosen. */
+    /** The failback setting that the user chose. */
     failback: z.boolean(),
     /** The comment without the marks. */
     comment: z.string(),
@@ -63,7 +67,7 @@ const endsHolds = z
 function defineChange<Section extends string, Settings extends z.ZodType>(section: Section, settings: Settings) {
   return z.object({
     what: z.literal(section),
-    /** The HA id of a guest, such as `vm:100`, or the name of a rule or group. */
+    /** The HA ID of a guest, such as `vm:100`, or the name of a rule or group. */
     id: z.string(),
     /** The settings before the change, or null if the change creates the section. */
     was: settings.nullable(),
@@ -83,7 +87,10 @@ export type ResourceChange = Extract<HaChange, { what: 'resource' }>
 export type RuleChange = Extract<HaChange, { what: 'rule' }>
 export type GroupChange = Extract<HaChange, { what: 'group' }>
 
-/** @param hasRules true from Proxmox VE 9 on, where failback is a setting of the guest and no longer of its group */
+/**
+ * Extracts the settings of an HA resource.
+ * @param hasRules true since Proxmox VE 9, where failback is a setting of the guest instead of its group
+ */
 export function toResourceSettings(resource: Omit<HaResource, 'sid'>, hasRules: boolean): ResourceSettings {
   const { state, maxRestart, maxRelocate, failback, group, comment } = resource
 
@@ -114,7 +121,7 @@ export const groupSettings = ({ nodes, restricted, nofailback }: HaGroup): Group
   nofailback,
 })
 
-/** Compares settings, whatever the order of their keys. */
+/** Returns whether two settings objects are deeply equal, regardless of the order of their keys. */
 export function areEqual(a: object | null, b: object | null): boolean {
   return JSON.stringify(a, sortKeys) === JSON.stringify(b, sortKeys)
 }
@@ -124,11 +131,11 @@ function sortKeys(_key: string, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** Leaves out changes after which everything is as before. */
+/** Removes the changes that have no effect. */
 export const withoutUnchanged = (changes: readonly HaChange[]): HaChange[] =>
   changes.filter((change) => !areEqual(change.was, change.to) || 'endsHolds' in change)
 
-/** Computes the managed guests and the rules as they will be after these changes, to check them before anything is sent. */
+/** Computes the rules and managed guests that these changes would result in, so that we can validate them up front. */
 export function applyChanges(
   configuration: HaConfiguration,
   changes: readonly HaChange[],
@@ -160,6 +167,7 @@ function moveToGroup(affinities: Affinities, sid: string, groupName: string | un
   return { ...affinities, nodeAffinities }
 }
 
+/** Creates, replaces or deletes one rule or group. Only a rule's settings have `kind` and `sids`. */
 function replaceAffinity(affinities: Affinities, { id, to }: RuleChange | GroupChange): Affinities {
   const nodeAffinities = affinities.nodeAffinities.filter(({ name }) => name !== id)
   const resourceAffinities = affinities.resourceAffinities.filter(({ name }) => name !== id)
@@ -169,7 +177,7 @@ function replaceAffinity(affinities: Affinities, { id, to }: RuleChange | GroupC
   if ('kind' in to && to.kind !== 'prefer') {
     resourceAffinities.push({ name: id, kind: to.kind, sids: to.sids, disabled: false, unknownKeys })
   } else {
-    // The settings of a group do not list its guests, so it keeps the ones that it had.
+    // A group's settings don't list its guests, so keep the ones that it had.
     const previousSids = affinities.nodeAffinities.find(({ name }) => name === id)?.sids ?? []
     const sids = 'sids' in to ? to.sids : previousSids
     nodeAffinities.push({

@@ -1,8 +1,8 @@
 /**
- * Checks a guest that is about to come under high availability (HA), by `ha add` or by joining a group.
+ * Checks a guest that is about to be put under high availability (HA), either by `ha add` or by joining a group.
  *
- * Proxmox also accepts guests that cannot start anywhere else, for example with a disk on local storage, and that shows
- * only when their node fails.
+ * Proxmox also accepts guests that can't start on any other node, for example because a disk is on local storage.
+ * Without this check, the user would only find out when the guest's node fails.
  */
 import type { CommandStrings, PlanContext } from '../../core/command.ts'
 import { refuseAll, UserError } from '../../core/errors.ts'
@@ -36,12 +36,12 @@ const texts = defineTexts({
 
 type Context = Pick<PlanContext<unknown, CommandStrings>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 
-interface Addition {
+interface CheckOptions {
   snapshot: HaSnapshot
   changes: readonly HaChange[]
   startFacts: StartFacts
   failback: boolean
-  /** What prevents a start on other nodes is then only a warning. */
+  /** If true, problems that prevent a start on other nodes produce warnings instead of errors. */
   anyway?: boolean | undefined
 }
 
@@ -54,11 +54,14 @@ export function warnOfTooFewNodes(
   return isTooSmall ? [interpolate(texts[language].tooFewNodes, { count: nodes.length })] : []
 }
 
-/** Returns the warnings about one guest. @throws UserError if it could not start on another node */
+/**
+ * Returns the warnings about putting this guest under HA.
+ * @throws UserError if the guest couldn't start on one of the other nodes that HA may choose for it
+ */
 export async function checkNewGuest(
   { proxmox, cluster, services, caller, signal }: Context,
   facts: GuestFacts,
-  { snapshot, changes, startFacts, failback, anyway }: Addition,
+  { snapshot, changes, startFacts, failback, anyway }: CheckOptions,
 ): Promise<string[]> {
   const strings = services.strings[caller.language]
   const { guest, sid, config } = facts
@@ -66,6 +69,7 @@ export async function checkNewGuest(
 
   const nodeNames = snapshot.nodes.map((member) => member.name)
   const targets = allowedNodes(applyChanges(snapshot, changes).affinities, sid, nodeNames)
+  // Find what would prevent a start on those nodes. `wordBlocker` adapts the advice to this cluster's storage.
   const blockers = findStartBlockers(guest, config, startFacts, targets).map((blocker) => ({
     code: blocker.code,
     values: {
@@ -76,9 +80,9 @@ export async function checkNewGuest(
       ...(blocker.isLate && { textCode: 'ha-start-late' }),
     },
   }))
-  // A template can start nowhere, so `anyway` does not apply to it.
+  // A template can't start anywhere, so reject it even with `anyway`.
   refuseFirst(blockers.filter(({ code }) => code === 'ha-template'))
-  // All obstacles are named at once, so that nobody removes one only to be refused for the next.
+  // Report all problems together, so that the user doesn't fix one only to be rejected for the next.
   if (!anyway) refuseAll(blockers.map(({ code, values }) => UserError.unchecked(code, values)))
 
   const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
@@ -95,10 +99,12 @@ export async function checkNewGuest(
   return [...warnings, ...moveWarnings(snapshot, changes, { sid, node, failback }, strings)]
 }
 
-/** Says each warning once, after the names of the guests that it is about. */
-export function nameWarnings(guests: readonly GuestFacts[], warningsOfEach: readonly string[][]): string[] {
-  return [...new Set(warningsOfEach.flat())].map((warning) => {
-    const concerned = guests.filter((_, index) => warningsOfEach[index]?.includes(warning))
+/**
+ * Merges the warnings of several guests, so that each appears once, as in `web1, web2: It is stopped: HA starts it.`
+ */
+export function nameWarnings(guests: readonly GuestFacts[], warningsPerGuest: readonly string[][]): string[] {
+  return [...new Set(warningsPerGuest.flat())].map((warning) => {
+    const concerned = guests.filter((_, index) => warningsPerGuest[index]?.includes(warning))
     return `${concerned.map(({ guest }) => guest.name).join(', ')}: ${warning}`
   })
 }

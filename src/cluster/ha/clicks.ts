@@ -1,4 +1,7 @@
-/** Words changes of the HA configuration as steps in Proxmox's web interface, which `--explain` shows to learners. */
+/**
+ * Describes changes to the HA configuration as the equivalent steps in Proxmox's web interface. Users see these steps
+ * when they add `--explain` to a command.
+ */
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { HaChange } from './changes.ts'
@@ -6,7 +9,7 @@ import { describeChanges } from './describe-changes.ts'
 import { hasDrainMark } from './drain/drain.ts'
 import { findEndedHolds } from './drain/drain-holds.ts'
 
-/** Each step repeats its values, because the steps are also shown without the plan. */
+/** Returns the steps for these changes. Each includes its values, because the steps can be shown without the plan. */
 export const listClicks = (changes: readonly HaChange[], strings: Strings): string[] => [
   strings.ha.clicks.open,
   ...changes.map((change) => describeClick(change, strings)),
@@ -20,6 +23,7 @@ function describeClick(change: HaChange, strings: Strings): string {
   return interpolate(clicks[change.what][action], values)
 }
 
+/** Returns the settings that the user would enter in the web interface for this change. */
 function listSettings(change: HaChange, strings: Strings): string[] {
   const { clicks } = strings.ha
   const settings = describeChanges([change], strings)
@@ -28,8 +32,10 @@ function listSettings(change: HaChange, strings: Strings): string[] {
 
   if (change.what === 'rule' && !change.was && change.to?.avoidsNodes) settings.unshift(clicks.avoidNodes)
 
-  const gainsMark = change.what === 'resource' && !hasDrainMark(change.was?.comment) && hasDrainMark(change.to?.comment)
-  if (gainsMark) settings.push(`${strings.ha.labels.comment} ${change.to?.comment}`)
+  // A "drain mark" is a note in the comment, which records that Quorum turned failback off while a node is drained.
+  const addsDrainMark =
+    change.what === 'resource' && !hasDrainMark(change.was?.comment) && hasDrainMark(change.to?.comment)
+  if (addsDrainMark) settings.push(`${strings.ha.labels.comment} ${change.to?.comment}`)
   if (findEndedHolds(change)) settings.push(clicks.removeDrainMark)
   return settings
 }
@@ -39,7 +45,7 @@ function classifyChange({ was, to }: HaChange): 'add' | 'edit' | 'remove' {
   return was ? 'edit' : 'add'
 }
 
-/** The page "Affinity Rules" has one list for each type of rule. */
+/** Returns which list on the "Affinity Rules" page contains the rule. There is one for each type of rule. */
 function nameRuleList(change: HaChange & { what: 'rule' }): string {
   const isAboutNodes = (change.to ?? change.was)?.kind === 'prefer'
   return isAboutNodes ? 'HA Node Affinity Rules' : 'HA Resource Affinity Rules'

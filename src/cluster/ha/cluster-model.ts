@@ -1,13 +1,13 @@
 /**
- * Reduces what was read from Proxmox to the model on which failures, drains and capacity are predicted without further
- * requests.
+ * Converts the data read from Proxmox into a simple model of the cluster. We use the model to predict the effects of
+ * node failures and drains, and to calculate capacity, without making further requests.
  *
- * High availability (HA) has one manager for the cluster (the CRM), which decides where guests run, and a service on
- * each node (the LRM), which starts and stops them. The manager does not check whether a guest's disks, bridges or
- * devices exist on the node that it chooses. So each guest carries its "start blockers": the reasons why a start would
- * fail on certain nodes.
+ * High availability (HA) has one manager per cluster (the CRM), which decides where guests run, and a service on each
+ * node (the LRM), which starts and stops them. The manager doesn't check whether a guest's disks, bridges or devices
+ * exist on the node that it picks. So the model gives each guest its "start blockers", the reasons why it would fail to
+ * start on certain nodes.
  *
- * A guest whose configuration was not read gets a blocker of its own, so that it is predicted as unknown, not as safe.
+ * A guest whose configuration wasn't read gets a special blocker, so that it is predicted as unknown rather than safe.
  */
 
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
@@ -34,50 +34,50 @@ import type { Qdevice, Voters } from '../hosts/quorum.ts'
 import { hasLostStorage } from '../storage/lost-storages.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 
-/** A guest and what limits the nodes it can run on. */
+/** A guest, along with the constraints on which nodes it can run on. */
 export interface ModelGuest {
-  /** Its id in HA, such as `vm:100`. */
+  /** The guest's HA ID, such as `vm:100`. */
   sid: string
   name: string
   node: string
   running: boolean
-  /** It has a process that is paused or halted, which HA does not count as load. */
+  /** Whether its status is anything but `running`. HA doesn't count a paused or halted process as load. */
   isPaused?: boolean
   /** Its maximum memory in bytes. */
   memory: number
-  /** Proxmox starts it when its node boots. */
+  /** Whether Proxmox starts the guest when its node boots. */
   onBoot: boolean
-  /** Whether it reacts to a shutdown request, because it has a guest agent or is a container. Left out if unknown. */
+  /** Whether it responds to shutdown requests, because it has a guest agent or is a container. Omitted if unknown. */
   listens?: boolean
-  /** What prevents a start on other nodes: on those in `nodes`, or on all if that is empty. */
+  /** What prevents the guest from starting on other nodes. A blocker with empty `nodes` applies to all of them. */
   startBlockers: readonly StartBlocker[]
-  /** The start blockers that remain when its local disks are copied. Default: all. */
+  /** The blockers that remain in a migration, which copies local disks. Defaults to all of `startBlockers`. */
   migrationBlockers?: readonly StartBlocker[]
   /** The copies of its local disks on other nodes. */
   replicas?: readonly Replica[]
-  /** The keys of the devices that prevent a live migration. */
+  /** The configuration keys of the devices that prevent live migration, such as `hostpci0`. */
   offlineOnlyDevices?: readonly string[]
-  /** It is a VM that can migrate live only to a node with all features of its present CPU. */
+  /** Whether it is a VM that can only live-migrate to a node with all the features of its current CPU. */
   hasHostCpu?: boolean
-  /** Those of its drives whose storage its own node has lost. */
+  /** The drives whose storage is no longer available on the guest's own node. */
   lostDrives?: readonly { key: string; storage: string; cdrom: boolean }[]
-  /** Its disks and drives, if its configuration was read. */
+  /** The storage of each attached drive. Omitted if the configuration wasn't read. */
   drives?: readonly { key: string; storage: string; cdrom: boolean }[]
 }
 
 export interface ModelNode {
   name: string
   online: boolean
-  /** Whether it may receive guests. Default: `open` while it is online. */
+  /** Whether the node can receive guests. Defaults to `open` while the node is online. */
   intake?: Intake
-  /** Whether its HA service starts guests. Left out while HA has no guests. */
+  /** Whether the node's HA service (LRM) is starting guests. Omitted if HA manages no guests. */
   lrm?: LrmVerdict | undefined
   /** The memory in use, in bytes. */
   memory: number
   maxMemory: number
 }
 
-/** A cluster as far as the prediction of a failure depends on it. */
+/** The facts about a cluster that are needed to predict what happens in a failure. */
 export interface ClusterModel {
   nodes: readonly ModelNode[]
   quorate: boolean
@@ -85,54 +85,53 @@ export interface ClusterModel {
   qdevice?: Qdevice
   /** Why the votes or the QDevice could not be read. */
   votesUnread?: Reason
-  /** The node with the HA manager. */
+  /** The node that runs the HA manager. */
   master?: string
-  /** HA is disarmed or being disarmed. */
+  /** Whether HA is disarmed or being disarmed. */
   disarmed: boolean
   policy: ShutdownPolicy
-  /** `basic`, `static`, `dynamic`, or `unknown` if it cannot be read. Default: `basic`. */
+  /** HA's scheduler: `basic` (the default), `static`, `dynamic`, or `unknown` if it couldn't be read. */
   scheduler?: string
-  /** Whether the scheduler counts running guests outside HA as load. Default: `ignored`. */
+  /** Whether the scheduler counts running non-HA guests as load. Defaults to `ignored`. */
   otherGuestLoad?: 'counted' | 'ignored' | 'unknown'
   affinities: Affinities
-  /** The node affinities are groups, as before Proxmox VE 9. */
+  /** Whether the node affinities are HA groups, as they were before Proxmox VE 9. */
   hasGroups?: boolean
   cpuFeatures?: CpuFeatures | undefined
   guests: readonly ModelGuest[]
   managed: readonly ManagedGuest[]
 }
 
-/** A guest under HA. */
+/** A guest that HA manages. */
 export interface ManagedGuest {
   sid: string
   /** The requested state: `started`, `stopped`, `disabled` or `ignored`. */
   wanted: string
   failback: boolean
-  /** How often HA repeats a failed start on one node. Default: 1. */
+  /** How many times HA retries a failed start on the same node. Defaults to 1. */
   maxRestart?: number
   maxRelocate: number
-  /** Its node and state according to the HA manager. Both are left out until the manager has picked the guest up. */
+  /** The guest's node according to the HA manager. `node` and `state` are omitted until the manager picks it up. */
   node?: string
   state?: string
-  /** The node that it has left because of maintenance mode. */
+  /** The node that the guest left because that node entered maintenance mode. */
   maintenanceNode?: string | undefined
   protection?: Protection
 }
 
 export const votersOf = (model: ClusterModel): Voters => ({ ...model, members: model.nodes, unread: model.votesUnread })
 
-/** The nodes that may receive guests. */
+/** Returns the nodes that can receive guests. */
 export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
   nodes.filter(({ online, intake = 'open' }) => online && intake === 'open')
 
-/** Returns the names of the nodes that are in maintenance mode. */
 export const listMaintenanceNodes = ({ nodes }: ClusterModel): string[] =>
   nodes.filter(({ intake }) => intake === 'maintenance').map(({ name }) => name)
 
-/** HA keeps a guest with this requested state running. */
+/** Returns whether this requested state makes HA keep the guest running. */
 export const isStartedState = (state: string): boolean => state === 'started' || state === 'enabled'
 
-/** Converts what was read of a cluster. Unreadable options get Proxmox's defaults. */
+/** Builds the full model. If the cluster's options couldn't be read, assumes Proxmox's default shutdown policy. */
 export function modelCluster(snapshot: PlacementFacts): ClusterModel {
   const { ha, voters, options } = snapshot
   const nodes = withoutZfsCaches(ha.nodes, snapshot.zfsCaches)
@@ -152,8 +151,8 @@ export function modelCluster(snapshot: PlacementFacts): ClusterModel {
 }
 
 /**
- * Converts HA's state and configuration alone. The model has no votes and an unknown scheduler, and by default it knows
- * nothing of the guests' configurations.
+ * Builds a partial model from HA's state and configuration alone. It has no votes and an unknown scheduler and, unless
+ * you pass `convertGuest`, nothing from the guests' configurations.
  */
 export function modelHa(ha: HaSnapshot, convertGuest: (guest: Guest) => ModelGuest = modelUnreadGuest): ClusterModel {
   const verdict = judgeHaSnapshot(ha)
@@ -183,9 +182,11 @@ export function modelHa(ha: HaSnapshot, convertGuest: (guest: Guest) => ModelGue
 }
 
 /**
- * The scheduler counts guests outside HA since pve-ha-manager 5.1.2. The HA status does not give that version, but it
- * shows its neighbours: guests have `failback` since 5.0, and there is an entry for fencing since 5.1.3. A cluster that
- * answers like version 5 and still has groups is being upgraded, so its manager may have either version.
+ * Infers whether the scheduler counts non-HA guests as load, which it does since pve-ha-manager 5.1.2.
+ *
+ * The HA status doesn't include that version number, but it reveals nearby ones: guests have had `failback` since 5.0,
+ * and there has been a `fencing` entry since 5.1.3. A cluster that looks like version 5 but still has groups is in the
+ * middle of an upgrade, so its manager could be either version.
  */
 function judgeOtherGuestLoad({ entries, groups }: HaSnapshot): NonNullable<ClusterModel['otherGuestLoad']> {
   const hasFencingEntry = entries.some(({ type }) => type === 'fencing')
@@ -200,12 +201,12 @@ function modelNode(
   ha: HaSnapshot,
   { lrms }: HaVerdict,
 ): ModelNode {
-  // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
+  // Don't require the status `online`: a node without statistics, as just after booting, has the status `unknown`.
   const online = !hasLeftCluster({ status })
   return { name, online, intake: judgeIntake(ha, name), lrm: lrms.get(name), memory, maxMemory }
 }
 
-/** Converts a guest whose configuration was not read. */
+/** Builds the model of a guest without using its configuration. Its only start blocker is `ha-start-unknown`. */
 export function modelUnreadGuest(guest: Guest): ModelGuest {
   const values = { key: `${guest.vmid}.conf`, storage: '', nodes: '' }
   return {
@@ -251,11 +252,12 @@ function modelManagedGuest(
 ): ManagedGuest {
   const { sid, state, maxRestart, maxRelocate } = resource
 
-  // Before Proxmox VE 9 failback is a setting of the guest's group.
+  // Before Proxmox VE 9, failback is a setting of the guest's group.
   const group = groups?.find((candidate) => candidate.group === resource.group)
   const failback = group ? !group.nofailback : resource.failback
 
   const guest: ManagedGuest = { sid, wanted: state, failback, maxRestart, maxRelocate }
+  // If we don't have the manager's own status, fall back to the guest's entry in the HA status list.
   if (!manager && entry?.crmState !== undefined) return { ...guest, node: entry.node, state: entry.crmState }
 
   const service = manager?.services[sid]

@@ -1,9 +1,10 @@
 /**
- * Turns changes of the high availability (HA) configuration into a plan: what a person sees before the job is queued.
+ * Turns changes to the high availability (HA) configuration into a plan: the summary and warnings that the user sees
+ * before the job is queued.
  *
- * Such a change looks harmless, but HA acts on it by itself. Requesting the state `stopped` shuts a guest down, and a
- * rule that prefers another node restarts a container there, because containers cannot migrate live. The plan finds
- * both cases and then requires a confirmation.
+ * Such a change looks harmless, but HA acts on it automatically. Setting the requested state to `stopped` shuts the
+ * guest down, and a rule that prefers another node restarts a container there, because containers can't migrate live.
+ * We detect both cases and require the user to confirm them.
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -28,9 +29,9 @@ import { stageChanges } from './stage-changes.ts'
 type SharedPlan = Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'explain' | 'state' | 'risk'>
 
 /**
- * Builds the part of a plan that all commands which change the HA configuration share. If HA would stop a running guest, people
- * have to confirm the plan, whichever command they typed.
- * @throws UserError if a change would rewrite a rule without keeping its meaning
+ * Builds the part of the plan that is common to all commands that change the HA configuration. If HA would stop or
+ * restart a running guest, the plan requires confirmation, whichever command produced it.
+ * @throws UserError if a change would rewrite a rule in a way that loses part of its meaning
  */
 export function planChanges(
   snapshot: HaSnapshot,
@@ -40,6 +41,7 @@ export function planChanges(
 ): SharedPlan {
   refuseLossOfMeaning(changes)
   const downtimeWarnings = stopWarnings(snapshot, changes, strings)
+  // `--explain` shows the writes as they are actually sent, and some changes take two.
   const writes = withoutUnchanged(stageChanges(changes))
 
   const plan: SharedPlan = {
@@ -58,7 +60,7 @@ function nameGuestsOf({ guests }: HaSnapshot): NameOf {
   return (id) => names.get(id) || id
 }
 
-/** The fields of a plan for several guests. The details of each would fill the screen, so they are left out. */
+/** Returns the plan's fields for a change to several guests. Omits the details, which would fill the screen. */
 export function summarizeChanges(snapshot: HaSnapshot, changes: readonly HaChange[], strings: Strings): Field[] {
   const nameOf = nameGuestsOf(snapshot)
   return changes.flatMap((change) =>
@@ -73,28 +75,28 @@ export function isInError({ entries }: HaSnapshot, sid: string): boolean {
   return (entry?.crmState ?? entry?.state) === 'error'
 }
 
-/** Says which guests HA migrates for a group as soon as these changes are made. Those with the same way share a sentence. */
+/** Describes the migrations that a node affinity will trigger, in one sentence per source, rule and set of targets. */
 function announceMoves(snapshot: HaSnapshot, changes: readonly HaChange[], strings: Strings): string[] {
-  // Of two guests that must be apart or together both are due, and HA decides which one leaves.
+  // We can't predict the moves for a `together` or `apart` rule, because HA decides which of the guests has to leave.
   if (changes.some((change) => change.what === 'rule' && change.to && change.to.kind !== 'prefer')) return []
 
   const nameOf = nameGuestsOf(snapshot)
   const sids = listConcernedSids(toEffectiveAffinities(snapshot, changes), changes)
-  const ways = new Map<string, { node: string; target: string; rule: string; names: string[] }>()
+  const routes = new Map<string, { node: string; target: string; rule: string; names: string[] }>()
   for (const { sid, from: node, targets, rule } of findDueMoves(snapshot, sids, changes)) {
     if (rule === undefined) continue
 
     const key = [node, rule, ...targets].join()
-    const way = ways.get(key) ?? { node, target: targets.join(` ${strings.ha.warnings.or} `), rule, names: [] }
-    way.names.push(nameOf(sid))
-    ways.set(key, way)
+    const route = routes.get(key) ?? { node, target: targets.join(` ${strings.ha.warnings.or} `), rule, names: [] }
+    route.names.push(nameOf(sid))
+    routes.set(key, route)
   }
-  return [...ways.values()].map(({ names, ...way }) =>
-    interpolate(strings.ha.warnings.moves, { ...way, guests: joinFirstNames(names, getLanguage(strings)) }),
+  return [...routes.values()].map(({ names, ...route }) =>
+    interpolate(strings.ha.warnings.moves, { ...route, guests: joinFirstNames(names, getLanguage(strings)) }),
   )
 }
 
-/** Warns if HA may take the guest off a node that is closed to guests. `planChanges` announces all other migrations. */
+/** Warns if HA may move the guest off a node that isn't accepting guests. `planChanges` announces all other moves. */
 export function moveWarnings(
   snapshot: HaSnapshot,
   changes: readonly HaChange[],
@@ -113,8 +115,9 @@ export function moveWarnings(
 }
 
 /**
- * @param mayBeEmpty whether the rule may have no guests. By default a group may, and a rule of Proxmox VE 9 may not.
- * @throws UserError with the first conflict that this rule would have after the changes
+ * Throws if the rule would be invalid, or contradict another rule, after these changes.
+ * @param mayBeEmpty whether the rule may have no guests. By default, a group may, but a Proxmox VE 9 rule may not.
+ * @throws UserError for the first conflict
  */
 export function refuseConflicts(
   snapshot: HaSnapshot,
@@ -128,12 +131,13 @@ export function refuseConflicts(
 
   const hasNativeGroups = !snapshot.rules
   const conflicts = conflictsWith(findConflicts(affinities, { nodes, managed, mayBeEmpty, hasNativeGroups }), rule)
+  // For a guest that HA doesn't manage, adapt the error's advice to this cluster.
   for (const { code, values } of conflicts)
     if (code === 'ha-not-managed') Object.assign(values, wordUnmanaged(snapshot))
   refuseFirst(conflicts)
 }
 
-/** Warns of running guests that HA would stop or restart because of these changes. */
+/** Returns warnings about the running guests that HA would stop or restart because of these changes. */
 export function stopWarnings(snapshot: HaSnapshot, changes: readonly HaChange[], strings: Strings): string[] {
   const warnings: string[] = []
 
@@ -160,12 +164,13 @@ function stopsRunningGuest({ guests }: HaSnapshot, change: HaChange): boolean {
 
 const isStoppedState = (state: string | undefined): boolean => state === 'stopped' || state === 'disabled'
 
-/** Finds the running containers that HA moves because of changed rules. Unlike VMs, they cannot migrate live. */
+/** Finds the running containers that these changes would make HA move, which restarts them. */
 function findRestartedContainers(snapshot: HaSnapshot, changes: readonly HaChange[]): string[] {
   const containers = snapshot.guests.filter(({ kind, status }) => kind === 'lxc' && status !== 'stopped')
   const sids = new Set(containers.map(sidOf))
   if (sids.size === 0) return []
 
+  // Leave out the containers that HA would move even without the changes.
   const alreadyDue = new Set(findDueMoves(snapshot, sids, []).map(({ sid }) => sid))
   const due = findDueMoves(snapshot, sids, changes).map(({ sid }) => sid)
   return due.filter((sid) => !alreadyDue.has(sid))

@@ -1,11 +1,11 @@
 /**
- * Checks a set of HA affinity rules for contradictions before any of them is sent to Proxmox.
+ * Checks a set of high availability (HA) affinity rules for contradictions before we send any of them to Proxmox. For
+ * example, three guests can't be kept apart if a strict rule limits them all to pve1 and pve2. Proxmox's HA manager
+ * ignores rules that it can't satisfy, so the guests would run without the placement that the admin expects.
  *
- * A node affinity names the nodes that some guests prefer or, if it is strict, are limited to. A resource affinity
- * keeps guests together on one node, or apart. Proxmox's HA manager ignores rules that cannot be satisfied, so their
- * guests would run without the placement that the admin expects.
- *
- * For example, three guests cannot be apart if a strict rule limits them all to pve1 and pve2.
+ * There are two kinds of rule. A node affinity lists the nodes that some guests prefer or, if it is strict, are limited
+ * to. A resource affinity keeps guests `together` on one node or `apart`. Guests are identified by their HA ID (`sid`),
+ * such as `vm:100`.
  */
 
 import { interpolateUnchecked } from '../../core/language.ts'
@@ -24,7 +24,7 @@ import {
   type ResourceAffinity,
 } from './affinity.ts'
 
-/** A problem of a rule. `code` names the text that explains it, and `values` fill that text. */
+/** A problem with a rule. `code` selects the error message, and `values` fills in its placeholders. */
 export interface Conflict {
   code:
     | 'ha-no-nodes'
@@ -46,15 +46,17 @@ export interface Conflict {
 interface RuleContext {
   /** All nodes of the cluster, online or not. */
   nodes: readonly string[]
-  /** Guests that are under HA. */
+  /** The HA IDs of the guests that HA manages. */
   managed: readonly string[]
-  /** Groups may be empty; rules may not. */
+  /** Whether a node affinity may have no guests. Proxmox allows that for groups, but not for rules. */
   mayBeEmpty: boolean
-  /** The cluster has HA groups and no rules yet, so texts say "group". */
+  /** Whether the cluster still uses HA groups instead of rules, in which case messages say "group". */
   hasNativeGroups?: boolean
 }
 
-/** Finds rules that Proxmox would refuse, or accept and then ignore. Disabled rules are only checked for themselves. */
+/**
+ * Finds rules that Proxmox would reject, or accept and then ignore. Disabled rules aren't compared with other rules.
+ */
 export function findConflicts(affinities: Affinities, context: RuleContext): Conflict[] {
   const { nodeAffinities, resourceAffinities } = affinities
 
@@ -77,15 +79,16 @@ export function findConflicts(affinities: Affinities, context: RuleContext): Con
   ]
 }
 
-/** Picks the conflicts that involve a rule. */
+/** Returns the conflicts in which the named rule is involved, on either side. */
 export function conflictsWith(conflicts: readonly Conflict[], ruleName: string): Conflict[] {
   return conflicts.filter(({ rule, values }) => rule === ruleName || values.other === ruleName)
 }
 
-/** `createConflict` has checked the values against the text. */
+/** Formats a conflict's message. `createConflict` has already type-checked the values against the placeholders. */
 export const describeConflict = ({ code, values }: Conflict, { errors }: Strings): string =>
   interpolateUnchecked(errors[(values.textCode as Conflict['code'] | undefined) ?? code].says, values)
 
+/** The placeholders in the message and hint for `Code`, except `rule`, which `createConflict` fills in itself. */
 type ValueName<Code extends Conflict['code']> = Exclude<Placeholders<Strings['errors'][Code]['says' | 'hint']>, 'rule'>
 
 function createConflict<Code extends Conflict['code']>(
@@ -101,23 +104,26 @@ function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[]
   if (rule.nodes.length === 0) conflicts.push(createConflict('ha-no-nodes', rule.name, {}))
   if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(createConflict('ha-no-guests', rule.name, {}))
 
-  const avoidsAllNodes = rule.avoidsNodes && context.nodes.every((node) => !meansNode(rule, node))
+  const avoidsAllNodes = rule.avoidsNodes && context.nodes.every((node) => !selectsNode(rule, node))
   if (avoidsAllNodes) conflicts.push(createConflict('ha-avoids-all', rule.name, {}))
 
   return [...conflicts, ...checkNodesExist(rule, context), ...checkGuestsAreManaged(rule, context)]
 }
 
-const meansNode = (rule: NodeAffinity, node: string): boolean => priorityOf(rule, node) !== lastResortPriority
+const selectsNode = (rule: NodeAffinity, node: string): boolean => priorityOf(rule, node) !== lastResortPriority
 
-/** The suggested line drops only the unknown nodes. It keeps the priorities of the others, and the strictness. */
+/**
+ * Reports each listed node that doesn't exist. The suggested fix drops those but keeps the priorities and strictness.
+ */
 function checkNodesExist(rule: NodeAffinity, context: RuleContext): Conflict[] {
   const knownNodes = rule.nodes.filter(({ node }) => context.nodes.includes(node))
   const unknownNodes = rule.nodes.filter((ranked) => !knownNodes.includes(ranked))
 
-  // If none is left, the line must not open a strict rule to all nodes, so the user has to name some.
+  // If no node remains, suggest all nodes, except for a strict rule: there the user must replace the `NODES`
+  // placeholder.
   const replacement = rule.strict ? 'NODES' : context.nodes.join(', ')
-  const order = knownNodes.length > 0 ? formatRankedNodes(knownNodes, ' ') : replacement
-  const repair = rule.strict ? `${order} strict:true` : order
+  const ranking = knownNodes.length > 0 ? formatRankedNodes(knownNodes, ' ') : replacement
+  const repair = rule.strict ? `${ranking} strict:true` : ranking
 
   return unknownNodes.map(({ node }) => {
     const conflict = createConflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', '), repair })
@@ -151,7 +157,7 @@ function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[
   return conflicts
 }
 
-/** Guests that must be apart cannot also be together, which they may be through a chain of several rules. */
+/** Checks that no two guests of an `apart` rule must also be together, possibly through a chain of rules. */
 function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
   const conflicts: Conflict[] = []
   for (const [first, second] of listPairs(sids)) {
@@ -163,7 +169,9 @@ function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinit
   return conflicts
 }
 
-/** Guests that must be apart need a node each. Strict rules may limit their choice, so this is a bipartite matching. */
+/**
+ * Checks that each guest of an `apart` rule can get its own node. Strict rules make this a bipartite matching problem.
+ */
 function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
   if (sids.length > nodes.length) {
     return [createConflict('ha-apart-too-many', name, { count: sids.length, nodes: nodes.length })]
@@ -171,7 +179,9 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
 
   const guestByNode = new Map<string, string>()
 
-  /** Gives the guest a free node, or one whose guest can be given another. */
+  /**
+   * Assigns the guest to a free node, or to an occupied one whose guest can be reassigned. Returns whether that worked.
+   */
   function tryToPlace(sid: string, triedNodes: Set<string>): boolean {
     for (const node of allowedNodes(enabled, sid, nodes)) {
       if (triedNodes.has(node)) continue
@@ -191,19 +201,21 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
   return [createConflict('ha-apart-no-room', name, { sids: unplacedSids.join(', ') })]
 }
 
-/** Guests that must be together need a node that all of their node affinities contain. */
+/** Checks that the guests of a `together` rule have at least one node that all their node affinities select. */
 function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
   const members = listCompanions(enabled, sids[0] ?? '')
   const memberRules = enabled.nodeAffinities.filter((rule) => rule.sids.some((sid) => members.includes(sid)))
 
-  const hasCommonNode = nodes.some((node) => memberRules.every((rule) => meansNode(rule, node)))
+  const hasCommonNode = nodes.some((node) => memberRules.every((rule) => selectsNode(rule, node)))
   if (memberRules.length === 0 || hasCommonNode) return []
 
   const ruleNames = memberRules.map((rule) => rule.name)
   return [createConflict('ha-no-common-node', name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]
 }
 
-/** Proxmox ignores a resource affinity of guests whose node affinity has several priorities. */
+/**
+ * Checks that no guest has a node affinity with several priorities, which makes Proxmox ignore its resource affinity.
+ */
 function checkSinglePriority({ name, sids }: ResourceAffinity, { nodeAffinities }: Affinities): Conflict[] {
   return nodeAffinities.flatMap((affinity) => {
     const priorities = new Set(affinity.nodes.map(({ priority }) => priority))

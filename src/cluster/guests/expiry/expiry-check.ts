@@ -1,13 +1,13 @@
 /**
- * The periodic check of temporary guests and snapshots, such as a VM that was created with `for:3d`.
+ * The periodic check that acts on temporary guests and snapshots, such as a VM that was created with `for:3d`.
  *
- * Before a guest's date, the channel in which it was ordered is asked whether it is still needed. Without an answer it
- * is shut down in the name of the person who set the date. A snapshot is only asked about, once a week. Nothing is ever
- * deleted.
+ * Shortly before a guest expires, we ask in the channel where it was requested whether it is still needed. If nobody
+ * answers, we shut it down on behalf of the user who set the date. For an expired snapshot we only ask, once a week.
+ * Nothing is ever deleted.
  *
- * Redis holds only a reminder. The date that counts is in the description on Proxmox, where an admin may have changed
- * it, so the two are compared first. A reminder is updated only after its message or job is stored. A crash in between
- * repeats that, but with the same key, so no second message or job results.
+ * Redis only holds reminders. The authoritative date is in the description on Proxmox, where an admin may have changed
+ * it, so we compare the two first. A reminder is updated only after its chat message or job has been stored. After a
+ * crash in between, we store that again under the same key, so no duplicate results.
  */
 
 import { orderCardKey } from '../../../core/cards/card-keys.ts'
@@ -34,16 +34,16 @@ import { readGuestSnapshot } from '../snapshots/snapshots.ts'
 import { parseExpiry } from './expiry.ts'
 import { type ExpiryStore, noticeSeconds, type ScheduledExpiry } from './expiry-store.ts'
 
-/** The VMIDs of all guests in a question must fit into the command of a button. */
+/** The most guests that one message can ask about, because all their VMIDs must fit into a button's command. */
 const guestsPerQuestion = 150
 const askAgainSeconds = 7 * 86_400
-/** A shutdown that is later than this is announced again instead. */
+/** If a shutdown is overdue by this much, we announce it again instead of carrying it out. */
 const maxDelaySeconds = 3600
 
 /**
- * Handles every reminder that is due. All workers may run this at
- * once: the keys of cards and jobs follow from the expiry, so each is made once.
- * @param nowSeconds seconds since the epoch
+ * Handles every reminder that is due. All workers can safely run this at the same time, because the keys of the
+ * resulting messages and jobs are derived from the reminder, so each is only created once.
+ * @param nowSeconds the current Unix time
  */
 export async function checkExpiries(store: ExpiryStore, services: DispatchServices, nowSeconds: number): Promise<void> {
   const due = (await store.list()).filter(
@@ -51,26 +51,31 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
   )
 
   const errors: unknown[] = []
+  // Handle the reminders of each original command together. `order.card`, the key of its chat message, identifies it.
   for (const card of new Set(due.map(({ order }) => order.card))) {
     try {
       const dueForCard = due.filter(({ order }) => order.card === card)
       const expiries = await dropOutdated(dueForCard, store, services)
 
-      const isAnnounced = ({ next, dueAt }: ScheduledExpiry) =>
+      const isReadyToShutDown = ({ next, dueAt }: ScheduledExpiry) =>
         next === 'shut-down' && nowSeconds - dueAt < maxDelaySeconds
-      const unasked = expiries.filter((expiry) => !isAnnounced(expiry))
-      while (unasked.length > 0)
-        await askWhetherToKeep(unasked.splice(0, guestsPerQuestion), store, services, nowSeconds)
-      for (const expiry of expiries.filter(isAnnounced)) await shutDown(expiry, store, services)
+      const toAskAbout = expiries.filter((expiry) => !isReadyToShutDown(expiry))
+      while (toAskAbout.length > 0)
+        await askWhetherToKeep(toAskAbout.splice(0, guestsPerQuestion), store, services, nowSeconds)
+      for (const expiry of expiries.filter(isReadyToShutDown)) await shutDown(expiry, store, services)
     } catch (error) {
-      // A cluster that does not answer is asked again with the next check.
+      // Ignore expected errors, such as an unreachable cluster. The next check tries again.
       if (!services.explain(error)) errors.push(error)
     }
   }
   if (errors.length > 0) throw errors[0]
 }
 
-/** Returns the expiries whose guest is the same and still has the date in its description on Proxmox. Guests on offline nodes wait. */
+/**
+ * Returns the reminders that are still valid, and deletes those whose guest was removed or replaced or whose date on
+ * Proxmox has changed. Reminders for guests on offline nodes are neither returned nor deleted, so they are retried
+ * later.
+ */
 async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { clusters }: DispatchServices) {
   const proxmox = clusters.get(expiries[0]!.order.cluster)
   const { guests, nodes } = await proxmox.resources()
@@ -80,6 +85,7 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
     ({ vmid, node }) => online.has(node) && expiries.some((expiry) => expiry.vmid === vmid),
   )
   const reachableVmids = reachable.map(({ vmid }) => vmid)
+  // A VMID can be reused, so fetch each one's history to check that it still refers to the same guest.
   const eventsByVmid = await readVmidEvents(proxmox, { guests, nodes }, reachableVmids)
 
   const valid = await requestEach(expiries, async (expiry) => {
@@ -100,7 +106,10 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
   return valid.flat()
 }
 
-/** Posts one question for all guests of an order. */
+/**
+ * Posts one message with "keep" buttons for all these reminders, which come from the same command, and reschedules
+ * them.
+ */
 async function askWhetherToKeep(
   expiries: ScheduledExpiry[],
   store: ExpiryStore,
@@ -114,7 +123,7 @@ async function askWhetherToKeep(
   const strings = services.strings[order.language]
   const { expiry: texts } = strings.guests
 
-  // Guests are selected by VMID, because tags and nodes may have changed since the order.
+  // Select the guests by VMID, because their tags and nodes may have changed since the original command.
   const selector = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
   const isSingle = expiries.length === 1
   const subject = isSingle ? first.vmid : selector
@@ -127,11 +136,12 @@ async function askWhetherToKeep(
   ]
 
   if (snapshot === undefined) {
-    // People get at least half of the notice, also if no worker was running when the question was due.
+    // Give users at least half the usual notice, even if we are asking late because no worker was running.
     const dueAt = Math.max(first.at, Math.ceil(nowSeconds + noticeSeconds(first) / 2))
     let text = interpolate(texts.guestText, { time: timestampMarkup(dueAt * 1000, order) })
-    const own = expiries.find(({ vmid }) => isOwnGuest(services.power.findOwnPlace(order.cluster), vmid))
-    if (own) text += `\n${interpolate(strings.hosts.ownGuest.expires, { vmid: own.vmid })}`
+    // Add a warning if Quorum itself runs in one of these guests.
+    const quorumGuest = expiries.find(({ vmid }) => isOwnGuest(services.power.findOwnPlace(order.cluster), vmid))
+    if (quorumGuest) text += `\n${interpolate(strings.hosts.ownGuest.expires, { vmid: quorumGuest.vmid })}`
 
     await postCard(
       first,
@@ -147,7 +157,9 @@ async function askWhetherToKeep(
   }
 }
 
-/** Orders `vm shutdown` in the name of the person who set the date. If they may no longer do that, the card says so. */
+/**
+ * Queues `vm shutdown` on behalf of the user who set the date. If their role no longer allows it, we post that instead.
+ */
 async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: DispatchServices) {
   const { vmid, order } = expiry
   const strings = services.strings[order.language]
@@ -174,7 +186,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
   } catch (error) {
     if (!(error instanceof UserError)) throw error
 
-    // The guest is locked by a backup, for example. The next check tries again.
+    // The guest is locked, for example by a backup. Keep the reminder so that the next check tries again.
     if (error.code === 'guest-locked') return
     if (error.code !== 'not-running') {
       message.state = 'warning'
@@ -188,6 +200,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
   await store.remove(expiry)
 }
 
+/** Queues a message for the channel of the original command. The same reminder always produces the same key. */
 async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Message, services: DispatchServices) {
   const { target, language, cluster, requester } = order
   const key = `e-${services.hash([order.card, vmid, dueAt])}`

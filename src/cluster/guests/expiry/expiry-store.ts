@@ -1,9 +1,9 @@
 /**
- * Stores in Redis the reminders for temporary guests and snapshots, so that no process has to search all descriptions
- * on Proxmox for dates.
+ * Stores the reminders for temporary guests and snapshots in Redis, so that the periodic expiry check doesn't have to
+ * search every description on Proxmox for dates.
  *
- * A reminder is keyed by the card of the command that set the date, and by the VMID. So a job that repeats `add` after
- * a crash overwrites its own reminder instead of adding a second one.
+ * A reminder's key consists of the VMID and the key of the chat message (`card`) of the command that set the date. A
+ * job that repeats `add` after a crash therefore overwrites its own reminder instead of adding a second one.
  */
 import { LostJob } from '../../../core/errors.ts'
 import type { Order } from '../../../core/order.ts'
@@ -12,11 +12,13 @@ import type { RemoteStore } from '../../../engine/messaging/remote-answers.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Expiry } from './expiry.ts'
 
-/** An expiry date that Quorum waits for. Times are seconds since the epoch. */
+/** A reminder for one expiry date. Times are Unix timestamps in seconds. */
 export interface ScheduledExpiry extends Expiry {
-  /** The command that set the date. The reminder goes to its channel (`target`), and a shutdown needs its requester's role. */
+  /**
+   * The command that set the date. We ask in its channel (`target`), and shut down with its requester's permissions.
+   */
   order: Pick<Order, 'card' | 'cluster' | 'requester' | 'target' | 'language' | 'tz'>
-  /** The pool that the command named. A person whose role is limited to pools must name it to act on several guests. */
+  /** The pool given in that command. Users whose role is limited to pools must specify it to act on several guests. */
   pool: string | undefined
   /** What happens at `dueAt`. */
   next: 'ask' | 'shut-down'
@@ -25,10 +27,10 @@ export interface ScheduledExpiry extends Expiry {
 
 const getHashField = ({ order, vmid }: ScheduledExpiry) => `${order.card}:${vmid}`
 
-/** How long before its end the channel is asked about a guest: a quarter of its lifetime, at most a day. */
+/** Returns how long before a guest expires we ask about it: a quarter of its lifetime, but at most a day. */
 export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime / 4, 86_400)
 
-/** The scheduled expiry dates in Redis. An entry without a valid signature is ignored. */
+/** The reminders in Redis. Entries are signed, and any with an invalid signature are ignored. */
 export class ExpiryStore {
   readonly #runs: Runs
   readonly #hash: SealedHash<ScheduledExpiry>
@@ -38,7 +40,11 @@ export class ExpiryStore {
     this.#hash = new SealedHash({ redis, recordCrypto, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
   }
 
-  /** @throws LostJob if Redis no longer has the job */
+  /**
+   * Schedules the first reminder for an expiry date that `job` has set: ahead of time for a guest, on time for a
+   * snapshot.
+   * @throws LostJob if Redis no longer has the job
+   */
   async add(job: string, expiry: Expiry): Promise<void> {
     const record = await this.#runs.record(job)
     if (!record) throw new LostJob(`job ${job} is no longer stored`)
@@ -57,13 +63,14 @@ export class ExpiryStore {
     await this.#hash.delete(getHashField(expiry))
   }
 
+  /** Removes all reminders for this guest or snapshot, whichever command created them. */
   async forget(cluster: string, { vmid, snapshot }: Pick<Expiry, 'vmid' | 'snapshot'>): Promise<void> {
     const matches = (expiry: ScheduledExpiry): boolean =>
       expiry.order.cluster === cluster && expiry.vmid === vmid && expiry.snapshot === snapshot
     for (const expiry of (await this.#hash.values()).filter(matches)) await this.remove(expiry)
   }
 
-  /** Sorted by VMID. */
+  /** Returns all reminders, sorted by VMID. */
   async list(): Promise<ScheduledExpiry[]> {
     return (await this.#hash.values()).sort((a, b) => a.vmid - b.vmid)
   }

@@ -1,9 +1,9 @@
 /**
- * The expiry date of a temporary guest or snapshot, and how a job sets it.
+ * Reads and sets the expiry date of a temporary guest or snapshot, such as a VM that was created with `for:3d`.
  *
- * Proxmox has no field for that, so the date is a line in the description: `Quorum expiry: 2027-01-31T12:00:00.000Z`.
- * It stays with the guest, and an admin can see and remove it without Quorum. The job also stores a reminder in Redis,
- * from which expiry-check.ts later asks whether the guest is still needed.
+ * Proxmox has no field for this, so the date is a line in the description: `Quorum expiry: 2027-01-31T12:00:00.000Z`.
+ * That way it stays with the guest, and an admin can see and remove it without Quorum. The job also stores a reminder
+ * in Redis, which `expiry-check.ts` later uses to ask whether the guest is still needed.
  */
 import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
@@ -13,31 +13,36 @@ import { type ChangeEffect, type RunContext, wholeJobId } from '../../../core/wo
 import type { GuestRef, ProxmoxWriter } from '../../../proxmox/port.ts'
 import { type GuestId, toGuestId } from '../guest-job.ts'
 
-/** A temporary guest, or a snapshot that is kept for a limited time. See docs/develop/architecture.md, "Expiry dates". */
+/**
+ * A temporary guest, or a snapshot that is kept for a limited time. See docs/develop/architecture.md, "Expiry dates".
+ */
 export interface Expiry extends GuestId {
-  /** Without a snapshot, the guest itself expires. */
+  /** The name of the snapshot that expires. If omitted, the guest itself expires. */
   snapshot?: string | undefined
-  /** Seconds since the epoch. */
+  /** The expiry date, as a Unix timestamp in seconds. */
   at: number
-  /** For how many seconds it was to be kept. */
+  /** The lifetime that the user asked for, in seconds. */
   lifetime: number
-  /** When the guest got the date, on the cluster's clock. Earlier releases did not store it. */
+  /** When the date was set, by the cluster's clock. Missing from reminders that earlier releases stored. */
   seenAtSeconds?: number
 }
 
 const expiryLinePattern = /^Quorum expiry: (\S+)\n?/m
 
-/** The expiry date in the description of a guest or snapshot, in seconds since the epoch. */
+/** Returns the expiry date in a guest's or snapshot's description as Unix seconds, or `undefined` if it has none. */
 export const parseExpiry = (description = ''): number | undefined =>
   Date.parse(expiryLinePattern.exec(description)?.[1] ?? '') / 1000 || undefined
 
-/** The description with another expiry date, or with none. */
+/** Returns the description with its expiry line added or replaced, or removed if `at` is `undefined`. */
 export function withExpiry(description: string | undefined, at: number | undefined): string {
   const line = at === undefined ? '' : `Quorum expiry: ${new Date(at * 1000).toISOString()}`
   return `${(description ?? '').replace(expiryLinePattern, '').trim()}\n${line}`.trim()
 }
 
-/** Gives a guest this expiry date, or none. The rest of its description stays. */
+/**
+ * Builds the change that sets a guest's expiry date (or removes it, for `undefined`) and keeps the rest of its
+ * description.
+ */
 export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number | undefined): ChangeEffect => ({
   call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
   id: String(guest.vmid),
@@ -51,11 +56,14 @@ export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number
 
 type Context = Pick<RunContext<{ lifetime?: number | undefined }, never>, 'payload' | 'job'>
 
-/** The date counts from the time of the request, so that a job gets the same one after a crash, as do its child jobs. */
+/**
+ * Returns the expiry date, or `undefined` if the job has no lifetime. It counts from the time of the user's request, so
+ * the job gets the same date after a crash, and so do its child jobs.
+ */
 export const computeExpiry = ({ payload: { lifetime }, job }: Context): number | undefined =>
   lifetime === undefined ? undefined : Math.floor(job.ordered.at) + lifetime
 
-/** Schedules the question, if the job has a lifetime. Returns the field for its card. */
+/** Stores a reminder if the job has a lifetime. Returns the "expires" field for the job's chat message, if any. */
 export async function scheduleExpiry(
   context: Context & Pick<RunContext<unknown, never>, 'expiries' | 'strings' | 'proxmox'>,
   guest: GuestId,
@@ -75,6 +83,6 @@ export async function scheduleExpiry(
   return [{ name: strings.guests.expires, value: timestampMarkup(at * 1000, job) }]
 }
 
-/** The same field in a plan. */
+/** Returns the "expires" field for a plan, which shows a duration instead of a date. Empty without a lifetime. */
 export const lifetimeField = (lifetime: number | undefined, { guests }: Strings): Field[] =>
   optionalField(guests.expires, lifetime && interpolate(guests.expiresIn, { duration: formatDuration(lifetime) }))

@@ -1,15 +1,15 @@
 /**
- * Reads the snapshots of many guests, for `vm snapshots` without a guest.
+ * Reads the snapshots of many guests, for when `vm snapshots` is run without a guest.
  *
- * Proxmox has no list of all snapshots, so each guest costs one request. Only a limited number of guests is read, and
- * the result names those that were not, so that a short list is never taken for a complete one.
+ * Proxmox can't list all snapshots at once, so each guest costs one request, and we limit the number of guests. The
+ * result also reports the guests that we didn't read, so that a partial list isn't mistaken for a complete one.
  */
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { observe, type Reason, unobserved } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest, GuestSnapshot, Proxmox, Resources } from '../../../proxmox/port.ts'
 
-/** Limits the requests of one command, so that its answer comes quickly. The command `health` has the same limit. */
+/** The most guests to query, so that the command responds quickly. The `health` command has the same limit. */
 const maxGuests = 100
 
 export interface AllSnapshots {
@@ -17,7 +17,7 @@ export interface AllSnapshots {
   snapshots: { guest: Guest; snapshot: GuestSnapshot }[]
   /** The guests whose node is offline or whose request failed. */
   unread: { guest: Guest; reason: Reason }[]
-  /** How many guests were over the limit. */
+  /** How many guests were skipped because of `maxGuests`. */
   skippedCount: number
 }
 

@@ -1,9 +1,9 @@
 /**
- * Explains why a guest cannot have snapshots, which Proxmox refuses without naming the disk that is in the way.
+ * Explains why a guest can't have snapshots. Proxmox just refuses, without saying which disk is the problem.
  *
- * Every disk must support them: either its storage does, as ZFS and Ceph do, or it is a file in the format qcow2. So
- * the advice is to convert a raw file where that is enough, and otherwise to move the disk to a storage that is
- * suitable.
+ * Every disk must support snapshots, either because its storage does (such as ZFS or Ceph) or because it is a qcow2
+ * file. We therefore suggest converting raw files to qcow2 if that is enough, and otherwise moving the disk to a
+ * suitable storage.
  */
 import { UserError } from '../../../core/errors.ts'
 import type { Version } from '../../../proxmox/port.ts'
@@ -14,8 +14,8 @@ import { diskContent, findStorageOnNode, storagesFor } from '../create/choose-st
 import type { GuestFacts } from '../guest.ts'
 
 /**
- * Why Proxmox cannot take a snapshot of this guest, with the smallest change that would allow it. A guest under HA is never
- * advised to use local storage, because HA could then not recover it.
+ * Returns an error that says why the guest can't be snapshotted and suggests the smallest fix. It never suggests moving
+ * a disk of an HA guest to local storage, because HA couldn't recover the guest then.
  */
 export function explainNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): UserError {
   const { vmid, node, kind } = guest
@@ -23,23 +23,25 @@ export function explainNoSnapshots({ guest, config, state, storages }: GuestFact
   const getStorageType = ({ storage }: Disk): string => findStorageOnNode(storages, node, storage)?.type ?? 'unknown'
   const canBeQcow2 = ({ key }: Disk, type: string): boolean => kind === 'qemu' && prefersQcow2(key, type, version)
 
-  const obstacles = disks.filter(
+  const unsupportedDisks = disks.filter(
     (disk) => snapshotSupport(getStorageType(disk)) !== 'always' && formatOf(disk) !== 'qcow2',
   )
-  const [firstObstacle] = obstacles
-  if (!firstObstacle || hostPaths.length > 0) return new UserError('snapshots-unsupported', { vmid })
+  const [firstUnsupported] = unsupportedDisks
+  if (!firstUnsupported || hostPaths.length > 0) return new UserError('snapshots-unsupported', { vmid })
 
-  const diskToMove = obstacles.find((disk) => !canBeQcow2(disk, getStorageType(disk)))
+  // If every such disk can be converted to qcow2 where it is, suggest that.
+  const diskToMove = unsupportedDisks.find((disk) => !canBeQcow2(disk, getStorageType(disk)))
   if (!diskToMove) {
-    const keys = obstacles.map(({ key }) => key).join(', ')
+    const keys = unsupportedDisks.map(({ key }) => key).join(', ')
     return new UserError('raw-disk-without-snapshots', {
       vmid,
-      disk: firstObstacle.key,
-      storage: firstObstacle.storage,
+      disk: firstUnsupported.key,
+      storage: firstUnsupported.storage,
       disks: keys,
     })
   }
 
+  // Otherwise suggest a storage that can snapshot the first disk that has to move.
   const values = { vmid, disk: diskToMove.key, storage: diskToMove.storage }
   const suitable = storagesFor(storages, node, diskContent(kind))
     .filter(({ type }) => snapshotSupport(type) === 'always' || canBeQcow2(diskToMove, type))

@@ -1,9 +1,12 @@
+/**
+ * Finds the snapshot of a guest that a user refers to by name, by day or not at all, as in a plain `vm rollback web1`.
+ */
 import { UserError } from '../../../core/errors.ts'
 import type { GuestRef, GuestSnapshot, Proxmox } from '../../../proxmox/port.ts'
 import type { ChosenDay } from '../chosen-day.ts'
 
 /**
- * Finds a snapshot by name. Without a name it is the one that the guest is based on now, or else the newest.
+ * Finds a snapshot by name. Without a name, returns the one that the guest is currently based on, or else the newest.
  * @throws UserError `no-snapshots`, `unknown-snapshot`
  */
 export function findSnapshot(
@@ -19,8 +22,8 @@ export function findSnapshot(
 }
 
 /**
- * The newest snapshot of a day, or the named one if it is of that day.
- * @throws UserError `no-snapshot-of-day`, `not-of-day`, and as `findSnapshot`
+ * Returns the newest snapshot taken on `day`. If a name is given, returns that snapshot after checking its day.
+ * @throws UserError `no-snapshot-of-day`, `not-of-day`, or any error of `findSnapshot`
  */
 export function findSnapshotOfDay(
   snapshots: readonly GuestSnapshot[],
@@ -40,7 +43,7 @@ export function findSnapshotOfDay(
   throw day.refuse('no-snapshot-of-day', snapshots.map(toDated), vmid)
 }
 
-/** Undefined if the guest has no snapshot of this name. */
+/** Fetches the guest's snapshot with this name, or returns `undefined` if there is none. */
 export const readGuestSnapshot = async (
   proxmox: Proxmox,
   guest: GuestRef,
