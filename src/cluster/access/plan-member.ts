@@ -1,12 +1,12 @@
 /**
- * Plans `team add`, with which an admin gives a colleague a role, a name or a second account from the chat.
+ * Plans the `team add` command, with which an admin gives a colleague a role, a name or a second account from the chat.
  *
- * Roles are viewer, operator and admin, and come from two places: the file quorum.yaml and the chat. The chat can add
- * to the file but never lower it. A grant is "without limits" if it is not restricted to a part of the installation,
- * such as a pool.
+ * The roles are viewer, operator and admin. They come from two places, quorum.yaml and the chat, and the chat can add
+ * to what the file grants but never lower it. A grant is "unlimited" if it isn't restricted to certain clusters,
+ * channels or pools.
  *
- * Some changes need another admin's approval. That includes names and second accounts, because approvals count people:
- * an admin whose second account passed for somebody else could approve their own requests.
+ * Some changes need another admin's approval. That includes names and second accounts, because approvals are counted
+ * per person. An admin whose second account looked like someone else's could approve their own requests.
  */
 
 import { type Grant, type Identity, isRoleAtLeast, isUnlimited, type Person, type Role } from '../../core/roles.ts'
@@ -19,11 +19,11 @@ import { isSamePerson, type Member } from './team-record.ts'
 /** What `team add` would change. */
 interface MemberPlan {
   member: Member
-  /** The stored members that it replaces. */
+  /** The stored members that `member` replaces. */
   before: Member[]
-  /** All accounts of the person afterwards. */
+  /** All of the person's accounts after the change. */
   accounts: Identity[]
-  /** The highest role without limits, before and after. */
+  /** The person's highest unlimited role, before and after the change. */
   roleBefore: Role | undefined
   roleAfter: Role | undefined
   kind: 'unchanged' | 'role' | 'second-account' | 'name'
@@ -38,8 +38,8 @@ interface Request {
 }
 
 /**
- * Works out what `team add` stores. Nobody can approve their own promotion: only an admin without limits approves, and a
- * person with such an account is given no role here.
+ * Works out what `team add` should store. Nobody can approve their own promotion, because only an unlimited admin can
+ * approve, and a person who has such an account gains no role here.
  * @throws UserError `bad-name`, `has-name`, `name-taken`, `granted-in-file`, `last-admin`
  */
 export async function planMember(request: Request, services: Services): Promise<MemberPlan> {
@@ -50,15 +50,17 @@ export async function planMember(request: Request, services: Services): Promise<
   const before = team.membersOf(person)
 
   const grants = await grantsOfAccounts(accounts, services)
+  // Grants that were made in the chat have `setBy`, and those from quorum.yaml don't.
   const fileGrants = grants.filter((grant) => grant.setBy === undefined && isUnlimited(grant))
   const fileRole = highestRole(fileGrants)
   const chatRoleBefore = highestRole(grants.filter(({ setBy }) => setBy !== undefined))
   const roleBefore = highestRole(grants.filter(isUnlimited))
 
+  // Decide which role to store. By default a newcomer becomes a viewer, and anyone else keeps their role.
   let chatRole = grants.length === 0 ? 'viewer' : chatRoleBefore
   if (request.role) {
     if (fileRole && !isRoleAtLeast(request.role, fileRole)) throw grantedInFile(name, fileGrants)
-    const isGivenByFile = fileRole === 'admin' || namesPerson(fileGrants, request.role, [name, ...accounts])
+    const isGivenByFile = fileRole === 'admin' || isGrantedDirectly(fileGrants, request.role, [name, ...accounts])
     chatRole = isGivenByFile ? undefined : request.role
   }
   const losesAdmin = chatRoleBefore === 'admin' && chatRole !== 'admin'
@@ -68,7 +70,8 @@ export async function planMember(request: Request, services: Services): Promise<
   if (!colleague.person && person) kind = 'second-account'
   else if (!colleague.person && kind === 'unchanged' && request.name !== undefined) kind = 'name'
 
-  // A second account shares the person's role, and a name decides whether two accounts count as two approvers.
+  // Everything needs approval except a role change that stores less than operator. A second account shares the person's
+  // role, and a name decides whether two accounts count as two approvers.
   const needsApproval = kind !== 'role' || isRoleAtLeast(chatRole, 'operator')
   const configuredAccounts = team.configuredAccountsOf(person)
   const member: Member = {
@@ -83,7 +86,7 @@ export async function planMember(request: Request, services: Services): Promise<
   return { member, before, accounts, roleBefore, roleAfter, kind, needsApproval }
 }
 
-/** The name that the account will have, and the person who has it already. */
+/** Returns the name that the account will have, and the existing person with that name, if there is one. */
 async function choosePerson(
   { colleague, name: typedName, role }: Request,
   services: Services,
@@ -106,6 +109,9 @@ async function choosePerson(
   return { name: namesake?.name ?? name, person: namesake }
 }
 
-/** A role that comes from a group ends when the person leaves the group, so it does not replace one of their own. */
-const namesPerson = (grants: readonly Grant[], role: Role, names: readonly string[]): boolean =>
+/**
+ * Returns whether a grant gives `role` directly to one of `names`. A grant through a group doesn't count, because the
+ * person would lose it on leaving the group.
+ */
+const isGrantedDirectly = (grants: readonly Grant[], role: Role, names: readonly string[]): boolean =>
   grants.some((grant) => grant.role === role && grant.who.some((who) => names.includes(who)))

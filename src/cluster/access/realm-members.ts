@@ -1,9 +1,9 @@
 /**
- * Shows whose permissions a realm sync changes through groups.
+ * Shows whose permissions a realm sync changes through group membership.
  *
- * A sync replaces the members of each group with those in the directory, whatever its options. Neither its log nor a
- * dry run names them. So the plan shows what each group may do and who is in it now, and the result compares the
- * members before and after.
+ * A sync always replaces each group's members with those in the directory (Active Directory or LDAP), regardless of its
+ * options. Neither the sync's log nor a dry run lists those changes. So the plan shows each group's roles and current
+ * members, and the result compares the members before and after.
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -40,17 +40,21 @@ export interface GroupMembers {
   members: string[]
 }
 
-/** Proxmox calls the directory's group `teachers` of the realm `school` `teachers-school`. */
+/** Returns the realm's synced groups. Proxmox names the group `teachers` of the realm `school` as `teachers-school`. */
 export function selectSyncedGroups(groups: readonly GroupMembers[], realm: string): GroupMembers[] {
   return groups.filter(({ group }) => group.endsWith(`-${realm}`)).sort((a, b) => a.group.localeCompare(b.group))
 }
 
-const nameGroups = (groups: readonly GroupMembers[], language: Language): string =>
+const joinGroupNames = (groups: readonly GroupMembers[], language: Language): string =>
   joinFirstNames(
     groups.map(({ group }) => group),
     language,
   )
 
+/**
+ * Builds a field with the roles and members of each group. Extra groups and those without roles are only listed by
+ * name.
+ */
 export function describeSyncedGroups(
   groups: readonly GroupMembers[],
   acl: readonly AclEntry[],
@@ -73,12 +77,12 @@ export function describeSyncedGroups(
   })
   return [
     ...fields,
-    ...optionalField(strings.moreGroups, nameGroups(withRights.slice(maxGroupFields), language)),
-    ...optionalField(strings.withoutRights, nameGroups(withoutRights, language)),
+    ...optionalField(strings.moreGroups, joinGroupNames(withRights.slice(maxGroupFields), language)),
+    ...optionalField(strings.withoutRights, joinGroupNames(withoutRights, language)),
   ]
 }
 
-/** Who joined and who left, and how many users that are. */
+/** Returns fields that list who joined and who left each group, and the number of users that are affected. */
 export function compareMembers(
   before: readonly GroupMembers[],
   after: readonly GroupMembers[],
@@ -107,6 +111,6 @@ function listMembers(groups: readonly GroupMembers[], language: Language): strin
   const lines = groups
     .slice(0, maxGroupLines)
     .map(({ group, members }) => `${group}: ${joinFirstNames(members.toSorted(), language)}`)
-  if (groups.length > maxGroupLines) lines.push(nameGroups(groups.slice(maxGroupLines), language))
+  if (groups.length > maxGroupLines) lines.push(joinGroupNames(groups.slice(maxGroupLines), language))
   return lines.join('\n')
 }

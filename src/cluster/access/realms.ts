@@ -1,28 +1,28 @@
 /**
- * Helpers for synchronizing a realm, a source of logins in Proxmox, with an Active Directory or LDAP server.
+ * Helpers for syncing a Proxmox authentication realm with an Active Directory or LDAP server.
  *
- * A sync can remove users together with their permissions, and Proxmox reports its changes only as lines in a task's
- * log. So `access realm test` makes a dry run, whose log is parsed here, and shows a short id of those changes.
- * `access realm sync` asks for that id, so that it adds and removes only accounts that somebody has seen. The log says
- * nothing of the members of groups: see realm-members.ts.
+ * A sync can remove users along with their permissions, and Proxmox only reports its changes in the task log. So
+ * `access realm test` does a dry run, whose log we parse here, and shows a short ID for those changes.
+ * `access realm sync` requires that ID, so it only adds and removes accounts that a user has reviewed. The log doesn't
+ * cover group membership, for which see realm-members.ts.
  */
 import { UserError } from '../../core/errors.ts'
 import { quote } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
-/** What a sync would change, read from the log of its dry run. */
+/** The changes that a sync would make, parsed from the log of a dry run. */
 export interface RealmChanges {
-  /** `user maria@school`, `group teachers-school`. */
+  /** Entries such as `user maria@school` or `group teachers-school`. The other lists use the same format. */
   adds: string[]
   removes: string[]
-  /** Users and groups that also lose their entries in the access control list. */
+  /** The users and groups that also lose their ACL entries. */
   purges: string[]
   overwrites: string[]
-  /** Number of users and groups that stay. */
+  /** The number of users and groups that are kept. */
   keeps: number
 }
 
-/** The lines of the log that announce a change, and the list that each belongs to. */
+/** Patterns for the log lines that report a change, each with the list in `RealmChanges` that it goes in. */
 const changePatterns = [
   { list: 'adds', pattern: /^adding (user|group) '(.+)'$/ },
   { list: 'removes', pattern: /^remov(?:e|ing) (user|group) '(.+)'$/ },
@@ -46,7 +46,9 @@ export function parseRealmChanges(log: readonly string[]): RealmChanges {
   return changes
 }
 
-/** Proxmox only warns of a name that it cannot store, such as `Domain Admins`, and the task still ends with OK. */
+/**
+ * Warnings about names that Proxmox can't store, such as `Domain Admins`. It skips them, and the task still succeeds.
+ */
 const skippedPatterns = {
   groups: /^group name '(.+)' contains invalid characters$/,
   users: /^(?:value|user name) '(.+)' (?:does not look like a valid user name|is too long)/,
@@ -54,7 +56,7 @@ const skippedPatterns = {
 
 export type SkippedNames = Record<keyof typeof skippedPatterns, string[]>
 
-/** The names are those of the directory, without the `-realm` or `@realm` that Proxmox appends. */
+/** Returns the quoted names that the sync skipped, without the `-realm` or `@realm` suffix that Proxmox appends. */
 export function parseSkippedNames(log: readonly string[], realm: string): SkippedNames {
   const listNames = (pattern: RegExp, suffix: string): string[] => {
     const ids = log.flatMap((line) => pattern.exec(line.trim())?.[1] ?? [])
@@ -70,10 +72,10 @@ const fnvOffsetBasis = 0x811c9dc5
 const fnvPrime = 0x01000193
 const changesIdLength = 10
 
-/** A short hash of the changes, which `access realm sync` asks for: it applies only what somebody has seen. */
+/** Returns a short hash of the changes. `access realm sync` requires it, so that it only applies reviewed changes. */
 export function changesId({ adds, removes, purges, overwrites }: RealmChanges): string {
   const text = JSON.stringify([adds, removes, purges, overwrites].map((list) => [...list].sort()))
-  // FNV-1a forwards and backwards. It only tells two results apart; it is no protection against forgery.
+  // FNV-1a, run forwards and backwards. It only needs to tell two results apart, and doesn't protect against forgery.
   const hash = (characters: string) => {
     let value = fnvOffsetBasis
     for (const character of characters) value = Math.imul(value ^ character.codePointAt(0)!, fnvPrime)
@@ -85,7 +87,7 @@ export function changesId({ adds, removes, purges, overwrites }: RealmChanges): 
 type Realm = Awaited<ReturnType<Proxmox['accessRealms']>>[number]
 
 /**
- * A realm of type ad or ldap; only these can be synchronized.
+ * Looks up a realm by name, and checks that its type is `ad` or `ldap`, since only those can be synced.
  * @throws UserError `unknown-realm`, `realm-kind`
  */
 export function findDirectory(typedName: string, realms: readonly Realm[]): Realm {
@@ -98,7 +100,10 @@ export function findDirectory(typedName: string, realms: readonly Realm[]): Real
   return match
 }
 
-/** The parameters of a realm sync. `remove`: users that are no longer in the directory are removed, with their permissions. */
+/**
+ * Builds the API parameters for a realm sync. With `remove`, users that are no longer in the directory are removed
+ * along with their permissions.
+ */
 export function syncParams(
   options: { remove: boolean; enable: boolean; dry: boolean },
   { major, minor }: { major: number; minor: number },
@@ -113,11 +118,13 @@ export function syncParams(
   return params
 }
 
-/** The arguments that `access realm test` and `access realm sync` need for the same result. */
+/** Formats the options as command arguments, so that `access realm test` and `access realm sync` use the same ones. */
 export const syncArgs = ({ remove, enable }: { remove: boolean; enable: boolean }): string =>
   `${remove ? ' remove:true' : ''}${enable ? '' : ' enable:false'}`
 
-/** Active Directory reports a wrong, locked, disabled or expired account as `data` and a number. */
+/**
+ * Known directory errors. Active Directory reports a wrong, locked, disabled or expired account as `data` and a code.
+ */
 const directoryErrors = [
   { code: 'realm-certificate', pattern: /certificate verify failed|hostname verification failed/i },
   {
@@ -131,7 +138,7 @@ const directoryErrors = [
   },
 ] as const
 
-/** The error code for a message of the directory server, when a person can fix the cause. */
+/** Returns the error code for a message from the directory server, if it has a cause that the user can fix. */
 export function directoryErrorCode(line: string): (typeof directoryErrors)[number]['code'] | undefined {
   return directoryErrors.find(({ pattern }) => pattern.test(line))?.code
 }

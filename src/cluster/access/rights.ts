@@ -1,10 +1,10 @@
 /**
- * Reads what one of Quorum's own API tokens may do in Proxmox, so that a missing privilege is found before a command
- * needs it.
+ * Reads the Proxmox permissions of one of Quorum's API tokens, so that we can report a missing privilege before a
+ * command needs it.
  *
  * Proxmox reports permissions by path, such as `{ '/vms': { 'VM.Audit': true } }`, where the value says whether the
- * privilege propagates to the paths below. Most paths are not listed and inherit from a parent. A command needs its
- * privilege on a pattern such as `/vms/{vmid}`, so the answer can also be "only for some guests".
+ * privilege propagates to the paths below. Most paths aren't listed, and inherit from a parent. A command needs its
+ * privilege on a pattern such as `/vms/{vmid}`, so a token may also have it for only some guests.
  */
 import { bestEffort, observe } from '../../core/observed.ts'
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
@@ -12,20 +12,20 @@ import { findTokenExpiry, type TokenExpiry } from './token-faults.ts'
 
 /** The permissions of one API token, in a form that can be stored as JSON. */
 export interface TokenRights {
-  /** Such as `user@realm!name`. */
+  /** The token ID, such as `user@realm!name`. */
   token: string
-  /** For each path and privilege, whether it also applies below the path. */
+  /** The privileges on each path, and whether each one propagates to the paths below. */
   permissions: Record<string, Record<string, boolean>>
-  /** The ACL and the roles are left out if the token may not read them. */
+  /** `acl` and `roles` are omitted if the token isn't allowed to read them. */
   acl?: AclEntry[]
   roles?: AccessRole[]
-  /** Reports of earlier releases lack it. */
+  /** Missing in reports that were stored by earlier releases. */
   expiry?: TokenExpiry
-  /** The expiry is unknown because its read timed out. */
+  /** Set if the expiry is unknown because the request for it timed out. */
   isExpiryLate?: true
 }
 
-/** A token whose permissions could not be read, because Proxmox refused it or did not answer. */
+/** A token whose permissions couldn't be read, because Proxmox rejected it or didn't respond. */
 export interface TokenFailure {
   token: string
   trouble: 'unauthorized' | 'unreachable'
@@ -37,7 +37,7 @@ export type TokenInspection = TokenRights | TokenFailure
 export const tokenIdOf = ({ identity: { user, tokenid } }: Pick<Proxmox, 'identity'>): string =>
   tokenid === undefined ? user : `${user}!${tokenid}`
 
-/** Reads the permissions of a token. A failure is returned, never thrown. */
+/** Reads a token's permissions. Returns a `TokenFailure` instead of throwing. */
 export async function readTokenRights(
   proxmox: Proxmox,
   getErrorCode: (error: unknown) => string | undefined,
@@ -65,7 +65,7 @@ export async function readTokenRights(
   }
 }
 
-/** Cuts the placeholder off a path. `/vms/{vmid}` becomes `/vms`, whose permissions apply to all guests. */
+/** Strips the placeholder from a path. `/vms/{vmid}` becomes `/vms`, whose permissions apply to all guests. */
 export const collectionOf = (path: string): string => path.replace(/\/\{.*$/, '') || '/'
 
 /** `GET /access/permissions` always reports these paths. If one is missing, the token has no permissions on it. */
@@ -75,7 +75,7 @@ type Permissions = TokenRights['permissions']
 
 export type PrivilegeCoverage = 'everywhere' | 'nowhere' | { only: string[] }
 
-/** Tells whether a token has a privilege on all objects of a path such as `/vms/{vmid}`, on only some, or on none. */
+/** Returns whether a token has a privilege on all, some or none of the objects that match a path like `/vms/{vmid}`. */
 export function getPrivilegeCoverage(permissions: Permissions, path: string, privilege: string): PrivilegeCoverage {
   const collection = collectionOf(path)
   const hasPlaceholder = collection !== path
@@ -94,7 +94,7 @@ function hasPrivilegeOn(permissions: Permissions, path: string, privilege: strin
   return hasPrivilegeBelow(permissions, path, privilege)
 }
 
-/** A path without own permissions inherits those of the nearest parent, as far as they propagate. */
+/** Returns whether the privilege propagates below `path`. A path that isn't listed inherits from its nearest parent. */
 function hasPrivilegeBelow(permissions: Permissions, path: string, privilege: string): boolean {
   const privileges = permissions[path]
   if (privileges) return privileges[privilege] === true
@@ -105,8 +105,8 @@ function hasPrivilegeBelow(permissions: Permissions, path: string, privilege: st
 }
 
 /**
- * Leaves out the privileges that this Proxmox does not know, since some came with a minor update. The role Administrator has
- * all that it knows. Without that role in `roles`, all are kept.
+ * Filters out the privileges that this Proxmox version doesn't know, since some were added in minor updates. The
+ * Administrator role has every known privilege, so we compare with that. If `roles` doesn't include it, all are kept.
  */
 export function keepKnownPrivileges(privileges: readonly string[], roles: readonly AccessRole[] = []): string[] {
   const known = roles.find(({ name }) => name === 'Administrator')?.privileges ?? privileges

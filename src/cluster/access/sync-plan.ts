@@ -1,6 +1,6 @@
 /**
- * The part of the plan that `access realm test` and `access realm sync` share. Both copy users and groups from an
- * Active Directory or LDAP server into a Proxmox realm; the test only as a dry run.
+ * The planning logic that `access realm test` and `access realm sync` share. Both sync users and groups from an Active
+ * Directory or LDAP server into a Proxmox realm, but the test only does a dry run.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
@@ -46,8 +46,8 @@ export const syncText = defineTexts({
 type Context = CommonPlanContext<{ realm: string; remove: boolean; enable: boolean }>
 
 /**
- * The plan of a realm sync. `dry`: it is only tested, and nothing is changed.
- * @throws UserError as `findDirectory`
+ * Builds the plan for a realm sync, or for a dry run that changes nothing if `dry` is set.
+ * @throws UserError if `findDirectory` rejects the realm
  */
 export async function planSync({ args, proxmox, caller, signal }: Context, { dry }: { dry: boolean }) {
   const texts = syncText[caller.language]

@@ -1,3 +1,4 @@
+/** Error texts and error factories for the commands that manage the team and the on-call rotation. */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts } from '../../core/language.ts'
 
@@ -16,7 +17,7 @@ const personEn = {
   },
 } as const
 
-/** For the commands that call `findColleague`. */
+/** Errors for the commands that call `findColleague`. */
 export const personErrors = defineTexts({
   en: personEn,
   es: {
@@ -48,7 +49,7 @@ const memberEn = {
   'team-changed': { says: 'Somebody changed the team at the same moment, so nothing was done.', hint: 'team list' },
 } as const
 
-/** For `team add` and `team remove`. */
+/** Errors for `team add` and `team remove`. */
 export const memberErrors = defineTexts({
   en: memberEn,
   es: {
@@ -65,7 +66,7 @@ export const memberErrors = defineTexts({
   },
 })
 
-/** For `team add`, which also names people. */
+/** Errors about a person's name, which only `team add` sets. */
 export const nameErrors = defineTexts({
   en: {
     'bad-name': {

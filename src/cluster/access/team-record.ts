@@ -1,9 +1,9 @@
 /**
- * What admins have set about the team in the chat, and how it is merged with the people of the file quorum.yaml.
+ * Defines the team data that admins set in the chat, and merges it with the people in quorum.yaml.
  *
- * The file can be edited at any time without the stored record knowing. So nothing is merged in storage: the roster is
- * rebuilt from both. For example, if the chat gave Ana of the file a second account and she is later removed from
- * the file, that account loses its role too. A "rotation" is the weekly order in which people are on call.
+ * The file can be edited at any time without the stored record being updated. So we never store the merged result, and
+ * rebuild the roster from both sources instead. For example, if Ana is in the file and gets a second account in the
+ * chat, removing her from the file also takes the role away from that account.
  */
 import { foldName, type Grant, type Identity, type Person, type Role } from '../../core/roles.ts'
 import type { OncallPlan, WeeklyRotation } from './oncall-plan.ts'
@@ -11,43 +11,52 @@ import type { OncallPlan, WeeklyRotation } from './oncall-plan.ts'
 /** What `team add` has stored about one person. */
 export interface Member {
   name: string
-  /** The accounts that were named in the chat. */
+  /** The accounts that were added in the chat. */
   accounts: readonly Identity[]
-  /** For a person of quorum.yaml, their accounts there. Once the file has none of them, this member no longer counts. */
+  /**
+   * The person's accounts in quorum.yaml, if any. Once none of them is in the file any more, this member is ignored.
+   */
   configuredAccounts: readonly Identity[]
-  /** There is no role if the chat gave only a name or an account. */
+  /** Omitted if only a name or an account was set in the chat. */
   role?: Role | undefined
-  /** The change passed `approvals.access`. */
+  /** Whether the change went through the `approvals.access` rule. */
   isApproved: boolean
+  /** The admin who made the change. */
   by: Identity
 }
 
-/** Everything that was set in the chat. It is one record, so that a rule about the whole team is checked in one step. */
+/** Everything that was set in the chat. It is a single record, so that team-wide rules can be checked atomically. */
 export interface TeamRecord {
   members: readonly Member[]
-  /** `replaces`: the rotation of quorum.yaml at that time. When the file gets another one, the file counts again. */
+  /**
+   * The on-call rotation that was set in the chat. `replaces` is the rotation that quorum.yaml had at the time. If the
+   * file's rotation changes, it takes precedence again.
+   */
   rotation?: { turns: WeeklyRotation; replaces: WeeklyRotation | undefined; by: Identity } | undefined
 }
 
-/** The sections of quorum.yaml that the chat adds to. */
+/** The sections of quorum.yaml that the chat can add to. */
 export interface ConfiguredTeam {
   people: readonly Person[]
   roles: readonly Grant[]
   oncall: OncallPlan
 }
 
-/** The people of quorum.yaml and of the chat together. */
+/** The combined people from quorum.yaml and the chat. */
 export interface Roster {
   people: Person[]
-  /** Only the roles that were given in the chat. */
+  /** Only the roles that were granted in the chat. */
   grants: Grant[]
-  /** The stored members that count, each with the name of its person. */
+  /** Maps each stored member that still applies to the name of its person. */
   names: Map<Member, string>
 }
 
 export const isSamePerson = (a: string, b: string): boolean => foldName(a) === foldName(b)
 
-/** Members are matched with the file by account, never by name: a namesake who is added to the file later is somebody else. */
+/**
+ * Merges the stored members into the configured people. They are matched by account and never by name, so a namesake
+ * who is added to the file later is treated as a different person.
+ */
 export function buildRoster(configured: readonly Person[], members: readonly Member[]): Roster {
   const roster: Roster = { people: [...configured], grants: [], names: new Map() }
   const { people } = roster
@@ -56,6 +65,7 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
     const wasConfigured = member.configuredAccounts.length > 0
     const knownAccounts = wasConfigured ? member.configuredAccounts : member.accounts
     const index = configured.findIndex(({ ids }) => ids.some((id) => knownAccounts.includes(id)))
+    // Skip a member whose person has been removed from quorum.yaml.
     if (wasConfigured && index === -1) continue
 
     const newAccounts = member.accounts.filter((account) => !people.some(({ ids }) => ids.includes(account)))
@@ -75,10 +85,11 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
   return roster
 }
 
+/** Returns the on-call plan with its rotation replaced by one that was set in the chat. */
 export function withRotation(plan: OncallPlan, rotation: WeeklyRotation): OncallPlan {
   if (plan.rotation) return { ...plan, rotation }
 
-  // Without a rotation of its own, the file cannot name the person on call in its policy.
+  // If quorum.yaml has no rotation, its policy can't notify the person on call, so add that to the first critical step.
   const [firstLevel = { afterMs: 0, notify: [] }, ...laterLevels] = plan.policy.critical
   const critical = [{ ...firstLevel, notify: [...firstLevel.notify, 'person' as const] }, ...laterLevels]
   return { ...plan, rotation, policy: { ...plan.policy, critical } }

@@ -1,11 +1,11 @@
 /**
- * The team as Quorum sees it: the people, roles and on-call rotation of the file quorum.yaml, plus what admins have set
- * in the chat.
+ * Provides the current team: the people, roles and on-call rotation from quorum.yaml, plus what admins have set in the
+ * chat.
  *
- * The chat's part is one record in Redis. Each process answers from a copy in memory, which `refresh` reads again.
+ * The chat's part is a single record in Redis. Each process works from an in-memory copy, which `refresh` reloads.
  *
- * A change is planned on that copy, and may wait for an approval. So a write of a member passes the members that the
- * plan saw (`before`), and fails with `team-changed` if they differ by now, or if no admin would be left.
+ * A change is planned against that copy, and may then wait for approval. So a member update passes the members that the
+ * plan saw (`before`), and fails with `team-changed` if they have changed since, or if no admin would be left.
  */
 import { canonical } from '../../core/canonical.ts'
 import { type ChatTeam, type Grant, type Identity, isUnlimited, type Person } from '../../core/roles.ts'
@@ -23,7 +23,7 @@ import {
 
 export interface TeamStore {
   read(): Promise<TeamRecord | undefined>
-  /** Stores and returns the result of `change`, which is called again if another process was faster. */
+  /** Stores and returns the result of `change`, which is called again if another process wrote first. */
   update(change: (current: TeamRecord | undefined) => TeamRecord): Promise<TeamRecord | undefined>
 }
 
@@ -34,7 +34,7 @@ export class Team implements ChatTeam {
   readonly #store: TeamStore
   #record = emptyRecord
   #roster: Roster
-  #reading: Promise<void> | undefined
+  #pendingRefresh: Promise<void> | undefined
 
   constructor(configured: ConfiguredTeam, store: TeamStore) {
     this.#configured = configured
@@ -50,21 +50,21 @@ export class Team implements ChatTeam {
     return this.#roster.grants
   }
 
-  /** The on-call plan with the rotation that counts now. */
+  /** The on-call plan with the rotation that currently applies. */
   get oncall(): OncallPlan {
     const { oncall } = this.#configured
     const rotation = this.chatRotation
     return rotation ? withRotation(oncall, rotation.turns) : oncall
   }
 
-  /** The rotation that was set in the chat, while it counts. Without it, the rotation of quorum.yaml applies. */
+  /** The rotation that was set in the chat, or `undefined` if the one in quorum.yaml applies. */
   get chatRotation(): { turns: WeeklyRotation; by: Identity } | undefined {
     const { rotation } = this.#record
     if (!rotation || canonical(rotation.replaces) !== canonical(this.configuredRotation)) {
       return undefined
     }
 
-    // Somebody may have been removed from quorum.yaml since.
+    // Drop names that have since been removed from quorum.yaml. An entry with a colon is an account, and is kept.
     const exists = (who: string): boolean => who.includes(':') || this.people.some(({ name }) => name === who)
     const everyone = rotation.turns.everyone.filter(exists)
     return everyone.length > 0 ? { turns: { ...rotation.turns, everyone }, by: rotation.by } : undefined
@@ -74,44 +74,46 @@ export class Team implements ChatTeam {
     return this.#configured.oncall.rotation
   }
 
-  /** While Redis is unreachable nobody can change the team, so what was read last stays in place. */
+  /** Reloads the record. On an error it keeps the last copy, since nobody can change the team while Redis is down. */
   refresh(): Promise<void> {
-    this.#reading ??= this.#store
+    this.#pendingRefresh ??= this.#store
       .read()
       .then(
         (record) => this.use(record),
         () => {},
       )
       .finally(() => {
-        this.#reading = undefined
+        this.#pendingRefresh = undefined
       })
-    return this.#reading
+    return this.#pendingRefresh
   }
 
-  /** Takes a record that was just read or written. */
+  /** Replaces the in-memory copy with a record that was just read or written. */
   use(record: TeamRecord | undefined): void {
     this.#record = record ?? emptyRecord
     this.#roster = buildRoster(this.#configured.people, this.#record.members)
   }
 
-  /** What the chat has stored about a person. There are several if quorum.yaml has since given their accounts one name. */
+  /**
+   * Returns a person's stored members. There can be several if quorum.yaml has since put their accounts under one name.
+   */
   membersOf(person: Person | undefined): Member[] {
     return findMembersNamed(person?.name, this.#roster)
   }
 
-  /** The accounts that quorum.yaml lists for a person. */
+  /** Returns the accounts that quorum.yaml lists for a person. */
   configuredAccountsOf(person: Person | undefined): readonly Identity[] {
     return this.#configured.people.find(({ name }) => name === person?.name)?.ids ?? []
   }
 
-  /** Whether an admin without limits remains if the chat no longer gives this person a role. */
+  /** Returns whether an unlimited admin would remain without the role that this person was given in the chat. */
   hasAdminBesides(person: Person): boolean {
     return this.#hasAdmin(this.grants.filter(({ who }) => !who.includes(person.name)))
   }
 
   /**
    * Stores `member` in place of `before`.
-   * @throws UserError `team-changed` if the plan that led here no longer holds
+   * @throws UserError `team-changed` if a conflicting change has been made since the plan
    */
   async saveMember(member: Member, before: readonly Member[]): Promise<void> {
     await this.#update((record) => {
@@ -125,8 +127,9 @@ export class Team implements ChatTeam {
   }
 
   /**
-   * Forgets what the chat has stored about a person. Somebody whom quorum.yaml does not list also leaves the rotation.
-   * @throws UserError `team-changed` if the plan that led here no longer holds
+   * Deletes what the chat has stored about a person. If they aren't in quorum.yaml, also removes them from the
+   * rotation.
+   * @throws UserError `team-changed` if a conflicting change has been made since the plan
    */
   async removePerson(person: Person, before: readonly Member[]): Promise<void> {
     const staysInRotation = this.configuredAccountsOf(person).length > 0
@@ -145,11 +148,12 @@ export class Team implements ChatTeam {
     await this.#update((record) => ({ ...record, rotation: { turns, replaces: this.configuredRotation, by } }))
   }
 
-  /** Returns to the rotation of quorum.yaml. */
+  /** Reverts to the rotation in quorum.yaml. */
   async resetRotation(): Promise<void> {
     await this.#update(({ members }) => ({ members }))
   }
 
+  /** Returns the applicable members of everyone but `name`. Throws if that person's members differ from `before`. */
   #membersWithout(before: readonly Member[], name: string, record: TeamRecord): Member[] {
     const roster = buildRoster(this.#configured.people, record.members)
     const current = findMembersNamed(name, roster)
@@ -157,7 +161,7 @@ export class Team implements ChatTeam {
     return [...roster.names.keys()].filter((member) => !current.includes(member))
   }
 
-  /** The last admin is checked here too, since two admins can remove each other at the same moment. */
+  /** Writes a change. Checks again that an admin remains, since two admins could remove each other at the same time. */
   async #update(change: (record: TeamRecord) => TeamRecord): Promise<void> {
     const stored = await this.#store.update((current) => {
       const next = change(current ?? emptyRecord)

@@ -1,6 +1,6 @@
+/** English and Spanish error texts for the `access` commands and their workers. */
 import { translateErrors } from '../../core/translate.ts'
 
-/** Errors that the `access` commands and their workers share. */
 export const accessErrorsEn = {
   'access-who': { says: 'Unknown user, group or token: "{given}". Known: {near}.', hint: 'access list' },
   'access-path': {

@@ -1,8 +1,8 @@
 /**
- * What it means that one of Quorum's own API tokens does not work, and how to repair it.
+ * Explains what is affected when one of Quorum's API tokens doesn't work and how to fix it, and finds its expiry date.
  *
- * Proxmox gives the same 401 for a token that has expired or was deleted, and for one whose user is disabled or has
- * expired. So the repair has a line for each.
+ * Proxmox returns the same 401 whether the token has expired, has been deleted, or belongs to a disabled or expired
+ * user. So the repair instructions cover each case.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -10,9 +10,9 @@ import type { ProxmoxUser } from '../../proxmox/port.ts'
 
 export interface TokenFault {
   kind: 'read' | 'act'
-  /** Such as `user@realm!name`. */
+  /** The token ID, such as `user@realm!name`. */
   token: string
-  /** Set if Proxmox accepts the token. `grantLines` give it these privileges. */
+  /** Set if Proxmox accepts the token but it is missing privileges. `grantLines` are the commands that grant them. */
   lacks?: { privileges: string[]; grantLines: string[] }
 }
 
@@ -55,7 +55,7 @@ export const tokenTexts = defineTexts({
   },
 })
 
-/** What is wrong, what that stops, and the lines that repair it. */
+/** Describes the problem, its consequences, and the commands that fix it. */
 export function describeTokenFault({ kind, token, lacks }: TokenFault, language: Language): string {
   const texts = tokenTexts[language]
   if (!lacks)
@@ -78,15 +78,17 @@ export function extendTokenLine(token: string): string {
 const enableUserLine = (token: string): string =>
   shellLine`pveum user modify ${token.split('!')[0]!} --enable 1 --expire 0`
 
-/** As for certificates. */
+/** How long before a token expires we start to warn. Certificates use the same period. */
 export const warnBeforeExpirySeconds = 21 * 86_400
 
-/** `line` removes the dates. */
+/** When a token expires. `line` is the shell command that removes the expiry dates. */
 export type TokenExpiry = { atSeconds: number; line: string } | 'never' | 'unknown'
 
 /**
- * A token ends at its own date or at that of its user, whichever is first. Proxmox lists even a token's own user only if the token
- * has `Sys.Audit` on `/access/groups`, which the role PVEAuditor on `/` includes.
+ * Returns when a token expires, which is the earlier of its own expiry date and its user's.
+ *
+ * The result is `unknown` if `users` doesn't include the token. Proxmox only lists a token's own user if the token has
+ * `Sys.Audit` on `/access/groups`, which PVEAuditor on `/` includes.
  */
 export function findTokenExpiry(token: string, users: readonly ProxmoxUser[]): TokenExpiry {
   const [userId, name = ''] = token.split('!')

@@ -1,37 +1,43 @@
 /**
- * Signs people in to the web chat, which has no passwords: a person gets a one-time link, and opening it sets a session
- * cookie.
+ * Stores the sign-in links and sessions of the web chat, which has no passwords. A user gets a one-time link, and
+ * redeeming it sets a session cookie.
  *
- * A link's token is `ID.SECRET`. Redis holds only a keyed hash of the secret, in a signed record. The cookie is signed
- * too and carries the identity, while Redis only notes that the session is still open. So somebody who can read or
- * write Redis, but lacks Quorum's key, can neither use a link nor forge a session.
+ * A link's token has the form `ID.SECRET`. Redis only holds a keyed hash of the secret, in a signed record. The cookie
+ * is also signed and contains the identity, while Redis only records that the session is still open. So an attacker who
+ * can read or write Redis but doesn't have Quorum's key can neither use a link nor forge a session.
  */
 import type { Identity } from '../../core/roles.ts'
 import type { Keyspace } from '../../engine/store/record-crypto.ts'
 
 export interface WebSession {
   identity: Identity
-  /** Milliseconds since the epoch. */
+  /** When the session expires, in milliseconds since the epoch. */
   until: number
 }
 
 const linkLifetimeMs = 10 * 60_000
 const sessionLifetimeMs = 12 * 3600_000
-/** A link ends after so many wrong secrets. */
+/** A link is deleted after this many wrong secrets. */
 const maxTriesPerLink = 5
-/** After so many invalid links a minute, from everybody together, further ones are answered with `slow`. */
+/** The limit across all clients. Beyond it, invalid links get the result `slow` instead of `gone`. */
 const maxInvalidLinksPerMinute = 30
 const invalidCounterLifetimeSeconds = 120
 const byteCounts = { linkId: 8, linkSecret: 32, sessionId: 16 }
 
-/** Counts a wrong secret, and deletes the link after too many. KEYS: link, tries. ARGV: limit of tries, lifetime in seconds. */
+/**
+ * Lua script that counts a wrong secret, and deletes the link after too many. KEYS are the link and its counter, and
+ * ARGV are the maximum number of tries and the counter's lifetime in seconds.
+ */
 const countWrongSecretScript = `
 local tries = redis.call('INCR', KEYS[2])
 redis.call('EXPIRE', KEYS[2], ARGV[2])
 if tries >= tonumber(ARGV[1]) then redis.call('DEL', KEYS[1]) end
 return tries`
 
-/** `gone`: never issued, used, expired, or tried too often. `slow`: too many invalid links lately. */
+/**
+ * Why a link can't be used. `gone` means that it is unknown, used, expired or has been tried too often. `slow` means
+ * that there have been too many invalid links recently.
+ */
 export type NoLink = 'gone' | 'slow'
 
 export class WebSignIn {
@@ -47,7 +53,7 @@ export class WebSignIn {
     `${this.#options.prefix}:web-session:${this.#options.recordCrypto.name(['web-session', id])}`
   #hashSecret = (id: string, secret: string) => this.#options.recordCrypto.name(['web-link', id, secret])
 
-  /** The token of a new link, valid once and for ten minutes. */
+  /** Creates a one-time link that is valid for ten minutes, and returns its token. */
   async issue(identity: Identity): Promise<string> {
     const id = this.#options.random(byteCounts.linkId).toString('hex')
     const secret = this.#options.random(byteCounts.linkSecret).toString('hex')
@@ -61,7 +67,7 @@ export class WebSignIn {
     return `${id}.${secret}`
   }
 
-  /** Who a token belongs to. It can still be used afterwards. */
+  /** Returns the identity that a token belongs to, without consuming the token. */
   async checkLink(token: string): Promise<{ identity: Identity } | NoLink> {
     const [id = '', secret = ''] = token.split('.')
     if (!/^[\da-f]{16}\.[\da-f]{64}$/.test(token)) return this.#countInvalidLink()
@@ -86,7 +92,7 @@ export class WebSignIn {
     return this.#countInvalidLink()
   }
 
-  /** Uses a token and opens a session. Of several calls at once exactly one succeeds. */
+  /** Consumes a token and opens a session. If several calls race for the same token, exactly one succeeds. */
   async redeem(token: string): Promise<(WebSession & { cookie: string }) | NoLink> {
     const owner = await this.checkLink(token)
     if (typeof owner === 'string') return owner
@@ -97,7 +103,9 @@ export class WebSignIn {
     return this.open(owner.identity)
   }
 
-  /** Only invalid links are limited, so that an attacker who sends many of them keeps nobody out. */
+  /**
+   * Counts an invalid link. Valid links aren't rate-limited, so flooding us with invalid ones can't lock anyone out.
+   */
   async #countInvalidLink(): Promise<NoLink> {
     const key = `${this.#options.prefix}:web-link-strays:${Math.floor(this.#options.now() / 60_000)}`
     const invalidCount = await this.#options.redis.incr(key)
@@ -105,7 +113,7 @@ export class WebSignIn {
     return invalidCount > maxInvalidLinksPerMinute ? 'slow' : 'gone'
   }
 
-  /** Opens a session for somebody whom the caller has identified. */
+  /** Opens a session for a user whom the caller has already authenticated. */
   async open(identity: Identity): Promise<WebSession & { cookie: string }> {
     const ticket: Ticket = {
       id: this.#options.random(byteCounts.sessionId).toString('hex'),
@@ -118,7 +126,9 @@ export class WebSignIn {
     return { identity, until: ticket.until, cookie: `${mac}.${Buffer.from(body).toString('base64url')}` }
   }
 
-  /** The session of a cookie. Undefined if it is forged, changed, expired or signed out. */
+  /**
+   * Returns the cookie's session, or `undefined` if the cookie is forged, altered or expired, or the user signed out.
+   */
   async readSession(cookie: string | undefined): Promise<WebSession | undefined> {
     const ticket = this.#readTicket(cookie)
     if (!ticket || (await this.#options.redis.exists(this.#sessionKey(ticket.id))) !== 1) return undefined
@@ -134,6 +144,7 @@ export class WebSignIn {
     await this.#options.history?.add('signed-out', ticket.id, ticket.identity)
   }
 
+  /** Verifies and decodes a cookie. Returns `undefined` if it is invalid or has expired. */
   #readTicket(cookie: string | undefined): Ticket | undefined {
     if (cookie === undefined) return undefined
 
@@ -147,7 +158,7 @@ export class WebSignIn {
 }
 
 interface Options extends Keyspace {
-  /** Links that were used and sessions that were ended, in case somebody puts them back into Redis. */
+  /** Records used links and ended sessions, so that they stay invalid even if someone puts them back into Redis. */
   history?: {
     has(id: string): Promise<boolean>
     add(kind: 'signed-in' | 'signed-out', id: string, who: Identity): Promise<void>
@@ -158,16 +169,16 @@ interface Options extends Keyspace {
 
 interface Link {
   identity: Identity
-  /** The hash of the token's secret half. */
+  /** The keyed hash of the token's secret part. */
   hash: string
   until: number
 }
 
+/** The signed contents of a session cookie. */
 interface Ticket extends WebSession {
   id: string
 }
 
-/** The text before the first dot, and the text after it. */
 function splitAtFirstDot(text: string): [string, string] {
   const dot = text.indexOf('.')
   return dot < 0 ? [text, ''] : [text.slice(0, dot), text.slice(dot + 1)]

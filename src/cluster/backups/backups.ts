@@ -1,12 +1,11 @@
 /**
- * Lists the backups of a cluster, and chooses a storage for new ones.
+ * Lists a cluster's backups, and chooses a storage for new ones.
  *
- * A backup is a volume on a storage, made by Proxmox's program vzdump: either an archive, such as
+ * A backup is a volume that Proxmox's vzdump tool creates on a storage. It is either an archive, such as
  * `nas:backup/vzdump-qemu-100-2026_12_17-07_26_12.vma.zst`, or a snapshot on a Proxmox Backup Server. Proxmox hides
- * both from the bot's read-only token, so the lists come through a worker (`services.volumes`).
+ * both from the bot's read-only token, so we fetch the lists through a worker (`services.volumes`).
  *
- * A storage that cannot be read is named in the result, so that "no backup found" is never mistaken for "no backup
- * exists".
+ * The result lists any storage that couldn't be read, so that "no backup found" isn't mistaken for "no backup exists".
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -29,11 +28,11 @@ export interface Backup {
   volid: string
   vmid: number
   kind: GuestRef['kind']
-  /** Seconds since the epoch. */
+  /** When the backup was made, in seconds since the epoch. */
   madeAt: number
   bytes: number
   notes: string
-  /** It has failed its verification on the backup server. */
+  /** Whether it failed verification on the backup server. */
   isDamaged: boolean
   storage: StorageOnNode
 }
@@ -41,27 +40,27 @@ export interface Backup {
 export interface BackupList {
   /** Newest first. */
   backups: Backup[]
-  /** The storages that could not be read. They may have more. */
+  /** The storages that couldn't be read, and so may hold more backups. */
   unread: string[]
-  /** The storages for backups that are disabled, as a backup server may be while it is off. They are among `unread`. */
+  /** The disabled backup storages, such as a backup server that is switched off. They are also in `unread`. */
   disabled: StorageConfig[]
-  /** The storages that show the token only some backups, or none. They are among `unread` too. */
+  /** The storages on which the token can't see all backups. They are also in `unread`. */
   hidden: string[]
 }
 
-/** What a worker's token needs to see backups and to make them. */
+/** The permissions that a worker's token needs to list and create backups. */
 export const backupPermissions = [
   { path: '/vms/{vmid}', privileges: ['VM.Backup'] },
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
 ]
 
-/** A Proxmox Backup Server lists a snapshot with this size while it is being written. */
+/** The size that a Proxmox Backup Server reports for a snapshot that is still being written. */
 const unfinishedBytes = 1
 const maxNotesLength = 255
 
 /**
- * The finished backups of a cluster, with one request for each storage that holds backups.
- * @param vmid the only guest whose backups the token must be able to see
+ * Lists a cluster's completed backups, with one request per backup storage.
+ * @param vmid If given, the token only needs to be able to see this guest's backups.
  */
 export async function readBackups(
   { proxmox, services, cluster, signal }: BackupContext,
@@ -74,11 +73,11 @@ export async function readBackups(
     proxmox.storageConfig({ signal }),
   ])
 
-  // The cluster's resources leave a disabled storage out, so only the configuration tells of it.
+  // The cluster's resource list omits disabled storages, so find them in the storage configuration.
   const disabled = configured.filter((config) => config.disabled && config.content.includes('backup'))
   for (const name of disabled.map(({ storage }) => storage).sort()) unread.set(name, undefined)
 
-  // The backups of a guest usually have the same notes, and there may be tens of thousands.
+  // Redact each distinct note only once. There may be tens of thousands of backups, and most repeat the same notes.
   const distinctNotes = new Set(volumes.map(({ volume }) => volume.notes ?? ''))
   const shownNotes = new Map([...distinctNotes].map((notes) => [notes, redact(notes.slice(0, maxNotesLength))]))
 
@@ -93,15 +92,18 @@ export async function readBackups(
   return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled, hidden }
 }
 
-/** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws UserError as `findGuest` */
+/**
+ * Resolves a guest argument to a VMID. A number is accepted as is, since a deleted guest may still have backups.
+ * @throws UserError if `findGuest` can't resolve the name
+ */
 export const vmidOf = ({ guests }: Resources, typedGuest: string, cluster: string): number =>
   /^\d{3,9}$/.test(typedGuest) ? Number(typedGuest) : findGuest(guests, typedGuest, cluster).vmid
 
-/** What people type to choose a backup: the time in its name, such as `2026_12_17-07_26_12`. */
+/** Returns the ID with which users select a backup: the timestamp in its name, such as `2026_12_17-07_26_12`. */
 export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
   /\d{4}[-_]\d\d[-_]\d\d[-T][\d_:]{8}/.exec(volid)?.[0] ?? volid
 
-/** The configuration of the guest in a backup, if it can be read. */
+/** Returns the guest configuration that is stored in a backup, or `undefined` if it can't be read. */
 export async function readBackupConfig(
   { services, cluster, signal }: Omit<BackupContext, 'proxmox'>,
   { storage, volid }: Backup,
@@ -114,11 +116,15 @@ export async function readBackupConfig(
   }
 }
 
-/** `17 Dec, 03:12, 4 GiB, NASAccess` */
+/** Formats a backup, for example as `17 Dec, 03:12, 4 GiB, NASAccess`. */
 export const describeBackup = ({ madeAt, bytes, storage }: Backup, locale: Locale): string =>
   `${timestampMarkup(madeAt * 1000, locale)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
 
-/** The given storage for backups; by default a Proxmox Backup Server, else a shared one. @throws UserError `no-storage-for` */
+/**
+ * Returns the backup storage that the user named. The default is a Proxmox Backup Server, or else a shared storage if
+ * there is one.
+ * @throws UserError `no-storage-for`, `not-for-backups`
+ */
 export function chooseBackupStorage(
   storages: readonly StorageOnNode[],
   node: string,

@@ -1,9 +1,9 @@
 /**
- * Picks the backup that a person means: the newest one of a guest or of a day, or one that they name by a part of its name.
+ * Picks the backup to restore: a guest's newest one, the newest of a given day, or one that the user names.
  *
- * Proxmox reuses VMIDs, so the backups of VM 100 can include those of a deleted guest. These are never chosen by
- * default, but can be named. If nothing is found while a storage cannot be read, the error says so instead of "no
- * backup".
+ * Proxmox reuses VMIDs, so the backups of VM 100 can include those of a deleted guest. We never choose those by
+ * default, but the user can name them. If nothing is found while a storage is unreadable, the error says that instead
+ * of "no backup".
  */
 import { UserError } from '../../core/errors.ts'
 import type { ChosenDay } from '../guests/chosen-day.ts'
@@ -15,19 +15,19 @@ const suggestedIdCount = 5
 const preferUndamaged = (backups: readonly Backup[]): Backup | undefined =>
   backups.find(({ isDamaged }) => !isDamaged) ?? backups[0]
 
-/** A backup that is not found may be on a storage that does not answer. */
-function refuseUnread({ unread }: OwnedBackups): void {
+/** Throws if a storage couldn't be read, since the missing backup may be on it. */
+function throwIfStoragesUnread({ unread }: OwnedBackups): void {
   if (unread.length > 0) throw new UserError('storages-unread', { storages: unread.join(', ') })
 }
 
 /**
- * The newest backup of a guest. One that failed its verification is taken only if there is no other.
+ * Returns a guest's newest backup. A backup that failed verification is only chosen if there is no other.
  * @throws UserError `no-backup`, `backup-of-earlier-guest`, `storages-unread`
  */
 export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup['kind'] | undefined): Backup {
   const newest = preferUndamaged(list.backups)
   if (newest) return newest
-  refuseUnread(list)
+  throwIfStoragesUnread(list)
   const hasEarlier = list.ofEarlierGuests.some((backup) => backup.kind === kind)
   throw new UserError(hasEarlier ? 'backup-of-earlier-guest' : 'no-backup', { vmid })
 }
@@ -35,26 +35,27 @@ export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup[
 export const toDated = (backup: Backup) => ({ name: backupId(backup), atSeconds: backup.madeAt })
 
 /**
- * The list with only the guest's backups of that day. That of a guest without any stays as it is.
+ * Narrows the list to the guest's backups from that day. If the guest has no backups at all, the list is unchanged.
  * @throws UserError `no-backup-of-day`, `storages-unread`
  */
 export function limitToDay<List extends OwnedBackups>(list: List, vmid: number, day: ChosenDay): List {
   const backups = list.backups.filter(({ madeAt }) => day.includes(madeAt))
   if (backups.length > 0 || list.backups.length === 0) return { ...list, backups }
 
-  refuseUnread(list)
-  const sound = list.backups.filter(({ isDamaged }) => !isDamaged)
-  throw day.refuse('no-backup-of-day', (sound.length > 0 ? sound : list.backups).map(toDated), vmid)
+  throwIfStoragesUnread(list)
+  const undamaged = list.backups.filter(({ isDamaged }) => !isDamaged)
+  throw day.refuse('no-backup-of-day', (undamaged.length > 0 ? undamaged : list.backups).map(toDated), vmid)
 }
 
 /**
- * The backup with this id or volume id, or the only one that has `typedName` in its name. It may be of an earlier guest.
+ * Returns the backup with this ID or volume ID, or else the only one whose name contains `typedName`. It may belong to
+ * an earlier guest with the same VMID.
  * @throws UserError `unknown-backup`, `ambiguous-backup`, `storages-unread`
  */
 export function findNamedBackup(list: OwnedBackups, vmid: number, typedName: string): Backup {
   const all = [...list.backups, ...list.ofEarlierGuests]
 
-  // Several exact matches are copies of one backup on different storages.
+  // If there are several exact matches, they are copies of the same backup on different storages.
   const exact = preferUndamaged(all.filter((backup) => backup.volid === typedName || backupId(backup) === typedName))
   if (exact) return exact
 
@@ -68,6 +69,6 @@ export function findNamedBackup(list: OwnedBackups, vmid: number, typedName: str
   const match = preferUndamaged(matches)
   if (match) return match
 
-  refuseUnread(list)
+  throwIfStoragesUnread(list)
   throw new UserError('unknown-backup', { vmid, given: typedName })
 }

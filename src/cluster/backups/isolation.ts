@@ -1,9 +1,10 @@
 /**
- * Makes a restored copy of a guest safe to start while the original runs, as `backup verify` does to test a backup.
+ * Makes a restored copy of a guest safe to start while the original is running. `backup verify` uses this to test a
+ * backup.
  *
- * The copy has the original's IP address and may refer to the same devices and folders, so it could disturb the
- * original or write to its data. What can be disconnected is disconnected first. If anything shared remains, the copy
- * is not started.
+ * The copy has the original's IP address and may refer to the same devices and folders, so it could disrupt the
+ * original or write to its data. We first disconnect everything that we can. If anything is still shared, the copy
+ * isn't started.
  */
 import { requestEach } from '../../core/parallel.ts'
 import type { Params } from '../../proxmox/http/params.ts'
@@ -12,12 +13,12 @@ import { printOptions } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 
 /**
- * The changes after which a restored copy can start without reaching anything that the original uses: its network cards are
- * disconnected, and it has no disc and no shared folder.
+ * Returns the configuration changes that isolate the copy. For a VM they disconnect the network cards, eject CD-ROMs
+ * and remove shared folders. For a container they remove the network interfaces.
  */
 export function isolationParams({ kind }: GuestRef, config: GuestConfig): Params {
   const { nics, cdroms, devices } = parseConfig(config)
-  // Containers of Proxmox VE 7.2 have no `link_down`.
+  // Remove a container's interfaces instead, because containers in Proxmox VE 7.2 don't support `link_down`.
   if (kind === 'lxc') return nics.length === 0 ? {} : { delete: nics.map(({ key }) => key).join(',') }
 
   const params: Params = {}
@@ -33,7 +34,10 @@ export function isolationParams({ kind }: GuestRef, config: GuestConfig): Params
   return params
 }
 
-/** The settings through which a copy would still use something of the node or of another guest. With any, it must not start. */
+/**
+ * Returns the configuration keys through which the copy would still use something that belongs to the node or to
+ * another guest. The copy must not be started unless the list is empty.
+ */
 export async function findSharedDevices(
   proxmox: Proxmox,
   { node, vmid }: GuestRef,
@@ -41,7 +45,7 @@ export async function findSharedDevices(
 ): Promise<string[]> {
   const { disks, hostPaths, devices } = parseConfig(config)
 
-  // Storage plugins name volumes as they like, so only the list of a storage says whose they are.
+  // Storage plugins can name volumes however they like, so get each volume's owner from the storage's content list.
   const storages = [...new Set(disks.map(({ storage }) => storage))]
   const volumes = (await requestEach(storages, (storage) => proxmox.storageContents(node, storage))).flat()
   const foreignDisks = disks.filter(({ volid }) => volumes.find((volume) => volume.volid === volid)?.vmid !== vmid)

@@ -1,13 +1,13 @@
 /**
- * Tells the backups of a guest from those of a deleted guest that had its VMID.
+ * Separates a guest's backups from those of a deleted guest that had the same VMID.
  *
- * Proxmox files backups by VMID alone, and gives a free VMID to the next new guest. So after web1 (100) is deleted and
- * db1 is created as 100, web1's backups look like db1's, and restoring the newest would put the wrong system in its
- * place.
+ * Proxmox identifies backups only by VMID, and reuses a free VMID for the next new guest. So if web1 (100) is deleted
+ * and db1 is then created as 100, web1's backups look like db1's, and restoring the newest one would restore the wrong
+ * system.
  *
- * The best evidence is the task that deleted or created the VMID, but task lists reach back only so far. Without it, a
- * backup counts as another guest's if it is older than the VM's creation time, or if both the name and the hardware ids
- * in it differ. docs/guide/backups.md has the limits, under "Reused VMIDs".
+ * The best evidence is the task that deleted or created the VMID, but the task history is limited. Without it, we
+ * attribute a backup to another guest if it is older than the VM's creation time, or if both the name and the hardware
+ * IDs in it differ. See "Reused VMIDs" in docs/guide/backups.md for the limitations.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
@@ -19,30 +19,34 @@ import { parseConfig } from '../guests/config/parse.ts'
 import { type Backup, type BackupContext, type BackupList, readBackupConfig, readBackups } from './backups.ts'
 
 export interface OwnedBackups extends BackupList {
-  /** The backups of deleted guests whose VMID is in use again. They are not among `backups`. */
+  /** The backups of deleted guests whose VMID has been reused. They aren't included in `backups`. */
   ofEarlierGuests: Backup[]
 }
 
 export interface GuestBackups extends OwnedBackups {
-  /** The task lists reach back to the day on which the guest got its VMID. */
+  /** Whether the task history was enough to tell when the guest got its VMID. */
   hasHistory: boolean
 }
 
 export interface AllBackups extends OwnedBackups {
-  /** The guests whose backups may be those of a predecessor: their configurations were not compared. */
+  /** The guests whose backups may belong to an earlier guest, because we couldn't compare their configurations. */
   unchecked: Guest[]
 }
 
-/** A list of all guests reads the configuration of no more than this many. */
+/** The maximum number of guests whose configuration `readAllBackups` reads. */
 const inspectedGuestLimit = 20
 
-const isNamedIn = ({ name }: Guest, { notes }: Backup): boolean => name !== '' && notes.split(/[^\w.-]+/).includes(name)
+const isNamedInNotes = ({ name }: Guest, { notes }: Backup): boolean =>
+  name !== '' && notes.split(/[^\w.-]+/).includes(name)
 
-/** The backups that are of this guest according to the tasks that created and deleted its VMID. */
+/** Returns the backups that belong to this guest, according to the tasks that created and deleted its VMID. */
 const selectByHistory = (guest: Guest, backups: readonly Backup[], events: readonly VmidEvent[]): Backup[] =>
   backups.filter(({ kind, madeAt }) => kind === guest.kind && isSameGuestSince(events, madeAt))
 
-/** Without a deletion, the creation time in a VM's configuration says more than a task: a restore brings it along. */
+/**
+ * Returns whether the task history is enough to attribute the backups. For a VM we require a deletion. Without one, the
+ * creation time in its configuration is better evidence than a task, because a restore preserves it.
+ */
 const isConclusive = (guest: Guest, events: readonly VmidEvent[]): boolean =>
   events.some(({ kind }) => kind === 'deleted' || guest.kind === 'lxc')
 
@@ -51,24 +55,28 @@ function listHardwareIds(config: GuestConfig): string[] {
   return ids.flatMap((id) => id?.toLowerCase() ?? [])
 }
 
-/** Whether both have MAC addresses or a UUID, and none in common. */
+/** Returns whether both configurations have hardware IDs (MAC addresses or a UUID), and none of them match. */
 export function hasOtherHardware(a: GuestConfig, b: GuestConfig): boolean {
   const idsOfA = listHardwareIds(a)
   const idsOfB = listHardwareIds(b)
   return idsOfA.length > 0 && idsOfB.length > 0 && !idsOfA.some((id) => idsOfB.includes(id))
 }
 
-/** A guest may be renamed or get a new network card, but hardly both. */
+/** Returns whether both the name and the hardware IDs differ. One guest might change either, but rarely both. */
 export const looksLikeOtherGuest = (a: GuestConfig, b: GuestConfig): boolean =>
   (a.name ?? a.hostname) !== (b.name ?? b.hostname) && hasOtherHardware(a, b)
 
-/** The backups that are of this guest according to the configurations, for a guest that is older than the task lists. */
+/**
+ * Returns the backups that belong to this guest by comparing configurations, for when the task history isn't enough.
+ */
 async function selectByConfig(context: BackupContext, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
   const config = await context.proxmox.guestConfig(guest, { signal: context.signal })
   const { createdAtSeconds = 0 } = parseConfig(config)
   const candidates = backups.filter(({ kind, madeAt }) => kind === guest.kind && madeAt >= createdAtSeconds)
 
-  const doubtful = candidates.find((backup) => !isNamedIn(guest, backup))
+  // Inspect the newest backup whose notes don't mention the guest's name. If it is from another guest, then so are all
+  // older ones.
+  const doubtful = candidates.find((backup) => !isNamedInNotes(guest, backup))
   if (!doubtful) return candidates
 
   const archived = await readBackupConfig(context, doubtful)
@@ -78,7 +86,7 @@ async function selectByConfig(context: BackupContext, guest: Guest, backups: rea
 
 export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean => listUpNodes(nodes).includes(node)
 
-/** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
+/** Returns the backups of the guest that currently has this VMID, or all of the VMID's backups if no guest has it. */
 export async function readGuestBackups(
   context: BackupContext,
   resources: Resources,
@@ -102,7 +110,7 @@ export async function readGuestBackups(
   return { backups, ofEarlierGuests, ...gaps, hasHistory }
 }
 
-/** The same for all guests. Configurations are read only where the newest backup gives reason to doubt. */
+/** Like `readGuestBackups`, but for all guests. Only reads a guest's configuration if its newest backup is in doubt. */
 export async function readAllBackups(context: BackupContext, resources: Resources): Promise<AllBackups> {
   const { backups, ...gaps } = await readBackups(context, resources)
 
@@ -136,7 +144,7 @@ async function selectForEachGuest(
 
     const byHistory = selectByHistory(guest, vmidBackups, events)
     const [newest] = byHistory
-    const isCertain = isConclusive(guest, events) || (newest !== undefined && isNamedIn(guest, newest))
+    const isCertain = isConclusive(guest, events) || (newest !== undefined && isNamedInNotes(guest, newest))
     if (isCertain) return byHistory
 
     if (isOnOnlineNode(resources, guest) && inspectionsLeft > 0) {
