@@ -1,19 +1,19 @@
 /**
- * Registers Quorum's slash commands with Discord, which offers people only what is registered.
+ * Registers Quorum's slash commands with Discord, which only offers registered commands to users.
  *
- * To avoid needless writes, the registered commands are read and compared first. Discord returns them with added ids
- * and without empty or false values, so both sides are reduced to the same keys before the comparison.
+ * To avoid needless writes, we first fetch the registered commands and compare them with ours. Discord returns them
+ * with added IDs and without empty or false values, so we normalize both sides before comparing.
  */
 import { InteractionContextType, type REST, Routes } from 'discord.js'
 import type { Log } from '../../core/log.ts'
 import type { Definition } from './definitions.ts'
 
-/** Discord's integration type for an app that is installed in a server, not in a person's account. */
+/** Discord's integration type for an app that is installed in a server rather than in a user's account. */
 const guildInstall = 0
 
 export interface Registration {
   rest: Pick<REST, 'get' | 'put'>
-  /** Empty: all servers that the bot is in. */
+  /** The servers to register the commands in. If empty, they are available in every server that the bot is in. */
   guilds: readonly string[]
   commands: readonly Definition[]
   log: Pick<Log, 'info' | 'error'>
@@ -26,7 +26,7 @@ interface CommandScope {
   wanted: readonly object[]
 }
 
-/** The commands that belong to no single server. Only these can be offered in direct messages. */
+/** Builds the global commands, which aren't tied to a server. Only these can be offered in direct messages. */
 function buildGlobalCommands({ guilds, commands }: Registration): object[] {
   const { Guild, BotDM } = InteractionContextType
   const contexts = guilds.length === 0 ? [Guild, BotDM] : [BotDM]
@@ -34,8 +34,10 @@ function buildGlobalCommands({ guilds, commands }: Registration): object[] {
 }
 
 /**
- * Registers the commands in each place where they have changed, since Discord accepts only 200 new ones a day. With `guilds`,
- * the global commands are for direct messages only, or people would see each command twice. Returns the places by the id of the server.
+ * Registers the commands wherever they have changed (Discord only accepts 200 new commands a day). If `guilds` is set,
+ * the global commands are limited to direct messages, so that users don't see each command twice.
+ *
+ * Returns the scopes that changed or failed, each as a server ID or as `everywhere` for the global commands.
  */
 export async function register(registration: Registration): Promise<{ changed: string[]; failed: string[] }> {
   const { rest, guilds, commands, log } = registration
@@ -66,7 +68,7 @@ export async function register(registration: Registration): Promise<{ changed: s
   return result
 }
 
-/** Only these are compared: Discord adds others by itself. */
+/** The keys that we compare. Discord adds others of its own. */
 const comparedKeys = [
   'type',
   'name',
@@ -85,7 +87,7 @@ const comparedKeys = [
   'options',
 ]
 
-/** Discord leaves out what is empty or false. */
+/** Returns whether Discord would omit this value from its response, because it is empty or false. */
 function isOmitted(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0
   return value === undefined || value === null || value === false
@@ -108,9 +110,9 @@ function toComparable(value: unknown): unknown {
 }
 
 function areCommandsEqual(registered: readonly object[], wanted: readonly object[]): boolean {
-  // Discord fills in the type of a command, so only the types of its options are compared.
-  const describe = (command: object): string => JSON.stringify(toComparable({ ...command, type: undefined }))
-  const describeAll = (commands: readonly object[]): string => JSON.stringify(commands.map(describe).sort())
+  // Ignore the command's own `type`, because Discord fills it in. The types of its options are still compared.
+  const serialize = (command: object): string => JSON.stringify(toComparable({ ...command, type: undefined }))
+  const serializeAll = (commands: readonly object[]): string => JSON.stringify(commands.map(serialize).sort())
 
-  return describeAll(registered) === describeAll(wanted)
+  return serializeAll(registered) === serializeAll(wanted)
 }

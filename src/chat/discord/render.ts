@@ -1,13 +1,13 @@
 /**
- * Renders a card, Quorum's platform-neutral message, as Discord's "components v2": a coloured container with texts, a
- * picture, files and buttons.
+ * Renders a card (Quorum's platform-neutral message) as Discord's "components v2": a colored container with text, an
+ * image, files and buttons.
  *
- * Discord refuses a whole message whose texts exceed 4000 characters together, and a card can hold a table of hundreds
- * of guests. So the texts are written from top to bottom against one budget, and a table or shell script that does not
- * fit is also attached as a file. Text from people and guests is escaped, and mentions are off.
+ * Discord rejects a message with more than 4000 characters of text in total, and a card can hold a table of hundreds of
+ * guests. So we write the texts from top to bottom against a shared budget, and attach a table or shell script as a
+ * file if it doesn't fit. Text from users and guests is escaped, and mentions are disabled.
  *
- * The first component carries an id derived from the card's key. Nobody sees it, but after a lost answer the sender
- * finds the message by it instead of posting again.
+ * The first component has an invisible marker ID derived from the card's key. If the response to a post is lost, the
+ * sender uses that ID to find the message instead of posting it again.
  */
 import { createHash } from 'node:crypto'
 import {
@@ -48,19 +48,19 @@ import { buildMoreMenu } from './modal.ts'
 import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain, withoutPve } from './texts.ts'
 
-/** Room that is kept for the line "and N more". */
+/** The characters reserved for the line "and N more". */
 const moreLineLength = 16
 const buttonsPerRow = 5
 const maxUrlLength = 2048
 const maxAltLength = 1024
 
-/** Discord's limit for all texts of a message together is 4000 characters. */
+/** Our budget for all the text in a message, a little below Discord's limit of 4000 characters. */
 const maxTextLength = 3900
 
-/** A text that is cut to less than this would say nothing. */
+/** We skip a text if no more than this many characters are left, because it would be too short to be useful. */
 const minRoom = 20
 
-/** Each part of a card is cut to this many characters. */
+/** The maximum length of each part of a card, in characters. */
 const limits = {
   title: 256,
   says: 800,
@@ -99,11 +99,11 @@ export interface Rendered {
   allowed_mentions: { parse: [] }
 }
 
-/** The id of the first component of a card's message, by which the message is found again. */
+/** Returns the ID that we give to the first component of a card's message, so that we can find it again. */
 export const markerId = (card: string): number =>
   (createHash('sha256').update(card).digest().readUInt32BE() & 0x3fff_ffff) | 0x4000_0000
 
-/** A card as Discord's components v2, within all limits. It notifies nobody. */
+/** Renders a card in full, within all of Discord's limits. The result doesn't notify anyone. */
 export function render(message: Message, card: string, { language, simulated }: CardStyle): Rendered {
   const components: APIComponentInContainer[] = [
     ...layOutTexts(message, language).parts.map(textDisplay),
@@ -119,7 +119,10 @@ export function render(message: Message, card: string, { language, simulated }: 
   ])
 }
 
-/** The most important texts of a card. `to`: the id of the person whom they concern; they see a mention, which notifies nobody. */
+/**
+ * Renders the short form of a card, with only its most important texts.
+ * @param to the ID of the user whom a private card is for. They are mentioned, but not notified.
+ */
 export function renderShort(
   message: Message,
   card: string,
@@ -133,7 +136,7 @@ export function renderShort(
     if (sentence !== undefined) lines.push(linkChannels(escaped(sentence, limits.shortSentence), error))
   }
 
-  // With `to`, a private card is shown in a public channel, so its values are left out.
+  // If `to` is set, this is a private card in a public channel, so leave out its values.
   if (to === undefined) {
     if (message.quote) lines.push(codeBlock(message.quote, limits.hint + codeOverhead))
     const values = plainValues(message).join('\n')
@@ -148,8 +151,9 @@ export function renderShort(
 }
 
 /**
- * Nobody must agree to a plan of which something was left out. Of private cards in a channel, only an offer has buttons,
- * and the refusal that can ask somebody with the missing role.
+ * Returns whether a card keeps its buttons in the short form. Users must not be able to approve a plan that they can
+ * only see part of. A private card shown in a channel (`to` is set) only keeps them if it asks the user to clarify, or
+ * if it's a `not-allowed` error, from which they can ask someone with the required role.
  */
 export function keepsButtonsWhenShort(message: Message, to?: string): boolean {
   const hasAllValues = plainValues(message).join('\n').length <= (to === undefined ? limits.plainValues : 0)
@@ -161,8 +165,9 @@ export function keepsButtonsWhenShort(message: Message, to?: string): boolean {
 }
 
 /**
- * The title as an ordinary message, to be edited into the card: a push notification shows nothing of components v2. The row
- * is there to carry the mark, by which the message is found if the edit fails.
+ * Renders the title as an ordinary message, which we then edit into the full card, because push notifications don't
+ * show components v2. The placeholder button row carries the marker ID, so that we can find the message if the edit
+ * fails.
  */
 export function renderPush(message: Message, card: string, { simulated }: CardStyle): object {
   const placeholder = {
@@ -181,10 +186,10 @@ export function renderPush(message: Message, card: string, { simulated }: CardSt
   }
 }
 
-/** Begins the `custom_id` of the button that shows a direct message to its recipient; the key of the card follows. */
+/** The `custom_id` prefix of the button that shows an undelivered direct message. The card's key follows it. */
 export const revealButton = 'reveal:'
 
-/** Stands in a channel for a direct message that Discord has refused. It says nothing of what the message contains. */
+/** Renders the public notice that replaces a direct message that Discord rejected. It reveals none of the content. */
 export function renderNotice(card: string, person: string, { language }: CardStyle): Rendered {
   const label = translate('show', [language])
   return asMessage([
@@ -201,7 +206,7 @@ export function renderNotice(card: string, person: string, { language }: CardSty
 
 const footer = (simulated: string) => `-# **${simulated}**`
 
-/** Discord reads neither markdown nor mentions between backticks. */
+/** Formats who requested what. The command is in backticks, where Discord ignores markdown and mentions. */
 function writeRequestLine({ by, line }: Requested): string {
   const command = cut(withoutPve(forInlineCode(plain(line))), limits.line) || '–'
   return `-# ${escaped(forInlineCode(by), limits.person)}: \`${command}\``
@@ -215,7 +220,7 @@ const asMessage = (components: APIMessageTopLevelComponent[]): Rendered => ({
 
 const textDisplay = (content: string) => ({ type: ComponentType.TextDisplay as const, content })
 
-/** Collects texts within Discord's limit for one message. Each is cut to the room that the ones before it have left. */
+/** Collects a message's texts within Discord's total limit. Each text gets the room that earlier ones have left. */
 class TextBudget {
   readonly parts: string[] = []
   room: number
@@ -237,7 +242,7 @@ class TextBudget {
   }
 }
 
-/** Writes the texts of a card from top to bottom. */
+/** Formats a card's texts from top to bottom, and reports whether its whole table fit. */
 function layOutTexts(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
   const { error, quote, table, log, fields = [], progress, image } = message
   const request = message.request ? writeRequestLine(message.request) : ''
@@ -257,7 +262,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
   const mainFields = fields.filter((field) => !isDetail(field))
   budget.add((room) => writeFieldLines(mainFields, writeFieldLine, room, language))
 
-  // Details follow the table, but a long table must not take their room.
+  // The details go below the table, but format them first so that a long table can't use up their room.
   const details = writeFieldLines(
     fields.filter(isDetail),
     writeDetailLine,
@@ -278,7 +283,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
   return { parts: budget.parts, isTableWhole: shownTable?.isWhole ?? true }
 }
 
-/** Adds the table and the shell lines as files if the card has no room for all of them. */
+/** Attaches the table and the shell commands as files if they don't fit on the card completely. */
 export function withOverflowFiles(message: Message, language: Language): Message {
   const { table, fields = [] } = message
   const { parts, isTableWhole } = layOutTexts(message, language)
@@ -324,38 +329,38 @@ function writeFieldLine(field: Field, language: Language): string {
   if (isShellField(field)) return `${head}\n${code(firstLines(plain(value).split('\n'), limits.shell, language))}`
 
   const text = fieldText(field)
-  // Several lines are usually commands to copy.
+  // Use a code block for a multi-line value, which usually contains commands to copy.
   if (text.includes('\n')) return `${markPrefix(field)}${head}\n${codeBlock(field.short ?? value, limits.field)}`
   return `${head} ${escaped(text || '–', limits.field)}`
 }
 
-/** Small type ends with its line, so a detail has only one. */
+/** Formats a detail field in small text. That style (`-#`) ends at a line break, so we join the value's lines. */
 function writeDetailLine(field: Field, language: Language): string {
   const value = (field.short ?? field.value).replaceAll('\n', ' · ')
   return `-# ${writeFieldLine({ ...field, short: value }, language)}`
 }
 
 function writeLink(url: string, label: string): string {
-  // Discord does not render a link whose label contains a URL.
+  // Discord doesn't render a link whose label contains a URL.
   if (label.includes('://')) return `<${url}>`
-  // Between backticks nothing is escaped, so a bracket there could end the label.
+  // Remove backticks, because text between them isn't escaped, and a bracket there could end the label.
   return `[${escaped(plain(label).replace(/[\s`]+/g, ' '), limits.label)}](${url})`
 }
 
 const isFetchableUrl = (url: string): boolean =>
   /^https?:\/\//.test(url) && URL.canParse(url) && url.length <= maxUrlLength
 
-/** In base64: Discord's limit for a file is 10 MiB. */
+/** The maximum length of a picture in base64, which keeps it below Discord's file limit of 10 MiB. */
 const maxPictureBase64Length = 12_000_000
 
-/** The picture that a message contains (`data:image/png;base64,…`). It is sent as a file, which the message names. */
+/** Decodes a message's embedded picture (`data:image/png;base64,…`), which we upload as an attachment. */
 function findPicture({ image }: Message): { name: string; data: Buffer; contentType: string } | undefined {
   const data = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image?.url ?? '')
   if (!data || data[2]!.length > maxPictureBase64Length) return undefined
   return { name: `picture.${data[1]}`, data: Buffer.from(data[2]!, 'base64'), contentType: `image/${data[1]}` }
 }
 
-/** The files that are sent with a message: its picture and its attached texts. */
+/** Returns the files to upload with a message: its embedded picture and its attachments. */
 export function filesOf(message: Message): RawFile[] {
   const picture = findPicture(message)
   const { files = [] } = message
@@ -366,7 +371,7 @@ export function filesOf(message: Message): RawFile[] {
   return picture ? [picture, ...texts] : texts
 }
 
-/** The message with the description of its picture instead of the picture. */
+/** Returns the message without its files. An embedded picture is replaced by its description. */
 export function withoutFiles({ files: _, ...message }: Message): Message {
   return findPicture(message) ? { ...message, image: { alt: message.image!.alt, url: '' } } : message
 }
@@ -386,7 +391,7 @@ function buildImageGallery(message: Message): APIComponentInContainer[] {
   return [{ type: ComponentType.MediaGallery, items: [item] }]
 }
 
-/** Begins the `custom_id` of the menu "More options"; that of the button which opens the same form follows. */
+/** The `custom_id` prefix of the "More options" menu. The ID of the button that opens the same form follows it. */
 export const moreMenu = 'more:'
 
 function buildMoreRow({ form, actions }: Message, card: string, language: Language): APIComponentInContainer[] {
@@ -397,7 +402,7 @@ function buildMoreRow({ form, actions }: Message, card: string, language: Langua
 
 const buttonStyles = { primary: ButtonStyle.Primary, danger: ButtonStyle.Danger, plain: ButtonStyle.Secondary } as const
 
-/** Discord takes five buttons in a row, and a card shows two rows. */
+/** Builds up to two rows of buttons. Discord allows five buttons per row. */
 function buildButtonRows(actions: readonly Action[], card: string): APIComponentInContainer[] {
   const buttons = actions
     .filter((action) => buttonId(action, card).length <= limits.id)

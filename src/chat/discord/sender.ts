@@ -1,12 +1,15 @@
 /**
- * Decides where and in which form each card appears in Discord. The delivery of cards calls `post` once and `edit` for
- * each later state. It stores the returned place, and retries after any error but `Gone`. After a crash it repeats `post`
- * with `isRetry`, and poster.ts then searches for the message before it sends another.
- * After `Gone` from `edit`, a result is posted again with `replaced` set. Progress, or a failed `post`, is dropped.
+ * Decides where and in what form each card (one of Quorum's chat messages) appears in Discord.
  *
- * The `choose…` functions at the end name a case, and the class carries it out. Most cases concern cards for one person
- * (`onlyTo`). Discord shows an ephemeral message only through the token of that person's interaction (their command or
- * click), which lasts 15 minutes and is lost in a restart. So each such card needs a second way to reach them.
+ * Card delivery calls `post` once and `edit` for each later state, and stores the returned location. It retries after
+ * any error except `Gone`. After a crash, it repeats `post` with `isRetry`, so that `poster.ts` searches for the
+ * message before sending another. If `edit` throws `Gone`, delivery posts a result again with `replaced` set, but drops
+ * a progress update. It also drops a card whose `post` throws `Gone`.
+ *
+ * `choosePost` and `chooseEdit` at the end of the file pick a case, and the class carries it out. Most cases are about
+ * private cards, which are meant for one user (`onlyTo`). Discord can only show an ephemeral message using the token of
+ * that user's interaction (their command or click), which lasts 15 minutes and is lost on a restart. So every private
+ * card needs a fallback.
  */
 
 import { createHash } from 'node:crypto'
@@ -37,17 +40,17 @@ import type { SlashSyntax } from './syntax.ts'
 
 interface Options extends PosterOptions, Omit<ReplyOptions, 'rest'> {
   getStyle: GetCardStyle
-  /** Rewrites the commands that a card suggests as slash commands, because a plain line would not work in Discord. */
+  /** Rewrites the commands that a card suggests as slash commands, because plain text ones don't work in Discord. */
   syntax: SlashSyntax
   findRequester?: FindRequester | undefined
 }
 
-/** `replacedPosted`: the place of the card's previous message, if this post takes over from one. */
+/** `replacedPosted` is the location of the card's previous message, if this post replaces one. */
 type Attempt = PostAttempt & { replacedPosted?: string | undefined }
 type Origin = NonNullable<ShownCard['origin']>
 
 const maxNonceLength = 25
-/** The place of a card without a message. Its replies go to its channel. */
+/** The location that we store for a card that has no message. Replies to it go to its channel. */
 const nowhere = `${ephemeral}/0`
 
 export class DiscordSender {
@@ -86,10 +89,11 @@ export class DiscordSender {
       if (card.origin) result = await this.#postNotice(card, card.origin, attempt)
       else await this.#showRejectedCard(card, result.reason)
     }
-    // This throws `Gone` for a rejected card even if its asker has seen it, so its next state tries the channel again.
+    // Throw `Gone` for a rejected card even if the user saw it privately, so that its next state tries the channel
+    // again.
     const posted = requirePosted(result)
 
-    // The card's old message, which could not be edited, would show stale progress. It stays if this fails too.
+    // Delete the old message that we couldn't edit, because it would show stale progress. Ignore a failure.
     const oldPlace = parsePlace(attempt.replacedPosted ?? nowhere)
     if (oldPlace.channel !== ephemeral) await this.#poster.delete(oldPlace).catch(() => {})
     return posted
@@ -125,7 +129,7 @@ export class DiscordSender {
     }
   }
 
-  /** Sends a new message: an ephemeral one if the card is for one person, or else as `choosePost` says. */
+  /** Sends a new message. Tries an ephemeral one first if the card is private, and otherwise follows `choosePost`. */
   async #send(card: ShownCard, attempt: Attempt): Promise<SendResult> {
     const choice = choosePost(card)
     const reader = findOnlyReader(card)
@@ -133,19 +137,19 @@ export class DiscordSender {
     if (reader !== undefined) {
       const reply = await this.#showEphemeral(card, interaction)
       if (reply.kind === 'shown') return reply
-      // Only a missing token justifies showing a private card in the channel.
+      // Only fall back to showing a private card in the channel if the token is missing.
       if (reply.kind === 'rejected' && choice !== 'direct-message') return reply
     }
     if (choice === 'text-first') return this.#postTextFirst(card, attempt)
 
     const post = toPost(card, choice === 'short' ? this.#drawShort(card, reader) : this.#draw(card), attempt)
     const result = await (choice === 'direct-message' ? this.#postDirectly(post) : this.#postPublicly(post, attempt))
-    // An ordinary message does not answer the interaction, so Discord would go on showing "is thinking…".
+    // An ordinary message doesn't count as a response to the interaction, so remove "is thinking…" ourselves.
     if (result.kind === 'shown') this.#privateReplies.removeThinking(card.key, interaction)
     return result
   }
 
-  /** Push notifications show nothing of a card's layout, so it is posted as plain text and then edited into the layout. */
+  /** Posts the card as plain text and then edits in its layout, because push notifications can't show the layout. */
   async #postTextFirst(card: ShownCard, attempt: Attempt): Promise<SendResult> {
     const push = { ...card.message, title: pushTitleOf(card.message) }
     const body = renderPush(push, card.key, this.#options.getStyle(card))
@@ -154,13 +158,13 @@ export class DiscordSender {
     return trySend(this.#poster.update(card, parsePlace(result.posted), this.#draw(card)))
   }
 
-  /** If the reader accepts no direct messages, the channel learns only that nothing was sent. */
+  /** Sends a private card as a direct message. If that is rejected, posts a public note that only says so. */
   async #postDirectly(post: Post): Promise<SendResult> {
     const { card, isRetry } = post
     const reader = findOnlyReader(card)!
     let result = await trySend(this.#poster.postToTarget(toPerson(post, reader)))
     if (result.kind === 'rejected') {
-      // With the card's own key, a retry would mistake the card's progress message for this note.
+      // Give the note its own key, or a retry would mistake the card's progress message for it.
       const note = { ...card, key: `${card.key}~unsent` }
       const style = this.#options.getStyle(card)
       const body = renderShort(describeUnsentAnswer(style.language), note.key, reader, style)
@@ -168,14 +172,14 @@ export class DiscordSender {
     }
     if (result.kind === 'rejected') return result
 
-    // The place is stored as ephemeral, so that no later edit writes the private answer over the public note.
+    // Store the location as ephemeral, so that a later edit can't write the private reply over the public note.
     return { kind: 'shown', posted: `${ephemeral}/${parsePlace(result.posted).message}` }
   }
 
-  /** Posts in the card's thread or channel. If that is locked, deleted or closed to the bot, other places are tried. */
+  /** Posts in the card's thread or channel, or tries the fallbacks if that is locked, deleted or closed to the bot. */
   async #postPublicly(post: Post, { rootPosted }: Attempt): Promise<SendResult> {
     const result = await trySend(this.#poster.postInPlace(post, rootPosted))
-    // A card with an `origin` is a direct message, which must appear nowhere else.
+    // A card with an `origin` is a direct message and must not appear anywhere else.
     if (!needsOtherPlace(result) || post.card.origin) return result
 
     for (const fallback of await this.#listFallbacks(post, rootPosted)) {
@@ -185,7 +189,7 @@ export class DiscordSender {
     return result
   }
 
-  /** The channel of the closed thread, and the direct messages of the job's requester, in the order to try them. */
+  /** Returns the fallback posts in the order to try them: the thread's channel and the requester's direct messages. */
   async #listFallbacks(post: Post, rootPosted = nowhere): Promise<Post[]> {
     const card = withMovedNote(post.card, this.#options.getStyle)
     const requester = await findWaitingPerson(card, 'discord', this.#options.findRequester)
@@ -196,13 +200,14 @@ export class DiscordSender {
     const isChannelClosed = thread === ephemeral
     if (isChannelClosed) return toRequester
 
-    // The channel has more readers than a private thread, so it comes last and gets only the short form.
+    // More users can read the channel than a private thread. So for confidential cards, try the channel last and only
+    // post the short form there.
     const isConfidential = card.onlyTo !== undefined || (await this.#poster.inspectChannel(thread)) === 'private'
     if (!isConfidential) return [toChannel, ...toRequester]
     return [...toRequester, { ...post, drawings: this.#drawShort(card, findOnlyReader(card) ?? requester) }]
   }
 
-  /** Shows a rejected card to its asker alone. If that fails too, they learn why, or they would go on waiting. */
+  /** Shows a rejected card to the requester privately. If that fails too, tells them why, so that they stop waiting. */
   async #showRejectedCard(card: ShownCard, reason: string): Promise<void> {
     const interaction = await this.#privateReplies.findInteraction(card.key)
     const reply = await this.#showEphemeral(card, interaction)
@@ -216,8 +221,8 @@ export class DiscordSender {
   }
 
   /**
-   * A job asks for something, such as a password, and its direct message was rejected. A notice appears where the job was
-   * ordered, with a button that shows the message to its recipient alone.
+   * Handles a rejected direct message in which a job asks for something, such as a password. Posts a notice where the
+   * job was requested, with a button that shows the message to its recipient only.
    */
   async #postNotice(card: ShownCard, { target, thread = '' }: Origin, { isRetry }: Attempt): Promise<SendResult> {
     if (card.message.state !== 'waiting')
@@ -227,7 +232,8 @@ export class DiscordSender {
     const post = toPost(card, [{ body: renderNotice(card.key, recipient, this.#options.getStyle(card)) }], { isRetry })
     const posted = await this.#poster.postOnce(post, threadIdOf(thread) ?? idOf(target))
 
-    // A token that still works saves them the click. It may be somebody else's, who must not see the message.
+    // If we still have a token, show the message right away to save the click. Check whose token it is first, because
+    // no other user may see the message.
     const interaction = await this.#privateReplies.findInteraction(thread)
     if (interaction?.kind === 'update' && interaction.userId === recipient) {
       const reply = await this.#showEphemeral(card, interaction)
@@ -236,13 +242,19 @@ export class DiscordSender {
     return { kind: 'shown', posted: asNotice(posted) }
   }
 
-  /** The last drawing is the short form. If that would lose a question's buttons, the edit fails and the card is reposted. */
+  /**
+   * Edits the message. If the last fallback (the short form) would lose a question's buttons, we leave it out, so that
+   * the edit fails and the card is posted again.
+   */
   #update(card: ShownCard, place: MessageLocation): Promise<string> {
     const drawings = this.#draw(card)
     return this.#poster.update(card, place, keepsButtonsWhenShort(card.message) ? drawings : drawings.slice(0, -1))
   }
 
-  /** A card was superseded before its place was stored. If an earlier attempt has posted it, `#send` finds that message. */
+  /**
+   * Cleans up a card that was superseded before its location was stored. If an earlier attempt posted it, `#send` finds
+   * that message so that we can remove it.
+   */
   async #removeEarlierPost(card: ShownCard, attempt: Attempt): Promise<string> {
     const mayBeInChannel = attempt.isRetry && (card.onlyTo === undefined || mayBePublic(card))
     if (mayBeInChannel) return this.#remove(card, requirePosted(await this.#send(card, attempt)))
@@ -251,7 +263,7 @@ export class DiscordSender {
     return nowhere
   }
 
-  /** Removes the message of a superseded card. A message that heads a thread is cut down to its title instead. */
+  /** Removes a superseded card's message. If it may have replies, reduces it to its title instead. */
   async #remove(card: ShownCard, posted: string): Promise<string> {
     if (posted === nowhere) return nowhere
 
@@ -262,7 +274,10 @@ export class DiscordSender {
     return nowhere
   }
 
-  /** A thread has the id of its first message. Where none can be opened, the successor quotes that message instead. */
+  /**
+   * Returns whether the message may have replies. Either it has a thread, which has the same ID as the message, or the
+   * card that replaces it quotes it, which happens where threads aren't possible.
+   */
   async #mayHaveReplies({ key, message }: ShownCard, place: MessageLocation): Promise<boolean> {
     if (place.isNotice) return false
     const successor = await this.#options.card(message.replacedBy!)
@@ -273,7 +288,7 @@ export class DiscordSender {
     return this.#privateReplies.show(() => this.#draw(card), interaction)
   }
 
-  /** The card in full, then in simpler forms. The first drawing that Discord accepts is shown. */
+  /** Renders the card in full, followed by simpler fallbacks. The first one that Discord accepts is shown. */
   #draw(card: ShownCard): CardDrawing[] {
     return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.getStyle(card))
   }
@@ -284,41 +299,42 @@ export class DiscordSender {
   }
 }
 
-/** How a card is posted unless it is shown as an ephemeral message. All cases but `direct-message` are public. */
+/** Decides how to post a card that isn't shown ephemerally. Every case except `direct-message` is public. */
 export function choosePost(card: ShownCard): 'full' | 'short' | 'text-first' | 'direct-message' {
   if (findOnlyReader(card) !== undefined) {
     if (!mayBePublic(card)) return 'direct-message'
-    // A typed "yes" agrees to the plan of an offer, so its warnings must not be left out.
+    // Show an offer in full, including its warnings, because typing "yes" approves its plan.
     return card.offer ? 'full' : 'short'
   }
 
-  // Nobody is watching for an unexpected card, such as an incident, so people first see it as a push notification.
+  // Nobody is watching for an unprompted card such as an incident, so users first see it as a push notification.
   const isUnexpected = !isAnswer(card) || card.mentions !== undefined
   const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
   return isUnexpected && !isAttachment ? 'text-first' : 'full'
 }
 
+/** Decides what to do with a card's existing message when the card changes. */
 export function chooseEdit(card: ShownCard, place: MessageLocation) {
   if (card.message.replacedBy !== undefined) return 'remove'
-  // Everybody reads the notice of a rejected direct message, so the card itself must never be written over it.
+  // The notice about a rejected direct message is public, so never overwrite it with the card itself.
   if (place.isNotice) return card.message.state === 'waiting' ? 'keep-notice' : 'delete-notice'
 
-  // An ephemeral card turns public when, for example, a form has become a change, which the channel must see.
+  // An ephemeral card can become public, for example when a form leads to a change that the channel must see.
   const isForEverybody = findOnlyReader(card) === undefined
   if (place.channel === ephemeral) return isForEverybody ? 'make-public' : 'update-ephemeral'
   if (isForEverybody) return 'update'
 
-  // The progress was public, but the result is for the requester alone.
+  // The progress was public, but the result is only for the requester.
   return mayBePublic(card) ? 'prefer-ephemeral' : 'make-private'
 }
 
-/** Discord deduplicates posts by their nonce. So a retry must have the same nonce, and a replacement another. */
+/** Builds a post. Discord deduplicates by nonce, so a retry gets the same nonce and a replacement a new one. */
 function toPost(card: ShownCard, drawings: Post['drawings'], { isRetry, replacedPosted = '' }: Attempt): Post {
   const hash = createHash('sha256').update(card.key + replacedPosted)
   return { card, drawings, isRetry, nonce: hash.digest('base64url').slice(0, maxNonceLength) }
 }
 
-/** Of the cards for one person, only a refusal or an offer may appear in a channel when there is no token. */
+/** Returns whether a private card may go to the channel if we have no token. Only errors and offers may. */
 const mayBePublic = ({ message, offer }: ShownCard): boolean => message.error !== undefined || offer !== undefined
 const needsOtherPlace = (result: SendResult): boolean => result.kind === 'rejected' && result.isPlaceClosed === true
 const toPerson = (post: Post, user: string): Post => ({ ...post, card: { ...post.card, target: `discord:${user}` } })

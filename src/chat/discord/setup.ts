@@ -1,4 +1,4 @@
-/** The requests with which `quorum setup` and `team add` find servers, channels and people in Discord. */
+/** The Discord requests that `quorum setup` and `team add` use to find servers, channels and users. */
 import { type APIGuildMember, ChannelType, Routes } from 'discord.js'
 import { type BotAuth, createRest, readServers } from './permissions.ts'
 
@@ -24,7 +24,10 @@ export async function listTextChannels(access: BotAuth, serverId: string): Promi
     .map(({ id, name }) => ({ id, names: [name] }))
 }
 
-/** The person with this ID, or those whose name begins like this. Unlike the list of members, it needs no privileged intent. */
+/**
+ * Finds the member with this ID, or those whose name starts with this text. Unlike listing all members, this needs no
+ * privileged intent.
+ */
 export async function searchMembers(access: BotAuth, serverId: string, nameOrId: string): Promise<Named[]> {
   const rest = createRest(access)
   if (/^\d{17,20}$/.test(nameOrId)) {

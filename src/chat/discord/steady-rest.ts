@@ -1,11 +1,13 @@
 /**
- * discord.js keeps the ends of its rate limits as times of day. After the clock was set back an hour, a limit that had long ended
- * would block a channel for that hour, and the 50 requests of one second would have to last for all of it.
+ * A discord.js REST client that copes with the system clock being set back.
+ *
+ * discord.js stores when each rate limit expires as a wall-clock time. If the clock went back an hour, an expired limit
+ * would block a channel for that hour, and one second's allowance of 50 requests would have to last just as long.
  */
 import { type InternalRequest, REST, type ResponseLike } from 'discord.js'
 import { watchClockSetBack } from '../../core/time.ts'
 
-/** A client that forgets its rate limits when the clock is set back. Discord's next answer names those that still hold. */
+/** Forgets its rate limits when the clock is set back. Discord's next response reports any that still apply. */
 export class SteadyRest extends REST {
   #wasClockSetBack = watchClockSetBack()
 

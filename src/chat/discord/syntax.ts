@@ -1,9 +1,9 @@
 /**
  * Rewrites the commands that Quorum's messages suggest into the form that Discord accepts.
  *
- * Messages are written once for all chats, with commands as plain lines. In Discord the same command is a slash command
- * with English names and named options, so a copied `vm start web1` would not work there. Candidates are found by
- * pattern and read with the real parser. Whatever does not parse as a command is left unchanged.
+ * Messages are written once for all platforms, with commands as plain text. In Discord, the same command is a slash
+ * command with English names and named options, so pasting `vm start web1` wouldn't work. We find candidates with
+ * regular expressions and run them through the real parser. Anything that doesn't parse as a command is left unchanged.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
@@ -15,12 +15,12 @@ import { isShellField } from '../cards.ts'
 import { hasAtOption, type ShortPicker, type SlashCommand, slashCommands, splitArguments } from './layout.ts'
 import { completedLine, freeText } from './line.ts'
 
-/** A suggestion in prose follows a colon and ends its clause: `To power it on: node wake pve2.` */
+/** Matches a suggested command from a colon to the end of the clause, as in `To power it on: node wake pve2.` */
 const commandAfterColonPattern = /(?<=: )[a-z]+ [a-z][^`\n()]{0,200}?(?=[.,;](?:\s|$)|\)|$)/gm
-/** These words tell a report such as `cluster join failed` from a command. */
+/** Words that distinguish a status report, such as `cluster join failed`, from a command. */
 const reportWordPattern = / (?:failed|aborted|timed|is|was|has)\b/
 
-/** Writes the commands that cards suggest as Discord takes them: `vm iniciar web1` becomes `/vm start guest:web1`. */
+/** Rewrites suggested commands as slash commands: `vm iniciar web1` becomes `/vm start guest:web1`. */
 export class SlashSyntax {
   readonly #catalogue: Catalogue
   readonly #commands: SlashCommand[]
@@ -48,7 +48,7 @@ export class SlashSyntax {
     return rewritten
   }
 
-  /** In other texts than a next step, a command follows a colon, is in backticks, or is a line that begins with `/pve`. */
+  /** Rewrites the commands in a text: those after a colon, in backticks, or on a line that starts with `/pve`. */
   #rewriteText(text: string): string {
     return this.#rewriteProse(text)
       .replaceAll('`--explain`', '`explain:True`')
@@ -63,12 +63,12 @@ export class SlashSyntax {
     })
   }
 
-  /** A line that is no command stays as it is. */
+  /** Rewrites one command line. Returns it unchanged if it isn't a command. */
   #rewriteLine(line: string): string {
     const parsedLine = /^[/a-z][^`]*$/.test(line) ? tryReadLine(line, this.#catalogue) : undefined
     if (!parsedLine) return line
 
-    // The name of a group alone is read as a request for help, but in a text it is only a word.
+    // A bare group name parses as a request for help, but in a text it's just a word.
     const isGroupName = this.#catalogue.groupNamed(line) && parsedLine.entry.path === 'help'
     if (isGroupName) return line
 
@@ -76,7 +76,7 @@ export class SlashSyntax {
     const registered = this.#commands.find(({ entries }) => entries.includes(entry))
     const slashCommand = registered && `/${registered.name}${entry.path.slice(registered.word.length)}`
 
-    // A usage line has placeholders in brackets, which are no values.
+    // The bracketed placeholders in a usage line aren't values, so don't convert them to options.
     const isUsage = rest.some(({ text }) => text.startsWith('['))
     if (isUsage) return slashCommand ? [slashCommand, ...rest.map(({ text }) => text)].join(' ') : asFreeText(line)
 
@@ -96,7 +96,7 @@ export class SlashSyntax {
 const asFreeText = (line: string): string =>
   `/${freeText.command} ${freeText.option}:${line.replace(/^\/(?:pve )?/, '')}`
 
-/** Values have no quotes, since Discord would make them part of the value. */
+/** Formats the arguments as `name:value` options. Omits quotes, which Discord would treat as part of the value. */
 function writeOptions(entry: Entry, { values, cluster, explain, at }: GivenArguments): string[] {
   const { shared } = splitArguments(entry)
   const entries = Object.entries(values)
@@ -104,7 +104,7 @@ function writeOptions(entry: Entry, { values, cluster, explain, at }: GivenArgum
     .filter(([name]) => !shared.includes(name))
     .map(([name, value]) => `${name}:${writeOptionValue(entry, name, value)}`)
 
-  // Arguments without an option of their own are typed into the option `more`.
+  // Arguments that have no option of their own go into the option `more`.
   const more = completedLine('', Object.fromEntries(entries.filter(([name]) => shared.includes(name)))).trim()
   if (more) options.push(`more:${more}`)
 

@@ -1,9 +1,9 @@
 /**
- * Writes a table for Discord, which has no tables.
+ * Formats a table as text for Discord, which doesn't support tables.
  *
  * A code block keeps columns aligned, but only until a phone wraps its lines. So a narrow table without emoji becomes a
- * code block, and any other a list with one entry for each row, such as `**web1** · running · pve1`. With more than
- * three columns each value is labelled with its heading, if all rows still fit.
+ * code block, and any other table becomes a list with one entry per row, such as `**web1** · running · pve1`. If there
+ * are more than three columns, we label each value with its heading, provided that all rows still fit.
  */
 import stringWidth from 'string-width'
 import type { Language } from '../../core/language.ts'
@@ -12,18 +12,18 @@ import { arrangeTable, type Cell } from '../../core/table.ts'
 import { cellText, type Excerpt, labelledCells, markPrefix, writeFirst } from '../marks.ts'
 import { code, codeOverhead, escaped, plain } from './texts.ts'
 
-/** A phone wraps the lines of a code block at about this many characters, which destroys its columns. */
+/** Phones wrap the lines of a code block at about this many characters, which breaks the columns. */
 const phoneWidth = 36
-/** With more columns a reader cannot match the values to one line of headings. */
+/** With more columns than this, readers can't match the values to a single line of headings. */
 const maxUnlabelledColumns = 3
-/** A longer cell is whole too, but the other cells of its column are not padded to match it. */
+/** The widest that we pad a column. A wider cell is still shown in full, but others aren't padded to match. */
 const maxPaddedWidth = 80
 const maxHeadingsLength = 500
 const rightToLeft = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/
 
 const toOneLine = (text: string): string => text.replace(/\s+/g, ' ').trim() || '–'
 
-/** Text from right to left is isolated, so that it does not reverse its neighbours. */
+/** Wraps right-to-left text in Unicode isolates, so that it doesn't reverse the order of the text around it. */
 const isolateDirection = (text: string): string => (rightToLeft.test(text) ? `\u2068${text}\u2069` : text)
 
 const padToWidth = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)))
@@ -42,12 +42,13 @@ function alignColumns(texts: readonly (readonly string[])[]): string[] {
   )
 }
 
-/** Every row with its full values, in aligned columns. */
+/** Formats the whole table in aligned columns, without shortening any value. */
 export const alignedLines = ({ columns, rows }: Table): string[] => alignColumns([columns, ...rows])
 
 /**
- * A table in at most `maxLength` characters. A narrow one is a code block. Any other is a list, whose lines can wrap and hold dots
- * and bars. No cell is cut, because people type what they read there; the last line counts the rows that are left out.
+ * Formats a table in at most `maxLength` characters. A narrow table becomes a code block. Any other becomes a list,
+ * whose lines can wrap and contain status dots and bars. We never truncate a cell, because users type what they read
+ * there. Instead we drop rows, and the last line says how many.
  */
 export function tableText(table: Table, maxLength: number, language: Language): Excerpt {
   if (table.columns.length === 0) return { text: '', isWhole: true }
@@ -59,7 +60,7 @@ export function tableText(table: Table, maxLength: number, language: Language): 
     return { text: code(text), isWhole }
   }
 
-  // One character more than fits, so that a cell that had to be cut is never shown.
+  // Allow one character more than fits, so that a row with a truncated cell is always dropped.
   const writeCell = (text: string): string => isolateDirection(escaped(toOneLine(text), maxLength + 1))
 
   const writeList = (headings: string[], writeRow: (row: Cell[]) => string): Excerpt => {
@@ -80,7 +81,10 @@ export function tableText(table: Table, maxLength: number, language: Language): 
   return writeList(columns, (row) => [writeName(row), ...row.slice(1).map(cellText).map(writeCell)].join(' · '))
 }
 
-/** Aligns the columns, if they would stay aligned on a phone. Dots and bars are not as wide as letters. */
+/**
+ * Returns the aligned lines, or `undefined` if they wouldn't stay aligned on a phone, because they are too long or
+ * contain dots or bars, which differ in width from letters.
+ */
 function alignForPhone(columns: string[], rows: Cell[][]): string[] | undefined {
   const hasSymbols = rows.some((row) => row.some((cell) => /[\p{Extended_Pictographic}▰▱█░]/u.test(cellText(cell))))
   if (hasSymbols) return undefined

@@ -1,8 +1,8 @@
 /**
- * The webhook through which Proxmox can tell Quorum that something has happened.
+ * The webhook that Proxmox can call to notify Quorum that something has happened.
  *
- * Quorum learns about a cluster by polling it, and a notification only triggers the next poll early. So a forged or
- * repeated one cannot raise a false alarm, and a lost one only costs the time until the regular poll.
+ * Quorum learns about a cluster by polling it, and a notification only makes the next poll happen sooner. So a forged
+ * or repeated notification can't raise a false alarm, and a lost one only delays us until the regular poll.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { Hono } from 'hono'
@@ -14,13 +14,13 @@ const maxBodyBytes = 256 * 1024
 interface HookPorts {
   secret: Secret
   clusters: readonly string[]
-  /** Makes the watcher of a cluster poll it at once. */
+  /** Makes the cluster's watcher poll immediately. */
   wake(cluster: string): Promise<void>
 }
 
 /**
- * Receives notifications of Proxmox (PVE 8.3 and later). They only make the watcher poll earlier: their content is not read. The
- * secret is in a header, since addresses are logged.
+ * Creates the route for Proxmox's notifications (Proxmox VE 8.3 and later). We don't read their content. The secret is
+ * sent in a header, because URLs end up in logs.
  */
 export function proxmoxHook({ secret, clusters, wake }: HookPorts): Hono {
   const app = new Hono()
@@ -45,7 +45,7 @@ export function proxmoxHook({ secret, clusters, wake }: HookPorts): Hono {
   return app
 }
 
-/** Takes equally long for every wrong secret, so that it cannot be guessed piece by piece. */
+/** Compares secrets in constant time, so that an attacker can't guess the secret one character at a time. */
 function isSameSecret(sentSecret: string, expected: string): boolean {
   const digest = (text: string) => createHash('sha256').update(text).digest()
   return timingSafeEqual(digest(sentSecret), digest(expected))

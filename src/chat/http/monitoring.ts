@@ -1,8 +1,8 @@
 /**
- * The endpoints with which operators monitor a Quorum process: readiness, and metrics for Prometheus.
+ * The endpoints that operators use to monitor a Quorum process: readiness and Prometheus metrics.
  *
- * They have no authentication. Behind a reverse proxy on the same machine every request comes from the loopback
- * address, so `forLocalRequests` judges by the headers instead.
+ * They have no authentication. Behind a reverse proxy on the same machine, every request comes from the loopback
+ * address, so `forLocalRequests` checks the headers instead.
  */
 import { Hono } from 'hono'
 import { collectDefaultMetrics, Registry } from 'prom-client'
@@ -13,7 +13,7 @@ const pingTimeoutMs = 1000
 
 let processRegistry: Registry | undefined
 
-/** The collectors sample the event loop every 10 ms and cannot be stopped, so a process starts them only once. */
+/** Returns the process metrics, created only once: their collectors sample every 10 ms and can't be stopped. */
 function getProcessRegistry(): Registry {
   if (!processRegistry) {
     processRegistry = new Registry()
@@ -23,14 +23,14 @@ function getProcessRegistry(): Registry {
 }
 
 /**
- * `/readyz` says which parts of the process can work, and `/metrics` is for Prometheus. Both are for operators only, so they
- * have a listener of their own, whatever proxies and `Host` headers lead to the other one.
+ * Creates `/readyz`, which reports which parts of the process are working, and `/metrics` for Prometheus. Both are only
+ * for operators, so they get their own listener, which proxies and `Host` headers for the public one don't affect.
  */
 export function monitoring(options: {
   redis: { ping(): Promise<string> }
-  /** Reports the other parts by name. The process is not ready while one of them is `false`. */
+  /** Returns the state of the other parts, by name. The process isn't ready while any of them is `false`. */
   parts: () => Record<string, boolean | string[] | undefined>
-  /** Further lines for `/metrics`, in the text format of Prometheus. */
+  /** Returns additional lines for `/metrics`, in Prometheus's text format. */
   metrics: () => Promise<string>
 }): Hono {
   const { redis, parts, metrics } = options
@@ -60,7 +60,7 @@ export function monitoring(options: {
 
 const proxyHeader = /^(?:forwarded|via|x-forwarded-.*|x-real-ip|cf-connecting-ip)$/
 
-/** The same pages for another listener. They do not exist for a request that names a proxy or another host. */
+/** Serves the same pages on another listener, but returns 404 if a request has proxy headers or a non-local host. */
 export function forLocalRequests(pages: Hono): Hono {
   return new Hono().on('GET', ['/readyz', '/metrics'], (c) => {
     const isProxied = Object.keys(c.req.header()).some((name) => proxyHeader.test(name))

@@ -1,22 +1,19 @@
 /**
- * Protects the web pages from requests that another site makes a visitor's browser send.
+ * Protects the web pages from requests that another site makes through a visitor's browser.
  *
- * Listening on 127.0.0.1 is not enough for that. Any page can post to a local port, which shows in the `Origin` header,
- * and a site can make its own name resolve to 127.0.0.1 (DNS rebinding), which shows in the `Host` header.
+ * Listening on 127.0.0.1 isn't enough. Any page can post to a local port, which we detect from the `Origin` header. A
+ * site can also make its own name resolve to 127.0.0.1 (DNS rebinding), which we detect from the `Host` header.
  */
 
-/** The names of this machine. The page of another site cannot have them as its `Host`. */
+/** Matches the loopback names and addresses. A page from another site can't have these as its `Host`. */
 const loopback = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/i
 
-/**
- * Whether a `Host` is a name of this machine or the configured public address. Another site can let its own name point here
- * (DNS rebinding).
- */
+/** Returns whether a `Host` header is a loopback name or our public address. This prevents DNS rebinding. */
 export function isOurHost(host: string, publicUrl: string | undefined): boolean {
   return loopback.test(host.replace(/:\d+$/, '')) || isPublicHost(host, publicUrl)
 }
 
-/** Returns whether a `Host` is the public address. Its port is optional, because nginx's `$host` leaves it out. */
+/** Returns whether a `Host` header is our public address. The port is optional, as nginx's `$host` omits it. */
 export function isPublicHost(host: string, publicUrl: string | undefined): boolean {
   if (publicUrl === undefined) return false
 
@@ -25,11 +22,12 @@ export function isPublicHost(host: string, publicUrl: string | undefined): boole
   return [hostname, `${hostname}:${port || defaultPort}`].includes(host.toLowerCase())
 }
 
-/** Whether an `Origin` is that of the page under this `Host` or under the public address. */
+/** Returns whether an `Origin` header matches our public address or the request's `Host`. */
 export function isOurOrigin(origin: string, host: string, publicUrl: string | undefined): boolean {
   if (publicUrl !== undefined && origin === new URL(publicUrl).origin) return true
 
-  // If a proxy has removed the port from the public `Host`, a page on the default port would match. It is another site.
+  // If a proxy removed the port from our public `Host`, don't compare with it: that would match another site on the
+  // default port.
   const isRewritten = isPublicHost(host, publicUrl) && host.toLowerCase() !== new URL(publicUrl!).host
   if (isRewritten) return false
   return origin === `http://${host}` || origin === `https://${host}`

@@ -1,4 +1,4 @@
-/** The frame of the small pages without scripts on which people sign in, join a class or enter a secret. */
+/** The HTML template for the small, script-free pages on which users sign in, join a class or enter a secret. */
 import { createHash } from 'node:crypto'
 import type { Language } from '../../core/language.ts'
 
@@ -13,7 +13,10 @@ button { font: inherit; padding: .5rem 1rem; margin-top: 1.25rem; cursor: pointe
 .note { margin: .25rem 0 0; font-size: .9rem }
 [role=alert] { border-left: 4px solid #c22; padding-left: .75rem }`
 
-/** For pages with credentials: no scripts, nothing from other sites, no frames, no caches. The caller adds `referrer-policy`. */
+/**
+ * Headers for pages that handle credentials: no scripts, external resources, framing or caching. The caller adds
+ * `referrer-policy`.
+ */
 export const plainPageHeaders = {
   'content-type': 'text/html; charset=utf-8',
   'content-security-policy': [
@@ -28,7 +31,7 @@ export const plainPageHeaders = {
   'cache-control': 'no-store',
 }
 
-/** @param body HTML, in which texts from outside have passed `escapeHtml` */
+/** Builds the page. `body` is raw HTML, so the caller must pass any untrusted text through `escapeHtml`. */
 export const plainPage = (page: { language: Language; title: string; body: string }): string =>
   `<!doctype html>
 <html lang="${page.language}">
@@ -49,5 +52,5 @@ ${page.body}
 
 const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
 
-/** A text for HTML and for quoted attributes. */
-export const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (sign) => entities[sign]!)
+/** Escapes text for use in HTML content and quoted attributes. */
+export const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (character) => entities[character]!)

@@ -1,7 +1,7 @@
 /**
- * Lets the bot's pages and webhooks live below the path of `http.publicUrl`, as in `https://example.com/quorum`.
+ * Lets the bot serve its pages and webhooks under the path of `http.publicUrl`, as in `https://example.com/quorum`.
  *
- * Some proxies remove that path from a request and others pass it on, so the listeners accept both forms.
+ * Some proxies strip that path from a request and others forward it, so our listeners accept both forms.
  */
 
 /** Returns the path of the public address without a trailing slash: `/quorum`, or an empty string if it has none. */
@@ -13,11 +13,10 @@ export function getPublicPath(publicUrl: string | undefined): string {
 }
 
 /**
- * Builds a function that turns the target of a request into the one that the routes expect: `/quorum/api/me?a=b`
- * becomes `/api/me?a=b`.
+ * Builds a function that strips the public path from a request's URL: `/quorum/api/me?a=b` becomes `/api/me?a=b`.
  *
- * If a route itself begins with the public path, as with `https://example.com/api`, the two forms cannot be told apart.
- * The path is then left in place, and the proxy has to remove it.
+ * If one of our routes starts with the public path, as with `https://example.com/api`, we can't tell the two forms
+ * apart. In that case we leave the path in place, and the proxy has to strip it.
  */
 export function createPathRemover(publicPath: string, routePaths: readonly string[]): (target: string) => string {
   const isBelowPublicPath = (target: string): boolean =>
@@ -27,7 +26,7 @@ export function createPathRemover(publicPath: string, routePaths: readonly strin
   return (target) => {
     const hasPublicPath = !isAmbiguous && isBelowPublicPath(target)
     const rest = hasPublicPath ? target.slice(publicPath.length) : target
-    // A proxy that replaces `/quorum` with `/` sends `//api/me`.
+    // Collapse leading slashes, because a proxy that replaces `/quorum` with `/` sends `//api/me`.
     return rest.replace(/^\/*/, '/')
   }
 }

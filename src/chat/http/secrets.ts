@@ -1,9 +1,9 @@
 /**
- * The web page on which a person hands Quorum a secret, such as a password that a job needs.
+ * The web page on which a user gives Quorum a secret, such as a password that a job needs.
  *
- * A secret typed into Slack or Discord would be stored by that platform. So the chat only shows a one-time link and a
- * code, and the secret goes from the browser straight to the bot. This file has the form and its HTTP checks; the `box`
- * port checks the code, counts the tries and keeps the secret.
+ * Slack or Discord would store a secret that was typed there. So the chat only shows a one-time link and a code, and
+ * the secret goes straight from the browser to the bot. This file has the form and its HTTP checks. `SecretPorts.box`
+ * verifies the code, counts the attempts and stores the secret.
  */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
@@ -31,14 +31,14 @@ interface SecretPorts {
     give(handle: string, code: string, secret: string): Promise<'given' | 'gone' | 'unfit' | { triesLeft: number }>
   }
   publicUrl: string
-  /** The greatest length of a secret, which the error message names. */
+  /** The maximum length of a secret, for the error message. */
   longest: number
   log: Pick<Log, 'error'>
 }
 
 /**
- * The page of a one-time link, where a person enters a secret with the six-digit code from the chat. Opening it does not use the
- * link up, since chat platforms open links to preview them.
+ * Creates the routes for the one-time link, where a user enters a secret and the six-digit code from the chat. Opening
+ * the link doesn't use it up, because chat platforms open links to build previews.
  */
 export function secretPages(ports: SecretPorts): Hono {
   const app = new Hono()
@@ -83,7 +83,7 @@ export function secretPages(ports: SecretPorts): Hono {
   })
 
   app.onError((error, c) => {
-    // Only the error's name is logged, because the path has the handle and the body has the secret.
+    // Only log the error's name, because the path contains the link's handle and the body contains the secret.
     ports.log.error({ error: error.name }, 'a secret could not be received')
     return c.text('503', 503, { 'cache-control': 'no-store' })
   })
@@ -91,7 +91,10 @@ export function secretPages(ports: SecretPorts): Hono {
   return app
 }
 
-/** With `no-referrer` browsers send `Origin: null` for our own form, so `Sec-Fetch-Site` shows requests of other sites. */
+/**
+ * Rejects requests from other sites. Because of `no-referrer`, browsers send `Origin: null` even for our own form, so
+ * we also check `Sec-Fetch-Site`.
+ */
 async function refuseOtherSites(
   c: Context,
   publicUrl: string,
@@ -130,12 +133,12 @@ function sendGonePage(c: Context): Response {
   })
 }
 
-function buildFormPage(request: SecretRequest, fault?: string): Page {
+function buildFormPage(request: SecretRequest, errorText?: string): Page {
   const strings = texts[request.language]
   const { job, step = '' } = request
 
   const lines = [
-    fault === undefined ? '' : `<p role="alert">${escapeHtml(fault)}</p>`,
+    errorText === undefined ? '' : `<p role="alert">${escapeHtml(errorText)}</p>`,
     `<p>${escapeHtml(interpolate(strings.handOverAsk, { label: request.label }))}</p>`,
     job === undefined ? '' : `<p>${escapeHtml(interpolate(strings.handOverJob, { job, step }))}</p>`,
     `<p>${escapeHtml(strings.handOverNote)}</p>`,

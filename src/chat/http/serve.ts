@@ -1,4 +1,4 @@
-/** Opens an HTTP or HTTPS listener for a Hono app. All listeners of the bot use it. */
+/** Starts an HTTP or HTTPS server for a Hono app. All of the bot's listeners use this. */
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { createServer } from 'node:https'
@@ -8,18 +8,18 @@ import { createPathRemover, getPublicPath } from './public-path.ts'
 
 export interface HttpServer {
   port: number
-  /** Also ends open connections, such as event streams. */
+  /** Stops the server and closes open connections, such as event streams. */
   close(): Promise<void>
 }
 
 export interface ServeOptions {
-  /** Paths of PEM files. Without them the listener speaks plain HTTP, for a proxy in front. */
+  /** The paths of the PEM files. If omitted, we serve plain HTTP, for use behind a proxy. */
   tls?: { cert: string; key: string } | undefined
-  /** If this address has a path, the routes are also served below that path. */
+  /** If this URL has a path, the routes are also served under that path. */
   publicUrl?: string | undefined
 }
 
-/** @throws Error `EADDRINUSE` if the port is taken */
+/** Resolves once the server is listening. Rejects with `EADDRINUSE` if the port is in use. */
 export function serveHttp(
   app: Pick<Hono, 'fetch' | 'routes'>,
   { host, port }: { host: string; port: number },
@@ -41,7 +41,7 @@ export function serveHttp(
   })
 }
 
-/** Rewrites Node's own request before Hono sees it, because Slack's SDK reads the path from there too. */
+/** Strips the public path from Node's request before Hono sees it, because Slack's SDK reads the path there too. */
 function serveBelow(publicPath: string, server: ServerType, { routes }: Pick<Hono, 'routes'>): void {
   const routePaths = routes.map(({ path }) => path)
   const removePublicPath = createPathRemover(publicPath, routePaths)

@@ -1,8 +1,8 @@
 /**
- * Builds Slack's text blocks within a limit for the whole message.
+ * Builds Slack's text blocks while keeping the whole message within a length limit.
  *
- * Besides the limit of each block, Slack refuses a message that is too long in total. Escaping makes a text longer (`<`
- * becomes `&lt;`), so the budget counts what is actually sent. `mrkdwn` is Slack's own markup.
+ * Besides limiting each block, Slack rejects a message that is too long in total. Escaping makes text longer (`<`
+ * becomes `&lt;`), so the budget counts what is actually sent. `mrkdwn` is Slack's own markup format.
  */
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
 import { timestampsAsText } from '../../core/time.ts'
@@ -10,16 +10,16 @@ import { cutCode, cutEscaped, escapeText, unescapeText } from './texts.ts'
 
 const maxLinkLabelLength = 200
 
-/** `verbatim`: Slack does not turn words of the text into links or mentions. */
+/** Builds a text element. `verbatim` stops Slack from automatically turning words into links or mentions. */
 export const mrkdwn = (text: string): MrkdwnElement => ({ type: 'mrkdwn', text, verbatim: true })
 
 export const section = (text: string): KnownBlock => ({ type: 'section', text: mrkdwn(text) })
 
 export const smallText = (text: string): KnownBlock => ({ type: 'context', elements: [mrkdwn(text)] })
 
-/** Room for the text of a whole message: each text is cut to what the ones before it have left. */
+/** Tracks the characters left in a message. Each text is truncated to what the earlier ones have left. */
 export class TextBudget {
-  /** Slack does not document its limit; 11,000 characters were accepted. */
+  /** The remaining characters. Slack doesn't document its limit, but it accepted 11,000 when we tried. */
   left = 9000
 
   escaped = (text: string, maxLength: number): string => this.#take(cutEscaped, text, maxLength)
@@ -27,7 +27,7 @@ export class TextBudget {
   codeBlock = (text: string, maxLength: number): string =>
     `\`\`\`${this.#take(cutCode, text.replaceAll('```', "'''"), maxLength)}\`\`\``
 
-  /** A code block of the lines that `choose` keeps. It gets them escaped, so that it counts what Slack counts. */
+  /** Builds a code block from the lines that `choose` keeps. It receives them escaped, so it counts like Slack. */
   codeLines(lines: readonly string[], maxLength: number, choose: (lines: string[], room: number) => string): string {
     const escaped = lines.map((line) => escapeText(timestampsAsText(line)))
     return this.codeBlock(unescapeText(choose(escaped, Math.min(maxLength, this.left))), maxLength)

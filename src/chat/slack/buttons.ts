@@ -1,9 +1,9 @@
 /**
- * Handles clicks on the buttons of cards.
+ * Handles clicks on the buttons of cards (Quorum's chat messages) in Slack.
  *
- * A click is stored in Quorum's inbox and handled from there. Slack wants an acknowledgement within 3 s and does not
- * deliver a click again, so a person is told privately if theirs could not be stored. The event id is made of the
- * message, the time of the click and the person, so a duplicate counts once.
+ * We store each click in the inbox queue, and the bot handles it from there. Slack expects an acknowledgement within 3
+ * s and never redelivers a click, so we tell the user privately if we couldn't store theirs. The event ID combines the
+ * message, the time of the click and the user, so a duplicate only counts once.
  */
 import type { App, BlockAction } from '@slack/bolt'
 import { opensForm, readButtonId } from '../../core/message.ts'
@@ -14,7 +14,7 @@ import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf, inThread, targetOf } from './place.ts'
 
-/** Buttons on cards. Their `action_id` is written by `buttonId`, and their value is the card again. */
+/** Registers the handler for card buttons. Their `action_id` comes from `buttonId`, and `value` repeats the card. */
 export function listenToButtons(app: App, ports: ListenPorts): void {
   app.action({ type: 'block_actions' }, async ({ ack, action, body, respond }) => {
     if (action.type !== 'button') return ack()
@@ -22,7 +22,7 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     const channel = body.channel?.id
     if (!button || action.value !== button.card || channel === undefined) return ack()
 
-    // A dialog must open within 3 s of the click. Every other click is acknowledged once it is stored.
+    // A dialog must open within 3 s, so acknowledge those clicks now. Acknowledge the others once they are stored.
     const opensDialog = button.action === 'form.submit' || button.action === 'note' || opensForm(button.action)
     if (opensDialog) await ack()
 
@@ -41,14 +41,14 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     }
 
     if (opensForm(button.action)) {
-      // If this fails, the card that answers the click has a button that opens the same dialog.
+      // If this fails, the card that responds to the click has a button that opens the same dialog.
       await openDialog(ports, body.trigger_id, click.target, () => ports.forms.prepare(click))
     } else if (opensDialog) {
       const findForm = () => (button.action === 'note' ? ports.note(click) : ports.forms.reopen(click))
       const result = await openDialog(ports, body.trigger_id, click.target, findForm)
       if (result === 'opened') return
       if (result === 'failed') return replyPrivately('tooLate')
-      // There is no dialog for this person. The answer to the click says why.
+      // There is no dialog for this user, so store the click. Its reply will explain why.
     }
 
     const result = await storeClick(click, ports)
@@ -59,16 +59,19 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
   app.action({ type: 'interactive_message' }, ({ ack }) => ack())
 }
 
-/** The URL lets the bot answer this click also in a channel where it may not post. */
+/** Stores the click's response URL, which lets the bot reply even in a channel where it can't post. */
 function keepResponseUrl(click: Click, body: BlockAction, { cardKeys, responses }: ListenPorts): void {
   const cards = [cardKeys.forLine(click.event), cardKeys.forClick(click.event)]
-  // A card that only this person sees cannot be edited, so its next state needs a URL too.
+  // An ephemeral card can't be edited normally, so its next state needs the URL too.
   if (body.container.is_ephemeral) cards.push(click.card, clickOn(click.card))
 
   for (const card of cards) responses.keep(card, body.response_url, body.user.id, findOpenThread(body))
 }
 
-/** A reply is seen only in its thread. The first message of a thread is also seen in the channel. */
+/**
+ * Returns the thread to reply in, or `undefined` for the channel. A thread's first message is also visible in the
+ * channel, so a click on it gets its reply there.
+ */
 const findOpenThread = ({ container }: BlockAction): string | undefined =>
   container.thread_ts === container.message_ts ? undefined : container.thread_ts
 

@@ -1,9 +1,9 @@
 /**
- * Creates the clients of Slack's Web API.
+ * Creates the clients for Slack's Web API.
  *
- * There are three with the same token, so that the kinds of call do not wait for each other: final states of messages,
- * progress that is soon replaced, and calls that must finish within Slack's 3 s for a click. Quorum does its own
- * retries and rate limiting, so the SDK's are switched off.
+ * We use three clients with the same token, so that different kinds of call don't wait for each other: final states of
+ * messages, progress updates, and calls that must finish within Slack's 3 s for a click. Quorum handles retries and
+ * rate limits itself, so we disable both in the SDK.
  */
 import { type Logger, LogLevel, webApi } from '@slack/bolt'
 import type { Log } from '../../core/log.ts'
@@ -15,40 +15,46 @@ import { ResponseUrls } from './response-urls.ts'
 
 export interface SlackAccess {
   botToken: Secret
-  /** Ends in `/api/`; absent: Slack's own. */
+  /** Overrides Slack's API URL. Ends in `/api/`. */
   apiUrl?: string | undefined
   log: Log
 }
 
-/** A call that gets no answer must not hold up the messages behind it. */
+/** The timeout for a call, so that one that hangs doesn't hold up the messages behind it. */
 export const callTimeoutMs = 10_000
-/** A dialog must open within 3 s of the click. */
+/** The timeout for interactive calls. A dialog must open within 3 s of the click. */
 const interactiveTimeoutMs = 2500
 
 /** Everything that calls Slack with the bot token. */
 export interface SlackClients {
   /** For posts and final states. */
   main: webApi.WebClient
-  /** For states that are soon replaced. What these have to wait does not delay the others. */
+  /** For progress updates that will soon be replaced. When these have to wait, other calls aren't delayed. */
   progress: webApi.WebClient
-  /** For what a person waits for. */
+  /** For calls that a user is waiting for. */
   interactive: webApi.WebClient
   health: SlackHealth
   membership: SlackMembership
   responses: ResponseUrls
 }
 
-/** The clients retry nothing: a post whose answer is lost may have succeeded, and the delivery of cards looks for it. */
+/**
+ * Returns SDK options that disable retries. A post whose response was lost may have succeeded, so card delivery
+ * searches for the message before it tries again.
+ */
 export function sdkOptions(apiUrl: string | undefined, timeout: number) {
   const options = { retryConfig: { retries: 0 }, rejectRateLimitedCalls: true, timeout }
   return apiUrl === undefined ? options : { slackApiUrl: apiUrl, ...options }
 }
 
-/** A client for the setup and its checks, which have no running bot and no log. */
+/** Creates a client for setup and its checks, which run without a bot or a logger. */
 export const createQuietClient = (token: Secret, apiUrl: string | undefined, timeoutMs = callTimeoutMs) =>
   new webApi.WebClient(token.reveal(), { ...sdkOptions(apiUrl, timeoutMs), logLevel: webApi.LogLevel.ERROR })
 
-/** @param names which groups the configuration names: for the others Slack is not asked, so their scope is not needed */
+/**
+ * Creates the clients. `names` says whether the configuration refers to workspace members or user groups. We don't
+ * query Slack for what it doesn't use, so those OAuth scopes aren't needed.
+ */
 export function openClients(options: SlackAccess & { names: { members: boolean; groups: boolean } }): SlackClients {
   const { botToken, apiUrl, log, names } = options
   const createClient = (timeout: number) =>
@@ -65,7 +71,7 @@ export function openClients(options: SlackAccess & { names: { members: boolean; 
   }
 }
 
-/** Passes the warnings and errors of Slack's SDK on to our log. */
+/** Forwards the warnings and errors of Slack's SDK to our logger. */
 export const sdkLogger = (log: Log): Logger => ({
   debug: () => {},
   info: () => {},
