@@ -1,6 +1,9 @@
 /**
- * Words which nodes lack the vote of the QDevice, the outside voter of a small cluster, and which could not be asked.
- * Every card uses these sentences, so that all name the same node, service and next step.
+ * Describes problems with the QDevice, the external tie-breaking voter of a small cluster: which nodes are missing its
+ * vote, and which nodes we couldn't query about it.
+ *
+ * For example: "The service corosync-qdevice is not running on pve2, so the QDevice's vote is missing there." All
+ * commands share these sentences, so that they mention the same node, service and next step.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { listNodesWithView, type Qdevice } from './quorum.ts'
@@ -52,18 +55,22 @@ const texts = defineTexts({
   },
 })
 
+/** The problem states that a node can have, worst first. `ended` means that its QDevice service isn't running. */
 const viewsWorstFirst = ['ended', 'disconnected', 'unread', 'out-of-reach'] as const
 
 export interface QdeviceNote {
-  /** A node that is out of reach stays so, and is no reason for a warning every day. */
+  /**
+   * `info` if the QDevice is connected and some nodes are merely out of our reach. That's permanent, so don't warn
+   * daily.
+   */
   state: 'warning' | 'info'
-  /** The worst finding, as a part of a title. */
+  /** The worst problem, worded for use in a title. */
   summary: string
-  /** A line for each finding, with its next step. */
+  /** One line per problem, each with its next step. */
   text: string
 }
 
-/** There is no note if every node has the vote, or there is no QDevice. */
+/** Returns a note about the QDevice's problems, or `undefined` if there is no QDevice or every node has its vote. */
 export function describeQdevice(qdevice: Qdevice | undefined, language: Language): QdeviceNote | undefined {
   const findings = viewsWorstFirst
     .map((view) => ({ view, nodes: listNodesWithView(qdevice, view).join(', '), ...texts[language][view] }))

@@ -1,4 +1,9 @@
-/** Fields of the first release that programs still get, in their former words. People read the same in a title or text. */
+/**
+ * Builds message fields that Quorum's first release returned, in their original wording, so that scripts that parse our
+ * output keep working.
+ *
+ * All these fields are hidden in the chat, where users see the same information in the title or text.
+ */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { type Field, forPrograms } from '../../core/message.ts'
 import { formatDuration } from '../../core/time.ts'
@@ -39,8 +44,10 @@ const texts = defineTexts({
   },
 })
 
+/** Creates a field that only API clients receive. */
 const toField = (name: string, value: string): Field => forPrograms<Field>({ name, value })
 
+/** Returns the "Votes" and "Margin" fields, omitting those whose values are unknown. */
 export function listFormerQuorumFields(quorum: Quorum, language: Language): Field[] {
   const { present, expected, needed, margin } = quorum
   const strings = texts[language]
@@ -53,6 +60,7 @@ export function listFormerQuorumFields(quorum: Quorum, language: Language): Fiel
   return [votes, toField(strings.margin, margin === 0 ? strings.noMargin : interpolate(strings.someMargin, { margin }))]
 }
 
+/** Returns the "Votes" field for a predicted node loss, such as `3 → 2 of 3; 2 are needed`, if the votes are known. */
 export function listFormerVoteChange(
   { before, after }: { before: Quorum; after: Quorum },
   language: Language,

@@ -1,18 +1,22 @@
-/** Converts a dotted IPv4 address to a number, and returns undefined for anything else. */
+/** Helpers for IPv4 addresses and networks in CIDR notation. */
+
+/** Converts a dotted IPv4 address to a number. Returns `undefined` for anything else. */
 function toNumber(address: string): number | undefined {
   const parts = address.split('.').map(Number)
   const isValid = parts.length === 4 && parts.every((part) => Number.isInteger(part) && part >= 0 && part <= 255)
   return isValid ? parts.reduce((sum, part) => sum * 256 + part, 0) : undefined
 }
 
-/** Whether an address is in the network of `172.16.1.103/24`; undefined for IPv6. */
+/**
+ * Returns whether `address` is in the network of a CIDR like `172.16.1.103/24`, or `undefined` if either isn't IPv4.
+ */
 export function isInNetwork(address: string, cidr: string): boolean | undefined {
   const network = networkOf(cidr)
   if (network === undefined || toNumber(address) === undefined) return undefined
   return networkOf(`${address}/${cidr.split('/')[1]}`) === network
 }
 
-/** `172.16.1.0/24` for `172.16.1.103/24`; undefined for IPv6. */
+/** Returns a CIDR's network, such as `172.16.1.0/24` for `172.16.1.103/24`, or `undefined` if it isn't valid IPv4. */
 export function networkOf(cidr: string): string | undefined {
   const [address = '', prefixLength = ''] = cidr.split('/')
   const addressNumber = toNumber(address)

@@ -1,13 +1,15 @@
 /**
- * Tells whether a node that a job has rebooted or shut down is still away.
+ * Works out whether a node that a job has rebooted or shut down is back yet.
  *
- * Proxmox starts no task for these commands, and a node that is going down keeps answering for a while. So "it answers"
- * can mean that it is back, or that it has not gone yet. The job stores the command with its time before sending it,
- * and the node counts as back only if its uptime shows a boot after that time.
+ * Proxmox starts no task for these commands, and a node that is going down keeps responding for a while. So a response
+ * can mean either that the node is back or that it hasn't gone down yet. The job therefore stores the command and its
+ * time before sending it, and we only consider the node back if its uptime shows a boot after that time.
  *
- * The functions that take `results` search the job's stored steps, also after a crash or a failure. `act#2` is the
- * command of the first attempt, `act#3` says that it was not sent, and `down` and `back` are the worker's waits for the
- * node.
+ * The functions that take `results` read the job's stored steps, which survive a crash or failure:
+ *
+ * - `act#2` is the command of the first attempt, `act#4` that of the second, and so on.
+ * - `act#3` exists if the command in `act#2` was never delivered.
+ * - `down` and `back` are the worker's waits for the node to go down and to return.
  */
 
 import { Cancelled, LostJob } from '../../core/errors.ts'
@@ -22,11 +24,11 @@ import { readNodeState } from './node-state.ts'
 export interface PowerCommand {
   node: string
   action: 'shutdown' | 'reboot'
-  /** Only a boot after this time, in seconds on the clock of that node, follows the command. */
+  /** When the command was sent, in seconds on the clock of `since.node`. Only a later boot can be its result. */
   since: { node: string; at: number }
 }
 
-/** `going-down`: it has the command, and has neither left the cluster nor booted since. */
+/** `going-down` means that the node was sent the command, but has neither left the cluster nor booted since. */
 export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'unknown'
 
 const storeCommand = defineStep('act').returning<PowerCommand>()
@@ -34,8 +36,8 @@ const storeCommand = defineStep('act').returning<PowerCommand>()
 type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'runStep'>
 
 /**
- * Sends the command. Each attempt of the job has two iterations of the step `act`: an even one stores the command before it is sent,
- * and the odd one after it says that it has not reached the node.
+ * Stores the command and then sends it. Each attempt of the job uses two iterations of the step `act`: the even one
+ * holds the command, and the following odd one is only stored if the command certainly didn't reach the node.
  */
 export async function sendPowerCommand(
   { job, runStep }: Context,
@@ -51,12 +53,13 @@ export async function sendPowerCommand(
   }
 }
 
+/** Returns whether the request may have reached the node despite the error. */
 export function mayHaveArrived(error: unknown): boolean {
   if (error instanceof LostJob || error instanceof Cancelled) return true
   return error instanceof Error && 'mayHaveTakenEffect' in error && error.mayHaveTakenEffect === true
 }
 
-/** The command of a job, or of one of its parts, whose node has not been seen back. */
+/** Returns a command that the job or one of its parts has sent to a node that hasn't been seen back yet, if any. */
 export function findOpenCommand(results: StoredSteps): PowerCommand | undefined {
   for (const job of results.listJobs()) {
     if (job.has('back')) continue
@@ -64,7 +67,7 @@ export function findOpenCommand(results: StoredSteps): PowerCommand | undefined 
     for (const iteration of job.listIterations('act')) {
       const isSentCommand = iteration % 2 === 0 && !job.has('act', iteration + 1)
       const command = isSentCommand ? job.get(storeCommand.forIteration(iteration)) : undefined
-      // An earlier release may have stored something else under this id.
+      // Check the shape, because an earlier release may have stored something else under this step ID.
       if (command?.since !== undefined) return command
     }
   }
@@ -72,15 +75,18 @@ export function findOpenCommand(results: StoredSteps): PowerCommand | undefined 
 }
 
 /**
- * The `sharesLocksWith` of a worker that reboots nodes. While a node is down, people must be able to power it on, and to take its
- * frozen guests out of HA.
+ * Implements `sharesLocksWith` for workers that reboot nodes: returns the workers that may run while the job waits for
+ * a node to return. Users must still be able to power the node on, and to remove its frozen guests from HA.
  */
 export function listWorkersForAbsentNode(results: StoredSteps): string[] {
   const isWaiting = results.listJobs().some((job) => job.has('down') && !job.has('back'))
   return isWaiting ? ['ha-config', 'node-wake'] : []
 }
 
-/** Compares on the clock of the node that dated the command. If that node does not answer, the booted node's clock is used. */
+/**
+ * Returns whether the node has booted since the command was sent. Measures the elapsed time on the clock of the node
+ * that timestamped the command or, if that node doesn't respond, on the booted node's clock.
+ */
 export async function hasBootedSince(
   proxmox: ProxmoxPort,
   { node, since }: Pick<PowerCommand, 'node' | 'since'>,
@@ -93,7 +99,10 @@ export async function hasBootedSince(
   return uptimeSeconds < nowSeconds - since.at
 }
 
-/** Never throws: it is asked when a job has failed, often because the cluster does not answer. */
+/**
+ * Returns the node's presence. A failed request doesn't throw, because we call this after a job has failed, often due
+ * to an unresponsive cluster.
+ */
 export async function readPresence(proxmox: ProxmoxPort, node: string, results: StoredSteps): Promise<Presence> {
   const state = await observe(readNodeState(proxmox, node))
   if (!state.isKnown) return 'unknown'
@@ -104,7 +113,7 @@ export async function readPresence(proxmox: ProxmoxPort, node: string, results: 
   const command = findOpenCommand(results)
   if (command?.node !== node) return 'present'
 
-  // The clock is the first thing that a node on its way down fails to read.
+  // Treat a failure as `going-down`, because reading the clock is the first request to fail on a node that shuts down.
   const hasBooted = await observe(hasBootedSince(proxmox, command, uptime))
   return hasBooted.isKnown && hasBooted.value ? 'present' : 'going-down'
 }
@@ -132,7 +141,7 @@ const presenceTexts = defineTexts({
   },
 })
 
-/** Describes the state in which an unfinished job has left the node. */
+/** Describes the state in which an unfinished job has left the node, such as "Node pve1 is offline." */
 export async function describePresence(
   proxmox: ProxmoxPort,
   node: string,

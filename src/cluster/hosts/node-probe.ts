@@ -1,9 +1,10 @@
 /**
- * Asks a node itself whether it is still on.
+ * Checks whether a node is still powered on, by sending a request to the node itself.
  *
- * A node that shuts down answers some calls with 500, then resets and refuses connections, and only then stops
- * answering. So an error or a refused connection shows that the machine runs. A timeout proves nothing, since it may
- * only have lost its network: only its BMC, the management controller of a server, can say that a node is off.
+ * A node that is shutting down first answers some requests with 500, then resets and refuses connections, and only then
+ * stops responding. So an error or a refused connection proves that the machine is still running. A timeout proves
+ * nothing, since the node may only have lost its network. Only its BMC (a server's management controller) can confirm
+ * that it's off.
  */
 import { judgeLiveness, type Liveness, type LivenessFacts } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -18,16 +19,22 @@ import {
 import { askAgainIfSlow } from '../../proxmox/http/ask-again.ts'
 import type { RequestOptions } from '../../proxmox/http/engine.ts'
 
-/** A node loses its network before it has written everything and switched off. */
+/**
+ * How long to wait for a silent node to power off. It loses its network before it has finished writing to its disks.
+ */
 const powerOffTimeoutMs = 60_000
 
 export const isCertificateError = (error: unknown): boolean =>
   error instanceof CertificateMismatch || error instanceof CertificateUntrusted
 
-/** What a failed read shows of the node that it was meant for. @throws the error, if it is no failed read */
+/**
+ * Returns what a failed request says about its node: it `answers` with an error, `refuses` connections, or is `silent`.
+ * @throws the error itself if it isn't a request failure
+ */
 export function interpretFailure(error: unknown): LivenessFacts['api'] {
   if (error instanceof Unreachable) return error.attempts.some(({ cause }) => isRefusal(cause)) ? 'refuses' : 'silent'
 
+  // Another node tried to forward the request, and its message tells us how the connection failed.
   if (error instanceof PveError && error.nodeUnreachable) {
     return /connection refused|certificate verify failed/i.test(error.reason) ? 'refuses' : 'silent'
   }
@@ -36,24 +43,29 @@ export function interpretFailure(error: unknown): LivenessFacts['api'] {
   throw error
 }
 
-/** A name with several addresses gives an error for each. */
+/** Returns whether the connection was refused. A host name with several addresses yields one error per address. */
 function isRefusal(cause: unknown): boolean {
   if (cause instanceof AggregateError) return cause.errors.some(isRefusal)
   return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED'
 }
 
 export interface ProbeOptions extends RequestOptions {
-  /** A battery is running down, and a node that hangs would cost 10 s more for each probe. */
+  /**
+   * Don't retry after a timeout. Used when a UPS battery is draining, as a hanging node would add 10 s to each probe.
+   */
   isHurried?: boolean
 }
 
-/** With `onlyNode`, silence is taken as a sign that the node is off, so a slow one is waited for. */
+/**
+ * Runs `read`. If it's aimed at one specific node (`onlyNode`) and times out, retries once with a longer timeout,
+ * because callers take silence as a sign that the node is off.
+ */
 export const sendProbe = <T>(
   read: (options: RequestOptions) => Promise<T>,
   { isHurried, ...options }: ProbeOptions = {},
 ): Promise<T> => (isHurried || options.onlyNode === undefined ? read(options) : askAgainIfSlow(read, options))
 
-/** The uptime, in seconds, is there if the read has succeeded. */
+/** Requests the node's status and returns how it responded. Includes the uptime in seconds if the request succeeded. */
 export async function askNode(
   proxmox: ProxmoxPort,
   node: string,
@@ -67,7 +79,10 @@ export async function askNode(
   }
 }
 
-/** Waits for the BMC of a silent node to report it off. Without a BMC that answers, its power is unknown. */
+/**
+ * Waits for the BMC of an unresponsive node to report that it's off. Returns `has-power` if it's still on after the
+ * timeout, and `unknown` if the node has no Redfish BMC or the BMC doesn't respond.
+ */
 export async function waitForPowerOff(
   { powerDevices, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'powerDevices' | 'pollUntil'>,
   node: string,
@@ -82,12 +97,12 @@ export async function waitForPowerOff(
   return (await pollUntil(readSettledPower, { intervalMs: 1000, timeoutMs })) ?? 'has-power'
 }
 
-/** Whether no other node answers Quorum: without this one nobody could see the cluster. */
+/** Returns whether no other node responds to us, so that we would lose access to the cluster without this one. */
 export async function isOnlyWayIn(proxmox: ProxmoxPort, node: string, signal: AbortSignal): Promise<boolean> {
   const { members } = await proxmox.clusterStatus({ avoid: [node], signal })
   if (members.some(({ name, local }) => local && name !== node)) return false
 
-  // This is slow, since it waits for every node, so it is only asked when no other node answered the first question.
+  // This waits for every node and is slow, so we only do it if no other node answered the first request.
   const reachable = await proxmox.reachableNodes({ signal })
   return reachable.every((name) => name === node)
 }

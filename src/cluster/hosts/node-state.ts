@@ -1,9 +1,8 @@
 /**
- * Reads whether a node is up and whether its cluster has quorum (a majority of the votes), for jobs that wait for a
- * node to leave or to return.
+ * Reads whether a node is up and whether its cluster has quorum, for jobs that wait for a node to leave or return.
  *
- * Another member is asked first, because a node that is cut off reports an outdated view. Membership alone is not
- * enough either: a booting node can be in the cluster before its API answers. So `online` needs both.
+ * We ask another member first, because a node that is cut off reports an outdated view. Membership alone isn't enough
+ * either, since a booting node can rejoin the cluster before its API responds. So `online` requires both.
  */
 import { hasQuorum, isAlive, judgeLiveness, type Liveness, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -15,30 +14,31 @@ import { readVotersOf } from './voters.ts'
 /** The state of a node in its cluster, as another member reports it. */
 export interface NodeState {
   liveness: Liveness
-  /** It is up, and its status could be read. */
+  /** Whether the node is a cluster member and its own API returned its status. */
   online: boolean
-  /** Whether that member has quorum. */
+  /** Whether the reporting member has quorum. */
   quorate: boolean
-  /** The votes that are present. */
+  /** The number of votes currently present. */
   votes: number
-  /** The votes of the whole cluster. */
+  /** The total number of votes in the cluster. */
   expected: number
-  /** Seconds since it booted, while it is online. */
+  /** Seconds since the node booted. Only set while it's `online`. */
   uptime?: number
   /** The member that reported the state, if any answered. */
   seenBy?: string
 }
 
 /**
- * Asks another member about a node, and the node itself if it is online.
- * @param isAlone there may be no other member to ask, so a failed read is evidence about the node, not an error
+ * Asks another member about the node, and then the node itself if it's listed as online.
+ * @param isAlone set if there may be no other member to ask. A failed request then tells us about the node instead of
+ *   throwing.
  */
 export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlone = false } = {}): Promise<NodeState> {
   let status: ClusterStatus
   try {
     status = await proxmox.clusterStatus({ avoid: [node] })
   } catch (error) {
-    // Waiting does not help against a wrong certificate.
+    // Always throw a certificate error, because waiting won't fix it.
     if (!isAlone || isCertificateError(error)) throw error
     const liveness = judgeLiveness({ api: interpretFailure(error) })
     return { liveness, online: false, quorate: false, votes: 0, expected: 1 }
@@ -63,5 +63,7 @@ export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlon
   return state
 }
 
-/** The node is on, but gives no status: it starts, stops, or its certificate is not accepted. */
+/**
+ * Returns whether the node is on but returns no status: it's booting or shutting down, or we reject its certificate.
+ */
 export const lacksApi = ({ liveness, online }: NodeState): boolean => isAlive(liveness) && !online

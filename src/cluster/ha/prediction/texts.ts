@@ -1,7 +1,12 @@
+/**
+ * The English and Spanish texts for failure predictions, as shown by the `impact` command and by drills.
+ *
+ * `outcomes` says what would happen to a guest, and `predictions` says why. The keys of `predictions` also define the
+ * `PredictionCode` type.
+ */
 import { defineTranslation } from '../../../core/language.ts'
 import type { DrillKind, PredictedOutcome } from './impact.ts'
 
-/** What is predicted for a guest when its node fails, and why. */
 export const impactEn = {
   outcomes: {
     moves: 'restarts on {to}',
@@ -89,7 +94,7 @@ export const impactEn = {
     'off-disk': 'It is stopped and could not start, because its {keys} is on {storage}.',
     unread: 'Its configuration cannot be read, so what it has on {storage} is unknown.',
   },
-  /** These replace the predictions above on a cluster that has groups instead of rules. */
+  /** Replacements for the predictions above on a cluster that has HA groups instead of rules (before Proxmox VE 9). */
   groupPredictions: {
     'recovered-preferred': 'HA would recover it on {to}, the next node of group {rule} (priority {priority}).',
     strict: 'Group {rule} is restricted, and allows none of the other nodes.',
@@ -113,7 +118,7 @@ export const impactEn = {
       'It would start from a replica whose job is late, failing or disabled, and lose everything since the last sync.',
   },
   needsQdevice: 'only if the QDevice votes there',
-  /** These replace the advice `ha add` where that would not help. */
+  /** Replacements for the advice to run `ha add`, for guests that it wouldn't help. */
   withoutHa: {
     boots: 'It would start at boot of {node}.',
     staysOff: 'It does not start at boot. To change that: vm set {guest} onboot:true',
@@ -126,7 +131,7 @@ export const impactEn = {
   homeAgain: 'fails back to {home} when that is online',
   blocksShutdown: 'keeps {node} from shutting down',
   or: 'or',
-  /** For programs. People get those of summary.ts. */
+  /** The wording for API clients. Chat users see the texts in `summary.ts` instead. */
   verdicts: {
     quorumLost: 'quorum is lost',
     quorumUnknown: 'quorum is unknown',

@@ -1,6 +1,10 @@
+/**
+ * The English and Spanish sentences with which the `why` command explains a guest's state or its choice of node.
+ *
+ * The texts about what happens next and what to do are in `../prediction/outlook-texts.ts`.
+ */
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
-/** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/outlook-texts.ts`. */
 export const reasonsEn = {
   'no-guest': '{sid} does not exist in this cluster.',
   'no-quorum':
@@ -228,7 +232,7 @@ export const reasonsEs = defineTranslation(reasonsEn, {
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
 })
 
-/** These replace the reasons above on a cluster that has groups instead of rules. */
+/** Replacements for the reasons above on a cluster that has HA groups instead of rules (before Proxmox VE 9). */
 export const groupReasonTexts = defineTexts({
   en: {
     'no-target-strict':

@@ -1,10 +1,10 @@
 /**
- * Collects the facts from which the command `why` explains a guest's state: what high availability (HA) knows of it,
- * what its own node reports, whether its storages can be reached, and its last task.
+ * Collects the data that the `why` command needs to answer a question like "why isn't web1 running?": the guest's high
+ * availability (HA) state, what its node reports, whether its storages are reachable, and its last task.
  *
- * People ask `why` when something is broken, so a failed read does not fail the command. The fact is left out and
- * `unread` keeps the reason. Which reads fail is itself a fact: a node that returns the configuration but not the
- * status has a hanging guest, and one that returns neither is not answering.
+ * Users run `why` when something is broken, so a failed request doesn't fail the command. We omit that fact and store
+ * the cause in `unread`. Which requests fail is also informative: if a node returns the configuration but not the
+ * status, the guest is hanging, and if it returns neither, the node isn't responding.
  */
 
 import { findFailedStarts } from '../../../core/evidence/failed-start.ts'
@@ -44,69 +44,71 @@ import { listDrainHolds } from '../drain/drain-holds.ts'
 import type { Prediction } from '../prediction/impact.ts'
 import { predictGuests } from '../prediction/predict-guests.ts'
 
-/** What is known of a guest and of its cluster. Anything that could not be read is left out. */
+/** What we know about a guest and its cluster. Anything that couldn't be read is omitted. */
 export interface WhyFacts {
-  /** The guest's id in HA, such as `vm:100`. */
+  /** The guest's HA ID, such as `vm:100`. */
   sid: string
-  /** Quorum itself runs in it. */
+  /** Whether Quorum itself runs in this guest. */
   isOwn?: boolean
-  /** Left out if HA still manages a guest that no longer exists. */
+  /** Undefined if the guest doesn't exist, even though HA may still have an entry for it. */
   guest?: WhyGuest
-  /** The answer to `GET /cluster/ha/status/current`. */
+  /** The response of `GET /cluster/ha/status/current`. */
   entries: readonly HaStatusEntry[]
   manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'>
   resource?: Pick<HaResource, 'state' | 'maxRestart' | 'maxRelocate' | 'failback'>
   affinities: Affinities
   /**
-   * Whether the rules leave it another node: to recover it on, or to migrate it to if its node is in maintenance mode.
+   * What HA would do if the guest's node failed, or if it's in maintenance mode, whether HA can migrate the guest away.
    */
   prediction?: Prediction | undefined
-  /** The node whose drain has disabled its failback. */
+  /** The node whose drain has temporarily disabled the guest's failback. */
   drainedNode?: string | undefined
   /** The rules that Proxmox ignores because of a conflict. */
   ignored: readonly IgnoredRule[]
   nodes: readonly { name: string; online: boolean }[]
   /** What prevents the guest from starting on other nodes. */
   startBlockers?: readonly StartBlocker[]
-  /** The disks whose storage the guest's node cannot reach now. */
+  /** The disks whose storage is currently unreachable from the guest's node. */
   lost?: readonly Disk[]
-  /** The keys of its network devices, if it has some and all are disconnected. */
+  /** The keys of the guest's network devices, such as `net0`. Only set if it has some and all are disconnected. */
   unpluggedNics?: readonly string[]
-  /** Its network devices whose bridge its node does not have. */
+  /** The guest's network devices whose bridge doesn't exist on its node. */
   nicsWithoutBridge?: readonly { key: string; bridge: string }[]
-  /** The guest's last finished task. For a paused VM it is that of the pause. */
+  /** The guest's last finished task. For a paused VM, this is the task that paused it. */
   lastTask?: Pick<Task, 'type' | 'node' | 'user'> & Partial<Task>
   /** The recent tasks of the whole cluster. */
   tasks?: readonly Task[]
-  /** A sentence on the job of Quorum that works on the guest, or has stopped it. */
+  /** A ready-made sentence about the Quorum job that is working on the guest or has stopped it. */
   ownAct?: string
-  /** The same task, if it failed. */
+  /** The details of `lastTask`, if that task failed. */
   lastFailed?: FailedTask
-  /** It is off because its start has failed. That start then counts as its last task. */
+  /** Set if the guest is off because its start failed. That start is then used as `lastTask`. */
   hasFailedStart?: true
-  /** The cluster's own Ceph, if the guest has a disk on it. */
+  /** The state of the cluster's own Ceph, if the guest has a disk on it. */
   ceph?: CephReading
-  /** Why something was left out. */
+  /** Why some of these facts couldn't be read. */
   unread?: Reason
 }
 
 export interface WhyGuest {
   node: string
   /**
-   * The status that the guest's own node reports, or `no-answer` if the node is silent. The cluster's list shows the guests
-   * of a failed node as running for up to a minute.
+   * The status that the guest's own node reports, or `no-answer` if the node doesn't respond. We ask the node because
+   * the cluster-wide list shows a failed node's guests as running for up to a minute.
    */
   status: string
   openStart?: Guest['openStart']
-  /** Its node answers, but not about its status: Proxmox waits 3 s for a QEMU that hangs. */
+  /**
+   * The node responds, but not to the request for this guest's status. Proxmox waits 3 s for a hanging QEMU process.
+   */
   isSilent?: boolean
-  /** With `no-answer`: only the time ran out, which is no sign that the node has failed. */
+  /** With `no-answer`, whether the request merely timed out, which doesn't show that the node has failed. */
   isLate?: boolean
   template: boolean
   lock?: string | undefined
   backup?: Guest['backup']
   backupProgress?: BackupProgress
-  /** No running task explains the lock. */
+  /** Whether the guest is locked although no running task accounts for the lock. */
   isLockStale?: boolean
 }
 
@@ -115,7 +117,7 @@ export type HaStatusEntry = Partial<HaEntry> & Pick<HaEntry, 'node'>
 interface IgnoredRule {
   rule: string
   sids: readonly string[]
-  /** Proxmox's own message. */
+  /** Proxmox's original error message. */
   raw: string
 }
 
@@ -128,11 +130,11 @@ interface Disk {
 interface FailedTask {
   type: string
   node: string
-  /** Proxmox's own message. */
+  /** Proxmox's original error message. */
   raw: string
-  /** What that message means, if it is a known one. */
+  /** An explanation of that message, if we recognize it. */
   cause?: string | undefined
-  /** The name of the person for whom Quorum has stopped it. */
+  /** The name of the user who cancelled the task through Quorum. */
   stoppedBy?: string
 }
 
@@ -144,7 +146,7 @@ interface ReadOptions {
 
 const maxActiveTasks = 1000
 
-/** Adds what the guest's node, the storages and the task list report to the HA state of the cluster. */
+/** Combines the cluster's HA state with what the guest's node, its storages and the task list report. */
 export async function readWhyFacts(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
@@ -193,7 +195,7 @@ export async function readWhyFacts(
   return facts
 }
 
-/** Returns what HA's configuration says about the nodes on which the guest may run. */
+/** Returns what the HA configuration says about where the guest may run, including a prediction for losing its node. */
 export function judgePlacement(
   snapshot: HaSnapshot,
   sid: string,
@@ -211,7 +213,10 @@ export function judgePlacement(
   return { affinities, prediction: predictions.find((prediction) => prediction.sid === sid), drainedNode: hold?.node }
 }
 
-/** Begins the reads of `readWhyFacts` that need only the cluster's list. It rejects if `typedGuest` is no guest. */
+/**
+ * Prefetches the data for `readWhyFacts` that only depends on the cluster's resource list, so that it's cached when
+ * needed. Rejects if `typedGuest` (the user's input) doesn't match a guest.
+ */
 export async function readWhyFactsAhead(proxmox: ProxmoxPort, typedGuest: string, signal: AbortSignal): Promise<void> {
   const resources = await readResources(proxmox, signal)
   const guest = findGuest(resources.guests, typedGuest, proxmox.cluster)
@@ -221,6 +226,7 @@ export async function readWhyFactsAhead(proxmox: ProxmoxPort, typedGuest: string
   await proxmox.guestConfig(guest, { signal, wait: 'urgent' })
 }
 
+/** Asks the guest's node for its status, configuration, lock and network, and checks what the guest depends on. */
 async function readFromGuestNode(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
@@ -253,6 +259,8 @@ async function readFromGuestNode(
   if (!withoutBridge.isKnown) facts.unread ??= withoutBridge.reason
   else if (withoutBridge.value.length > 0) facts.nicsWithoutBridge = withoutBridge.value
 
+  // Use the live status if we got one. If the request got no response, blame the guest if the node did return its
+  // configuration, and otherwise the node.
   if (state.isKnown) facts.guest.status = state.value.status
   else if (state.reason.kind !== 'no-answer' && state.reason.kind !== 'offline') facts.unread = state.reason
   else if (config.isKnown) facts.guest.isSilent = true
@@ -262,16 +270,20 @@ async function readFromGuestNode(
 
 type LockFacts = Pick<WhyGuest, 'lock' | 'isLockStale' | 'backup' | 'backupProgress'>
 
-/** The configuration is newer than the cluster's list, so the result replaces what that says of a lock. */
+/**
+ * Finds out whether the guest's lock belongs to a backup, belongs to another running task, or is stale. The result
+ * overrides the lock from the cluster-wide list, because the configuration is more recent.
+ */
 async function readLock(
   proxmox: ProxmoxPort,
   guest: Guest,
   { lock }: GuestConfig,
   options: CallOptions,
 ): Promise<LockFacts> {
-  // A hibernated VM has the lock `suspended` until it starts.
+  // A hibernated VM normally has the lock `suspended` until it starts again.
   if (!lock || lock === 'suspended') return { lock, backup: undefined }
 
+  // Unless we already know of a backup, look for the task that holds the lock.
   let backup = lock === 'backup' ? guest.backup : undefined
   if (!backup) {
     const taskLists = await Promise.all([
@@ -282,19 +294,20 @@ async function readLock(
     if (!backup && findLockTask(guest, lock, taskLists.flat())) return { lock, backup }
   }
 
+  // Check what the backup has done to this guest. `elsewhere` means that it's working on another guest.
   if (backup) {
     const backupProgress = await readBackupProgress(proxmox, guest, backup, options)
     if (backupProgress === 'left-running') backup = { ...backup, hasOtherPause: true }
     if (backupProgress !== 'elsewhere') return { lock, backup, backupProgress }
   }
 
-  // The task may have ended, and removed its lock, since the configuration was read.
+  // No task accounts for the lock. But one may have just finished and removed it, so bypass the cache and check again.
   proxmox.memo?.forget()
   const isLockStale = (await proxmox.guestConfig(guest, options)).lock === lock
   return { lock, backup: undefined, isLockStale }
 }
 
-/** Reads the state of the storages and devices that the configuration names. */
+/** Checks the storages and devices that the guest's configuration refers to, on its own node and on the others. */
 async function readDependencies(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
@@ -324,7 +337,10 @@ async function readDependencies(
   return ceph ? { ...diskFacts, startBlockers, ceph } : { ...diskFacts, startBlockers }
 }
 
-/** The cluster's list calls a dead network storage available for five minutes, so the node is asked. Ceph is read apart. */
+/**
+ * Finds the disks whose storage is unreachable. The cluster-wide list shows a dead network storage as available for
+ * five minutes, so we also ask the node unless the guest is stopped. Ceph is checked separately.
+ */
 async function readLostDisks(
   proxmox: ProxmoxPort,
   snapshot: HaSnapshot,
@@ -347,7 +363,10 @@ async function readLostDisks(
   return facts
 }
 
-/** Only the newest finished task counts, because a failure before it no longer explains anything. */
+/**
+ * Returns the guest's newest finished task (for a paused guest, its newest pause), ignoring HA and console tasks.
+ * Earlier failures no longer explain anything.
+ */
 function findLastTask(tasks: readonly Task[], vmid: number, status: string | undefined): Task | undefined {
   const guestTasks = tasks.filter(
     ({ id, type }) => id === String(vmid) && !type.startsWith('ha') && !isConsoleTask({ type }),
@@ -373,7 +392,7 @@ export function findUnreachableDisks(
   return disks.filter(isUnreachable).map(({ key, storage }) => ({ key, storage }))
 }
 
-/** Finds the guest's entry in the HA status. It has none unless HA manages it. */
+/** Returns the guest's entry in the HA status, or `undefined` if HA doesn't manage it. */
 export function findHaEntry({ entries, sid }: WhyFacts): HaStatusEntry | undefined {
   return entries.find((entry) => entry.type === 'service' && entry.sid === sid)
 }

@@ -1,10 +1,10 @@
 /**
- * Explains why high availability (HA) runs a guest on its present node, or why it finds no node for it.
+ * Explains, for the `why` command, why high availability (HA) runs a guest on its current node or finds no node for it.
  *
- * Proxmox does not report its reasons, so they are inferred from the rules and from where the other guests are. For
- * example, if a guest's rule prefers pve1, which is online, and the guest runs on pve2, then either a guest that must
- * be apart from it is on pve1, or its failback (the automatic return to a preferred node) is disabled. If nothing fits,
- * no reason is made up.
+ * Proxmox doesn't report its reasons, so we infer them from the rules and from where the other guests are. For example,
+ * suppose a guest's rule prefers pve1, which is online, but the guest runs on pve2. Then either a guest that it must
+ * stay apart from is on pve1, or its failback (the automatic return to a preferred node) is disabled. If nothing fits,
+ * we give no reason instead of guessing.
  */
 import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import {
@@ -21,14 +21,14 @@ import { hasNoTarget } from '../prediction/codes.ts'
 import { reason, type WhyReason } from './reason.ts'
 import { findHaEntry, type WhyFacts } from './why-facts.ts'
 
-/** A guest that must not share a node with the one that is explained. */
+/** A guest that an apart rule forbids from sharing a node with the guest that we're explaining. */
 interface SeparatedGuest {
   sid: string
   node: string
   rule: string
 }
 
-/** Finds the rule or event that brought a running guest to its node. The list is empty if none explains it. */
+/** Returns the rule or event that brought a started HA guest to its node, or an empty list if none explains it. */
 export function explainPlacement(facts: WhyFacts): WhyReason[] {
   const { sid, affinities, manager, prediction } = facts
   const entry = findHaEntry(facts)
@@ -48,6 +48,10 @@ export function explainPlacement(facts: WhyFacts): WhyReason[] {
   return affinity ? explainByNodeAffinity(facts, node, affinity) : [explainWithoutNodeAffinity(facts, node)]
 }
 
+/**
+ * Explains the node of a guest that has a node affinity. There are three cases: none of the rule's nodes is available,
+ * the guest is on the best available one, or a better one is available.
+ */
 function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffinity): WhyReason[] {
   const { sid, affinities, resource, drainedNode } = facts
   const rule = affinity.name
@@ -68,7 +72,7 @@ function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffi
     return [reason('favourite-away', { node, rule, away: topNodes.join(', ') })]
   }
 
-  // A better node is available, so something must keep the guest from moving there.
+  // A better node is available, so find what keeps the guest from moving there.
   const occupant = listSeparatedGuests(facts).find((other) => bestAvailable.includes(other.node))
   if (occupant) return [reason('kept-apart', { node, rule: occupant.rule, sids: occupant.sid, away: occupant.node })]
   if (drainedNode !== undefined) return [reason('failback-drained', { node, drained: drainedNode })]
@@ -85,7 +89,9 @@ function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node
   return reason('follows', { node, sids: companionSids.join(', '), rule: togetherRule.name })
 }
 
-/** Lists the nodes that a rule means: those that it names, or all others if it avoids them. */
+/**
+ * Lists the nodes that a rule wants its guests on: the listed nodes, or all others if it's a rule that avoids nodes.
+ */
 function listRuleNodes({ nodes }: WhyFacts, affinity: NodeAffinity): string[] {
   if (!affinity.avoidsNodes) return affinity.nodes.map((ranked) => ranked.node)
   return nodes.map(({ name }) => name).filter((name) => priorityOf(affinity, name) !== lastResortPriority)
@@ -109,6 +115,7 @@ export function explainNoTarget(facts: WhyFacts, node: string): WhyReason {
   return prediction && hasNoTarget(prediction) ? { ...noTarget, prediction } : noTarget
 }
 
+/** Says whether HA can move the guest off a node in maintenance mode. Empty if the node isn't in that mode. */
 export function explainLeavingMaintenance({ manager, prediction }: WhyFacts, node: string): WhyReason[] {
   if (manager?.nodes[node] !== 'maintenance') return []
   if (prediction && hasNoTarget(prediction)) return [{ ...reason('cannot-leave', { node }), prediction }]

@@ -1,13 +1,13 @@
 /**
- * The reasoning of the command `why`: from the facts about a guest to a list of reason codes. Their texts are in
- * texts.ts.
+ * Works out the answer of the `why` command, such as "its node pve1 is offline and being fenced". It turns the facts
+ * about a guest into a list of reason codes, whose texts are in `texts.ts`.
  *
- * Proxmox shows a guest's state but not its cause. Most causes lie in high availability (HA), where a manager (the CRM)
+ * Proxmox shows a guest's state but not the cause. Most causes lie in high availability (HA), where a manager (the CRM)
  * decides what should run where, and a service on each node (the LRM) carries that out. For example, the manager's
- * state `fence` means that it waits to be sure that a failed node is off, and `recovery` that it has found no new node
- * yet.
+ * state `fence` means that it's waiting to be sure that a failed node is off, and `recovery` means that it hasn't found
+ * a new node yet.
  *
- * An `explain…` function that returns undefined has nothing to say, and the next one is asked.
+ * When an `explain…` function returns `undefined`, it found no explanation and the caller tries the next one.
  */
 import { isPauseTask, isSwitchedOff, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import {
@@ -29,19 +29,23 @@ import { findHaEntry, type HaStatusEntry, type WhyFacts, type WhyGuest } from '.
 import { explainLeavingMaintenance, explainNoTarget, explainPlacement } from './why-node.ts'
 
 /**
- * Explains why a guest is in its state and on its node. The main reasons come from the first of these that has any: the
- * cluster (no quorum, HA disarmed), the guest's HA state, and the rules that chose its node. If nothing explains it, the list
- * is empty.
+ * Returns the reasons for a guest's state and node, or an empty list if nothing explains them. In order, they are:
+ *
+ * 1. Disks that the running guest can't reach.
+ * 2. A problem with its process, such as being paused.
+ * 3. The first explanation found in the cluster's state (no quorum, HA disarmed), the guest's HA state, or its rules.
+ * 4. A backup or Quorum job that is working on it, which may replace some of the above.
+ * 5. Other problems, such as a lock or a failed task.
  */
 export function findReasons(facts: WhyFacts): WhyReason[] {
   const conditionReasons = explainCondition(facts)
   const haReasons =
     explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainPlacement(facts))
-  const mainReasons = withOwnAct(facts, withBackup(facts, [...conditionReasons, ...haReasons]))
+  const mainReasons = withQuorumJob(facts, withBackup(facts, [...conditionReasons, ...haReasons]))
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }
 
-/** What the tasks and HA seem to say of a guest that its backup keeps from running. */
+/** Reasons that would be misleading while a backup is what keeps the guest from running. */
 const reasonsReplacedByBackup: readonly WhyReason['code'][] = [
   'off-unmanaged',
   'stopped-by',
@@ -60,14 +64,14 @@ const reasonsReplacedByBackup: readonly WhyReason['code'][] = [
   'starting',
 ]
 
-/** The backup follows any reason that remains, such as HA's state `error`, because that outlasts it. */
+/** Appends the reason for a running backup. It goes last, because a reason such as HA's `error` outlasts the backup. */
 function withBackup({ guest }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
   if (!guest?.backup) return reasons
   if (judgeGuest(guest) !== 'in-backup') return [...reasons, reason('backup-runs')]
   return [...reasons.filter(({ code }) => !reasonsReplacedByBackup.includes(code)), explainBackup(guest)]
 }
 
-/** What Proxmox seems to say of a guest that a job of Quorum has stopped. */
+/** Reasons that would be misleading if a Quorum job has stopped the guest. */
 const reasonsReplacedByJob: readonly WhyReason['code'][] = [
   'off-unmanaged',
   'stopped-by',
@@ -75,7 +79,7 @@ const reasonsReplacedByJob: readonly WhyReason['code'][] = [
   'never-started',
 ]
 
-function withOwnAct({ ownAct }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
+function withQuorumJob({ ownAct }: WhyFacts, reasons: WhyReason[]): WhyReason[] {
   if (ownAct === undefined) return reasons
   return [
     ...reasons.filter(({ code }) => !reasonsReplacedByJob.includes(code)),
@@ -89,7 +93,7 @@ function explainBackup({ status, backupProgress }: WhyGuest): WhyReason {
   return reason(backupProgress === 'was-off' ? 'backup-while-off' : 'backup-unclear')
 }
 
-/** Explains a guest that has a process and does not work. HA takes it for running. */
+/** Explains a guest whose process exists but isn't working, such as a paused VM. HA considers such a guest running. */
 function explainCondition({ guest, lastTask }: WhyFacts): WhyReason[] {
   if (!guest || guest.status === 'no-answer') return []
 
@@ -104,13 +108,18 @@ function explainCondition({ guest, lastTask }: WhyFacts): WhyReason[] {
   return guest.isSilent ? [reason('silent', { node })] : []
 }
 
-/** Proxmox shows a guest as running although it is blocked because a disk cannot be reached. */
+/**
+ * Reports the unreachable disks of a running guest. Proxmox shows it as running although it's blocked on those disks.
+ */
 function explainLostDisks({ guest, lost = [] }: WhyFacts): WhyReason[] {
   if (guest?.status !== 'running') return []
   return lost.map(({ key, storage }) => reason('disk-lost', { key, storage, node: guest.node }))
 }
 
-/** Finds reasons that concern all guests, and those of guests that HA does not manage. */
+/**
+ * Returns the reasons that make the guest's HA state irrelevant: the guest doesn't exist, the cluster has no quorum, HA
+ * doesn't manage the guest, or HA itself isn't working.
+ */
 function explainCluster(facts: WhyFacts): WhyReason[] | undefined {
   const { sid, guest, entries } = facts
   const entry = findHaEntry(facts)
@@ -146,22 +155,24 @@ const reasonByObstacle = {
   unknown: 'runs-unjudged',
 } as const
 
+/** Explains a running guest that HA doesn't manage, including any obstacle to adding it to HA. */
 function explainRunning({ nodes, startBlockers = [] }: WhyFacts, node: string): WhyReason {
   const obstacle = findHaObstacle(nodes, startBlockers)
   return reason(obstacle ? reasonByObstacle[obstacle] : 'runs-unmanaged', { node })
 }
 
-/** The last task tells who stopped a guest that HA does not manage. */
+/** Explains from its last task why a guest that HA doesn't manage is stopped. */
 function explainStopped({ lastTask, lastFailed, hasFailedStart }: WhyFacts, node: string): WhyReason {
   if (hasFailedStart && lastFailed && lastFailed.stoppedBy === undefined) return explainFailure(lastFailed)
   if (!lastTask) return reason('off-unmanaged', { node })
 
-  // The task types of VMs begin with "qm", and those of containers with "vz".
+  // Task types start with `qm` for VMs and `vz` for containers, so `qmstop` and `vzstop` both give `stop`.
   const action = /^(?:qm|vz)(.+)$/.exec(lastTask.type)?.[1]
   switch (action) {
     case 'stop':
     case 'shutdown':
       return reason('stopped-by', { type: lastTask.type, node: lastTask.node, user: lastTask.user })
+    // These tasks don't stop a guest, so unless a user cancelled the task, something else must have stopped it.
     case 'start':
     case 'reboot':
     case 'reset':
@@ -194,11 +205,15 @@ function explainMissingManager(facts: WhyFacts, { manager }: HaVerdict): WhyReas
   const seconds = secondsSinceManagerUpdate(facts.entries)
   if (seconds > silentAfterSeconds) return [reason('master-silent', { node: master.node, seconds })]
 
-  // If all HA services have ended together, no timestamp is newer than the manager's.
+  // If all HA services died together, no timestamp is newer than the manager's and `seconds` stays low, so check this
+  // too.
   return manager.verdict === 'silent' ? [reason('master-dead', { node: master.node })] : undefined
 }
 
-/** `entry.state` is the state that Proxmox shows to people, and `crmState` is the HA manager's internal one. */
+/**
+ * Explains the guest's HA state, or returns `undefined` if there is nothing special about it. `entry.state` is the
+ * state that Proxmox displays, and `crmState` is the HA manager's internal one.
+ */
 function explainHaState(facts: WhyFacts): WhyReason[] | undefined {
   const entry = findHaEntry(facts)!
   const { node } = entry
@@ -243,7 +258,9 @@ function explainTemplate({ guest }: WhyFacts): WhyReason[] {
   return guest?.template ? [reason('template')] : []
 }
 
-/** The API does not tell why a guest is in the state "error", but two of the causes can be inferred. */
+/**
+ * Explains the HA state `error`. The API gives no cause, but we can infer two: a move outside HA, and failed starts.
+ */
 function explainError({ sid, manager, resource, guest, entries }: WhyFacts): WhyReason {
   const expectedNode = entries.find((entry) => entry.sid === sid)?.node
   if (guest && expectedNode && guest.node !== expectedNode) {
@@ -283,12 +300,13 @@ const reasonByBlocker: Record<StartBlocker['code'], WhyReason['code']> = {
   'ha-start-unknown': 'start-unknown',
 }
 
+/** Returns other problems that are worth mentioning, even if they don't cause the guest's current state. */
 function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly WhyReason[]): WhyReason[] {
   if (mainReasons.some(({ code }) => code === 'no-guest' || code === 'no-quorum')) return []
 
   const { sid, ignored, lastFailed } = facts
 
-  // The lock is first, because Proxmox refuses the other repairs while it is there.
+  // List the lock first, because Proxmox rejects the other fixes while the guest is locked.
   const reasons = [...explainLock(facts), ...explainMissingBridges(facts), ...explainNetwork(facts)]
 
   for (const { rule, sids, raw } of ignored) {
@@ -310,7 +328,7 @@ function explainFailure({ type, node, cause = '', raw }: NonNullable<WhyFacts['l
   return { code: 'last-failure', values: { type, node, cause }, raw }
 }
 
-/** The start of a command about the guest: `vm:100` and `unlock` give `vm unlock 100`. */
+/** Builds the start of a command for the guest. For `vm:100` and `unlock`, it returns `vm unlock 100`. */
 function commandFor({ sid }: WhyFacts, verb: string): string {
   const [type, vmid] = sid.split(':')
   return `${type} ${verb} ${vmid}`
@@ -340,7 +358,7 @@ function explainNetwork(facts: WhyFacts): WhyReason[] {
   return [{ ...reason('unplugged', { keys: unpluggedNics.join(', ') }), repair }]
 }
 
-/** Explains what would keep HA from starting the guest on another node. */
+/** Explains what would prevent HA from starting the guest on another node, with a fix where we know one. */
 function explainFailover(facts: WhyFacts): WhyReason[] {
   const { sid, guest, affinities, nodes, prediction, startBlockers = [] } = facts
   const nodeNames = nodes.map(({ name }) => name)
@@ -348,17 +366,19 @@ function explainFailover(facts: WhyFacts): WhyReason[] {
 
   const reasons = startBlockers.map((blocker): WhyReason => {
     const blocked = { code: reasonByBlocker[blocker.code], values: blocker.values }
+    // Only suggest a fix if the blocker affects a node that the HA rules allow.
     const repair = allowed.some((node) => findBlocker([blocker], node)) ? findRepair(facts, blocker) : undefined
     return repair === undefined ? blocked : { ...blocked, repair }
   })
 
-  // For a guest on a node in maintenance mode, the main reason says this already.
-  const isSettled = guest?.status === 'running' && facts.manager?.nodes[guest.node] !== 'maintenance'
-  const isKeptByRule = prediction !== undefined && hasNoTarget(prediction) && prediction.values.rule !== undefined
-  if (!isSettled || !isKeptByRule) return reasons
+  // Next, report rules that leave no node to fail over to. Skip this in maintenance mode, where the main reason covers
+  // it.
+  const isRunningNormally = guest?.status === 'running' && facts.manager?.nodes[guest.node] !== 'maintenance'
+  const isBlockedByRule = prediction !== undefined && hasNoTarget(prediction) && prediction.values.rule !== undefined
+  if (!isRunningNormally || !isBlockedByRule) return reasons
   if (allowed.length > 1) return [...reasons, { ...reason('no-failover', { node: guest.node }), prediction }]
 
-  // A strict rule is right for a guest that could not start elsewhere anyway.
+  // The rule allows only one node. Don't suggest relaxing it if the guest couldn't start elsewhere anyway.
   const rule = prediction.values.rule!
   const pinned = reason('pinned', { rule, node: allowed[0]! })
   return [...reasons, reasons.length > 0 ? pinned : { ...pinned, repair: `ha group set ${rule} restricted:false` }]
