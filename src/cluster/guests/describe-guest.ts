@@ -1,8 +1,9 @@
 /**
- * Describes the state and the load of a guest for tables and cards. A tone is the colour of a value.
+ * Formats a guest's state and load for tables and chat messages. A `Tone` determines the colour of a value.
  *
- * Proxmox calls every guest with a process `running`, even one whose start has failed or that hangs on its storage. So
- * the colour follows the guest's "condition", our own verdict on whether it works, and not that status.
+ * Proxmox reports every guest that has a process as `running`, even if its start failed or it hangs on its storage. So
+ * we don't colour a guest by that status, but by its condition: our own assessment (from `judgeGuest`) of whether it
+ * works.
  */
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import {
@@ -35,12 +36,12 @@ const conditionTones: Record<GuestCondition, Tone> = {
   unknown: 'unknown',
 }
 
-/** Translates the status of a guest. A word without a translation is shown as Proxmox has sent it. */
+/** Translates a guest's status. Returns it unchanged if there is no translation. */
 export function describeStatus(status: string, { guestStates }: Pick<Strings, 'guestStates'>): string {
   return Object.hasOwn(guestStates, status) ? guestStates[status as keyof typeof guestStates] : status
 }
 
-/** Like its status, but a process whose start has not succeeded is not called running. */
+/** Describes a guest's state. Unlike the plain status, it mentions backups, failed starts and unavailable storage. */
 export function describeCondition(guest: ConditionFacts, strings: Strings): string {
   const condition = judgeGuest(guest)
   if (condition === 'in-backup')
@@ -58,7 +59,7 @@ export function guestStateCell(guest: ConditionFacts & Pick<Guest, 'template'>, 
 
   const condition = judgeGuest(guest)
   const cell = { text: describeCondition(guest, strings), tone: conditionTones[condition] }
-  // Programs compare the text with the plain state.
+  // Keep `text` as the plain state, because scripts compare against it. Users see `short`, which mentions the backup.
   return condition === 'in-backup' ? { ...cell, text: describePower(guest, strings), short: cell.text } : cell
 }
 
@@ -70,7 +71,7 @@ export function haTone(state: string): Tone {
   return isFamiliarHaState(state) ? 'busy' : 'unknown'
 }
 
-/** What a running guest uses now. Unknown in its first seconds, until the cluster has its statistics. */
+/** Returns a working guest's CPU and memory use. It is `unknown` for the first few seconds, until statistics arrive. */
 export function describeLoad(guest: Guest): { cpuPercent: number; memory: Cell } | 'unknown' {
   const { cpu, memory, maxMemory } = guest
   if (!isWorking(guest)) return 'unknown'
@@ -79,9 +80,9 @@ export function describeLoad(guest: Guest): { cpuPercent: number; memory: Cell }
   return { cpuPercent: percentOf(cpu, 1), memory: usageCell(memory, maxMemory) }
 }
 
-/** The size of the memory. People also see how much of it a running guest uses. */
+/** Builds a cell whose `text` is the guest's memory size. For a running guest, users also see how much is in use. */
 export function guestMemoryCell(guest: Guest): Cell {
-  // Proxmox has no sizes yet for a guest that was created seconds ago.
+  // Proxmox reports a size of 0 for a guest that was created seconds ago.
   const text = guest.maxMemory === 0 ? '' : formatSize(guest.maxMemory)
   const load = describeLoad(guest)
   return load === 'unknown' ? { text } : { ...load.memory, text }

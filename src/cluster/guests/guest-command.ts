@@ -1,9 +1,10 @@
 /**
- * Building blocks for the chat commands that change one guest, such as `vm set` or `vm snapshot`.
+ * Building blocks for the chat commands that change a single guest, such as `vm set` or `vm snapshot`.
  *
- * A command does not change anything itself. It reads the guest and returns a plan: the job to queue, the texts of its
- * card, and the equivalent shell line and clicks for `--explain`. The plan also records the guest's state, so that the
- * person is asked again if the guest changes between their confirmation and the job.
+ * A command doesn't change anything itself. It reads the guest and returns a plan, which holds the job to queue, the
+ * texts of the job's chat message, and the equivalent shell command and UI clicks for `--explain`. The plan also
+ * records the guest's state, so that we can ask the user again if the guest changes between their confirmation and the
+ * job.
  */
 import { type CommonPlanContext, type Plan, planJob, type Risk, type RunPlan } from '../../core/command.ts'
 import { interpolate, type TranslateWith } from '../../core/language.ts'
@@ -14,6 +15,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import { type GuestFacts, getConfirmedState, getPlanEssentials, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 export const guestCommandDefaults = {
+  // Offer each `vm …` command as `ct …` too.
   also: ['ct'],
   role: 'operator',
   risk: 'changes',
@@ -21,7 +23,7 @@ export const guestCommandDefaults = {
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
 } as const
 
-/** The context of any command that has these texts, if they need no value but the `Supplied` ones. */
+/** The context of any command that defines the texts `Key`, provided that they only use the `Supplied` placeholders. */
 export type WithStrings<
   Key extends string,
   Supplied extends string = never,
@@ -30,10 +32,13 @@ export type WithStrings<
   translate: TranslateWith<Key, Supplied>
 }
 
-/** What a plan says about its job: the card, the equivalent shell lines and clicks, and its risk. */
+/** The description of a planned job: its chat message, the equivalent shell commands and clicks, and its risk. */
 export type PlanDetails = Parameters<typeof planJob>[1]
 
-/** Reads the guest that a command is about to change. @throws UserError if it is locked, and as `readGuest` */
+/**
+ * Reads the guest that a command is about to change.
+ * @throws UserError if the guest is locked, and the same errors as `readGuest`
+ */
 export async function readUnlockedGuest(
   { proxmox, cluster, signal }: CommonPlanContext,
   typedGuest: string,
@@ -46,25 +51,30 @@ export async function readUnlockedGuest(
 export type PlanTextKey = 'title' | 'running' | 'click'
 
 export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative'> {
-  /** For the texts `title`, `running` and `click` of the command, in addition to `{guest}`. */
+  /** Placeholder values for the command's `title`, `running` and `click` texts, in addition to `{guest}`. */
   values?: Readonly<Record<Name, string | number>>
   fields?: Field[]
   warnings?: string[]
-  /** The shell line that does the same on the node of the guest. */
+  /** The equivalent shell command, to be run on the guest's node. */
   shell: string
   risk?: Risk | undefined
 }
 
-/** Adds a command's values to those of its plan. `Name` is inferred from them, so it is `never` if they are left out. */
-export function mergeValues<Own extends string, Name extends string>(
-  own: Readonly<Record<Own, string>>,
+/**
+ * Merges the shared placeholder values with a command's own. `Name` is inferred from `values`, and is `never` if they
+ * are omitted.
+ */
+export function mergeValues<SharedName extends string, Name extends string>(
+  sharedValues: Readonly<Record<SharedName, string>>,
   values: GuestPlan<Name>['values'],
-): ValuesOf<Own | Name> {
-  const merged: Values = { ...own, ...values }
-  return merged as ValuesOf<Own | Name>
+): ValuesOf<SharedName | Name> {
+  const merged: Values = { ...sharedValues, ...values }
+  return merged as ValuesOf<SharedName | Name>
 }
 
-/** The plan of a job on one guest. A confirmation holds as long as the guest's state and configuration stay the same. */
+/**
+ * Builds the plan for a job on one guest. A confirmation stays valid until the guest's state or configuration changes.
+ */
 export function planGuestJob<Name extends string = never>(
   { translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,

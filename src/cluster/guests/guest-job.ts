@@ -1,10 +1,11 @@
 /**
- * Building blocks for the workers that act on one guest: its identity in the payload, its lock, the Proxmox privileges,
- * and the common steps.
+ * Building blocks for the workers that act on a single guest: its identity in the job payload, its lock, the Proxmox
+ * privileges and the common steps.
  *
- * A job can wait in the queue while its guest migrates, or is deleted and its VMID reused. So the payload names no
- * node, and the first step finds the guest again and checks its name. That result is stored: after a crash the job uses
- * the same node, where `runTask` finds the task that it has started instead of sending the call again.
+ * While a job waits in the queue, its guest may migrate, or be deleted and have its VMID reused. So the payload doesn't
+ * include a node. Instead, the first step (`locateGuest`) finds the guest again and checks its name. That result is
+ * stored, so after a crash the job uses the same node, where `runTask` finds the task that it already started instead
+ * of starting another.
  */
 import { z } from 'zod'
 import { interpolate } from '../../core/language.ts'
@@ -17,7 +18,7 @@ import type { Guest, GuestRef } from '../../proxmox/port.ts'
 import { describeStatus } from './describe-guest.ts'
 import { findSameGuest, guestTitle } from './guest.ts'
 
-/** The guest of a job. The name proves that its VMID was not given to another guest meanwhile. */
+/** Identifies a job's guest. The name lets us detect that the VMID was given to another guest in the meantime. */
 export const GuestId = z.object({ vmid: z.int().min(100), kind: z.enum(['qemu', 'lxc']), name: z.string() })
 export type GuestId = z.output<typeof GuestId>
 
@@ -26,13 +27,13 @@ export const toGuestId = ({ vmid, kind, name }: GuestId): GuestId => ({ vmid, ki
 export const listGuestLocks = ({ vmid }: { vmid?: number | undefined }): string[] =>
   vmid === undefined ? [] : [`guest:${vmid}`]
 
-/** What the token that makes changes needs to create, grow or move a disk. */
+/** The privileges that Quorum's write token needs to create, grow or move a disk. */
 export const diskPermissions: Permission[] = [
   { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
 ]
 
-/** The same for all hardware and options: each kind of key has a privilege of its own. */
+/** The privileges needed to change any hardware or option. Proxmox has a separate one for each kind of setting. */
 export const configPermissions: Permission[] = [
   ...diskPermissions,
   { path: '/vms/{vmid}', privileges: ['VM.Config.CPU', 'VM.Config.Memory', 'VM.Config.HWType', 'VM.Config.Options'] },
@@ -46,7 +47,7 @@ export const createPermissions: Permission[] = [
   ...configPermissions,
 ]
 
-/** The context of any worker that has these steps. */
+/** The job context of any worker that has these steps. */
 export type WithSteps<Step extends string, Payload = unknown> = Pick<
   RunContext<Payload, { steps: Record<Step, string>; done: string }>,
   | 'payload'
@@ -62,7 +63,10 @@ export type WithSteps<Step extends string, Payload = unknown> = Pick<
   | 'addCardFields'
 >
 
-/** The step `find`: the guest may have migrated since the plan. @throws UserError as `findSameGuest` */
+/**
+ * Runs the `find` step, which looks up the guest's current node in case it has migrated since the job was planned.
+ * @throws UserError the same errors as `findSameGuest`
+ */
 export const locateGuest = ({ payload, proxmox, job, runStep }: WithSteps<'find', GuestId>): Promise<GuestRef> =>
   runStep('find', async () => {
     const { node, kind, vmid } = await findSameGuest(proxmox, payload, job.cluster)
@@ -70,8 +74,9 @@ export const locateGuest = ({ payload, proxmox, job, runStep }: WithSteps<'find'
   })
 
 /**
- * Proxmox's list takes a guest's name, and whether it is a template, from statistics that come every 10 s. The next command is
- * planned on that list, so a job that changes either waits for it.
+ * Waits up to 12 s for the cluster's guest list to show a change. That list takes a guest's name and template flag from
+ * statistics that arrive every 10 s. The user's next command is planned from it, so jobs that change either should
+ * wait.
  */
 export async function waitUntilListed(
   { payload, proxmox, pollUntil }: Pick<WithSteps<never, GuestId>, 'payload' | 'proxmox' | 'pollUntil'>,
@@ -82,11 +87,11 @@ export async function waitUntilListed(
   await bestEffort(pollUntil(find, { intervalMs: 2000, timeoutMs: 12_000 }), 'the configuration has proved the change')
 }
 
-/** Most task types of VMs begin with `qm`, and those of containers with `vz`. */
+/** Returns the Proxmox task type for an action, such as `qmstart` for a VM or `vzstart` for a container. */
 export const taskType = ({ kind }: Pick<GuestRef, 'kind'>, action: string): string =>
   `${kind === 'qemu' ? 'qm' : 'vz'}${action}`
 
-/** Starts a task of a guest at most once and waits for its end. @throws UserError if it fails */
+/** Starts a guest's task at most once and waits for it to finish. Throws a `UserError` if the task fails. */
 export async function runTask<Step extends string>(
   { startTaskOnce, waitForTask }: WithSteps<NoInfer<Step>>,
   step: Step,
@@ -98,7 +103,10 @@ export async function runTask<Step extends string>(
   )
 }
 
-/** The `leftovers` of a job that creates nothing: where its guest is and in which state, with a lock that may have remained. */
+/**
+ * Describes the guest's current node, state and any remaining lock. Workers that create nothing use this as their
+ * `leftovers` hook, which tells the user what a failed job left behind.
+ */
 export async function describeGuestNow({
   payload,
   proxmox,
@@ -116,11 +124,14 @@ export async function describeGuestNow({
   return lines
 }
 
-/** A button for a command about one guest, such as `vm start 100`. */
+/** Builds a button that runs a command on one guest, such as `vm start 100`. */
 export const guestButton = (action: keyof Strings['guests']['buttons'], vmid: number, { guests }: Strings): Action =>
   commandButton(`${action} ${vmid}`, guests.buttons[action])
 
-/** For a setting that waits for a reboot. Which night is meant is decided by the click, in the zone of the person who clicks. */
+/**
+ * Builds buttons to reboot now or tonight, for a setting that only applies after a reboot. "Tonight" is resolved when
+ * the button is clicked, in the time zone of the user who clicks.
+ */
 export const rebootButtons = (vmid: number, strings: Strings): Action[] => [
   guestButton('vm reboot', vmid, strings),
   commandButton(`vm reboot ${vmid} at:tonight`, strings.guests.rebootTonight),

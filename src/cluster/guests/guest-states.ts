@@ -1,8 +1,9 @@
 /**
- * Reads the present state of many guests whose node has just booted or failed, with a few requests for each node.
+ * Reads the current state of many guests after their node has booted or failed, using only a few requests per node.
  *
- * Proxmox's list of the whole cluster is cheap, but wrong at just these moments: it lags, and goes on calling the
- * guests of a dead node running. So it only tells where each guest is, and the state comes from that node's own list.
+ * Proxmox's cluster-wide guest list is cheap, but it is wrong at exactly these moments: it lags behind, and keeps
+ * showing the guests of a dead node as running. So we only use it to locate each guest, and take the state from that
+ * node's own list.
  */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
@@ -10,19 +11,20 @@ import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest, Proxmox, Task } from '../../proxmox/port.ts'
 
-/** More than the task index of a node holds. */
+/** A limit high enough to get every task, since a node's task index holds fewer. */
 const maxTaskCount = 10_000
 
 export const isStartTask = ({ type }: Task): boolean => /^(?:qm|vz)start$/.test(type)
 export const isStopTask = ({ type }: Task): boolean => /^(?:qm|vz)(?:shutdown|stop)$/.test(type)
 
-/** A guest with a process need not work. See `readConditions`. */
+/** Returns whether the guest has a process. That doesn't mean that it works, which `readConditions` checks. */
 export const hasProcess = (guest: Pick<Guest, 'status'> | undefined): boolean =>
   guest !== undefined && guest.status !== 'stopped' && guest.status !== 'unknown'
 
 /**
- * Those of these guests that exist, by VMID. Their nodes are asked, because the cluster's list is up to 10 s late, and keeps the last
- * state of guests whose node is off. Such guests are `unknown`, as are those of a node that does not answer.
+ * Reads the guests from their nodes and returns them by VMID, omitting any that don't exist. A guest has the status
+ * `unknown` if its node is offline or doesn't respond. The cluster-wide list can be 10 s late, and would show its last
+ * state.
  */
 export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, Guest>> {
   const wantedVmids = new Set(vmids)
@@ -31,11 +33,12 @@ export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Pr
   const offlineNodes = listAbsentNodes(nodes)
 
   const reachable = listed.filter(({ node }) => !offlineNodes.includes(node))
-  const lists = new Map(reachable.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
-  const answers = await requestEach([...lists.values()], ({ node, kind }) =>
+  // Make one request for each combination of node and guest kind.
+  const listsToRead = new Map(reachable.map(({ node, kind }) => [`${node}/${kind}`, { node, kind }]))
+  const responses = await requestEach([...listsToRead.values()], ({ node, kind }) =>
     observe(kind === 'qemu' ? proxmox.nodeVmStates(node) : proxmox.nodeGuests(node, kind)),
   )
-  const rows = answers.flatMap((answer) => (answer.isKnown ? answer.value : []))
+  const rows = responses.flatMap((answer) => (answer.isKnown ? answer.value : []))
   const currentByVmid = new Map(rows.map((guest) => [guest.vmid, guest]))
 
   const entries = listed.map((guest) => {
@@ -47,14 +50,17 @@ export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Pr
 
 export type JudgedGuest = Guest & { condition: GuestCondition }
 
-/** Like `readGuests`, and says whether each works. The tasks are read last, so that they include the start of every process. */
+/**
+ * Like `readGuests`, but also assesses whether each guest works. Reads the tasks last, so that they include the start
+ * task of every process that we saw.
+ */
 export async function readConditions(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, JudgedGuest>> {
   const guests = [...(await readGuests(proxmox, vmids)).values()]
   const guestsWithStarts = markOpenStarts(guests, await proxmox.clusterTasks())
   return new Map(guestsWithStarts.map((guest) => [guest.vmid, { ...guest, condition: judgeGuest(guest) }]))
 }
 
-/** The tasks of a node since a time on its clock, oldest first. */
+/** Returns a node's tasks since `sinceSeconds` (by the node's own clock), oldest first. */
 export async function readTasksSince(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<Task[]> {
   const newestFirst = await proxmox.tasks(node, { source: 'all', since: Math.floor(sinceSeconds), limit: maxTaskCount })
   return newestFirst.toReversed().sort((a, b) => a.starttime - b.starttime)

@@ -1,11 +1,13 @@
 /**
- * Finds the guest (a VM or container) that a person has named, and reads what commands need to plan a change of it.
+ * Finds the guest that a user named, as in `vm stop web1`, and reads what commands need in order to plan a change to
+ * it.
  *
- * The cluster's list resolves a name to a VMID and a node, but it is up to 10 s old. So the configuration and the state
- * are read from the guest's own node, and their values win.
+ * The cluster-wide list resolves a name to a VMID and a node, but can be up to 10 s old. So we read the configuration
+ * and state from the guest's own node, and those values take precedence.
  *
- * Time passes between a plan, its confirmation and its job. `getConfirmedState` and `getPlanEssentials` give the values
- * that are compared to notice a change meanwhile. One of them is the `digest`, Proxmox's checksum of the configuration.
+ * Time passes between planning a change, the user's confirmation and the job. `getConfirmedState` and
+ * `getPlanEssentials` return the values that are compared to detect a change in between. One of them is the `digest`,
+ * Proxmox's checksum of the configuration.
  */
 import { UserError } from '../../core/errors.ts'
 import { findGuest, findVmidsByName, readResources, requireNodeOfGuest } from '../../core/guests/find.ts'
@@ -19,18 +21,23 @@ export interface GuestFacts extends Resources {
   guest: Guest
   config: GuestConfig
   state: GuestState
-  /** The shell command that manages it. */
+  /** The Proxmox CLI tool that manages this kind of guest. */
   tool: 'qm' | 'pct'
-  /** Its id in HA: `vm:100`, `ct:101`. */
+  /** The guest's ID in HA, such as `vm:100` or `ct:101`. */
   sid: string
-  /** What to type for it: its name, or its VMID if the name could mean another guest. */
+  /**
+   * How to refer to the guest in a suggested command: by name, or by VMID if the name is ambiguous or can't be typed.
+   */
   called: string
 }
 
-/** Proxmox calls a guest without a name `VM 100` or `CT101`, and for some seconds every new guest. */
+/**
+ * Returns whether the name is a placeholder such as `VM 100` or `CT101`. Proxmox uses these for guests without a name,
+ * and for every new guest during its first seconds.
+ */
 export const isUnnamed = ({ name }: Pick<Guest, 'name'>): boolean => /^(?:VM |CT ?)\d+$/.test(name)
 
-/** What cards call a guest: `VM 100 (web1)`, `CT 101 (dns)`. */
+/** Formats a guest for chat messages, such as `VM 100 (web1)` or `CT 101 (dns)`. */
 export function guestTitle({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | 'name'>): string {
   const label = `${kind === 'qemu' ? 'VM' : 'CT'} ${vmid}`
   const hasName = name !== '' && name !== String(vmid) && !isUnnamed({ name })
@@ -39,13 +46,14 @@ export function guestTitle({ kind, vmid, name }: Pick<Guest, 'kind' | 'vmid' | '
 
 export const guestCliName = ({ kind }: Pick<Guest, 'kind'>) => (kind === 'qemu' ? 'qm' : 'pct')
 
-/** The key of the configuration that holds the name. */
+/** Returns the configuration key that holds the guest's name. */
 export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hostname')
 
 /**
- * Finds the guest that a person named and reads it from its own node, in three requests. `vm start` also finds containers,
- * and `ct start` VMs.
- * @param cloneNode the node for a clone. Without shared storage, people keep a template of the same name on each node.
+ * Finds the guest that the user named and reads it from its node, normally in three requests. It doesn't filter by
+ * kind, so `vm start` also finds containers and `ct start` also finds VMs.
+ * @param cloneNode the node that a clone will be created on. It selects among templates with the same name, which users
+ *   without shared storage keep on each node.
  * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`
  */
 export async function readGuest(
@@ -65,17 +73,19 @@ export async function readGuest(
     proxmox.guestState(listed, { signal }),
   ])
 
-  // The list is up to 10 s old.
+  // Prefer the node's values, since the list is up to 10 s old, and reject a name that the guest no longer has.
   const guest = { ...listed, name: state.name || listed.name, template: parseConfig(config).isTemplate }
   refuseOldName(typedGuest, { listed: listed.name, current: guest.name }, cluster)
 
   const sid = `${guest.kind === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`
   const isNameUnique = findVmidsByName(resources.guests, guest.name).length === 1
+  // A name with whitespace, or one that looks like a VMID, can't be used as a command argument.
   const isNameTypable = !/\s|^\d+$/.test(guest.name)
   const called = isNameUnique && isNameTypable ? guest.name : String(guest.vmid)
   return { ...resources, guest, config, state, tool: guestCliName(guest), sid, called }
 }
 
+/** If several guests have this name and all are templates, returns the one on `node`. */
 function findTemplateOn(guests: readonly Guest[], name: string, node: string | undefined): Guest | undefined {
   const vmids = findVmidsByName(guests, name)
   const namesakes = guests.filter(({ vmid }) => vmids.includes(vmid))
@@ -86,8 +96,8 @@ function findTemplateOn(guests: readonly Guest[], name: string, node: string | u
 }
 
 /**
- * Finds the guest of a job again; it may have migrated since the plan.
- * @throws UserError `another-guest` if its VMID now belongs to another guest, and as `findGuest`
+ * Finds a job's guest again, since it may have migrated after the job was planned.
+ * @throws UserError `another-guest` if the VMID now belongs to another guest, and the same errors as `findGuest`
  */
 export async function findSameGuest(
   proxmox: Proxmox,
@@ -95,13 +105,14 @@ export async function findSameGuest(
   cluster: string,
 ): Promise<Guest> {
   const guest = findGuest((await readResources(proxmox)).guests, String(vmid), cluster)
-  // For up to 10 s the list has no name for a new guest, and the old one for a renamed guest.
-  const hasName = guest.name === name || isUnnamed({ name }) || (await proxmox.guestState(guest)).name === name
-  if (hasName && guest.kind === kind) return guest
+  // If the names differ, ask the node. For up to 10 s, the list has no name for a new guest and the old name for a
+  // renamed one.
+  const isSameName = guest.name === name || isUnnamed({ name }) || (await proxmox.guestState(guest)).name === name
+  if (isSameName && guest.kind === kind) return guest
   throw new UserError('another-guest', { vmid, name, now: guest.name })
 }
 
-/** What a person confirms with a plan about a guest: if any of it has changed since, they are asked again. */
+/** Returns the facts that a user's confirmation applies to. If any of them changes, the user is asked again. */
 export const getConfirmedState = ({ guest, state, config }: GuestFacts) => ({
   node: guest.node,
   status: state.status,
@@ -110,8 +121,9 @@ export const getConfirmedState = ({ guest, state, config }: GuestFacts) => ({
 })
 
 /**
- * The `essentials` of a plan about a guest. A snapshot changes `parent` and with it the digest, and hourly ones would stop every
- * scheduled job. The rest of the configuration stays in: its MAC addresses and UUIDs also tell the guest from a successor.
+ * Returns the facts that must be unchanged for a scheduled job to run. We compare the configuration itself instead of
+ * its digest, because each snapshot changes `parent` and thus the digest, so hourly snapshots would stop every
+ * scheduled job. The MAC addresses and UUIDs in it also reveal if another guest has taken over the VMID.
  */
 export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): unknown {
   const { digest: _digest, parent: _parent, lock: _lock, ...config } = facts.config
@@ -119,22 +131,22 @@ export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): u
   return { ...getConfirmedState(facts), digest: null, config, work: jobPayload }
 }
 
-/** @throws UserError `guest-locked` */
+/** Throws the user error `guest-locked` if the guest has a Proxmox lock. */
 export function refuseLocked({ guest, config: { lock } }: GuestFacts): void {
   if (lock === undefined) return
 
   const values = { lock, vmid: guest.vmid }
   if (lock === 'backup' && guest.backup) throw new UserError('guest-in-backup', values).withCode('guest-locked')
-  // Proxmox has no API to unlock a container.
+  // Containers get a different message, because Proxmox has no API for unlocking them.
   if (guest.kind === 'lxc') throw new UserError('container-locked', values).withCode('guest-locked')
   throw new UserError('guest-locked', values)
 }
 
-/** @throws UserError `must-be-stopped` */
+/** Throws the user error `must-be-stopped` unless the guest is stopped. */
 export function refuseRunning({ guest, state }: GuestFacts): void {
   if (state.status !== 'stopped') throw new UserError('must-be-stopped', { guest: guestTitle(guest), vmid: guest.vmid })
 }
 
-/** Whether a shutdown can ask the guest agent. Containers need none. */
+/** Returns whether the VM has the guest agent enabled. Always true for containers, which shut down without one. */
 export const hasAgent = ({ guest, config }: { guest: Pick<Guest, 'kind'>; config: GuestConfig }): boolean =>
   guest.kind === 'lxc' || parseConfig(config).isAgentEnabled

@@ -1,12 +1,14 @@
 /**
- * Reads the state and configuration of Proxmox's high availability (HA), which restarts the guests of a failed node
- * elsewhere, and finds guests in it.
+ * Reads the state and configuration of Proxmox's high availability (HA), and looks up guests in the result.
  *
- * Proxmox spreads that over several calls: `managed` is the configuration of each HA guest, `entries` is the status
- * list that its web interface shows, and `manager` is the internal state of the HA manager. Placement is configured by
- * `rules` once all nodes run Proxmox VE 9, and by `groups` before; a snapshot has exactly one of the two.
+ * Proxmox spreads this information over several endpoints, which we combine into an `HaSnapshot`:
  *
- * HA names a guest by its `sid`, such as `vm:100` or `ct:101`.
+ * - `managed`: the configuration of each HA guest.
+ * - `entries`: the status list that the Proxmox UI shows.
+ * - `manager`: the HA manager's internal state.
+ * - `rules` or `groups`, never both: where guests may run. Rules replace groups once all nodes run Proxmox VE 9.
+ *
+ * HA identifies a guest by its `sid`, such as `vm:100` or `ct:101`.
  */
 
 import { type SharedErrorCode, UserError } from '../../core/errors.ts'
@@ -21,19 +23,20 @@ import { wordUnmanaged } from './site-advice.ts'
 
 export interface HaSnapshot extends Resources, HaAffinities {
   entries: HaEntry[]
-  /** Missing if it cannot be read. */
+  /** Undefined if it couldn't be read. */
   manager?: ManagerStatus
-  /** Why `manager` is missing. */
+  /** Why `manager` couldn't be read. */
   managerUnread?: Reason
   managed: HaResource[]
 }
 
-/** Sends five requests at once, and one more for each guest that was created seconds ago. */
+/** Reads a full snapshot with five parallel requests, plus one for each guest that was created seconds ago. */
 export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaSnapshot> {
   const [state, affinities] = await Promise.all([readHaState(proxmox, signal), proxmox.haAffinities({ signal })])
   return { ...state, ...affinities }
 }
 
+/** Like `readHa`, but without the placement rules or groups. */
 export async function readHaState(
   proxmox: Proxmox,
   signal: AbortSignal,
@@ -52,20 +55,23 @@ export async function readHaState(
 }
 
 /**
- * Extracts the settings of the HA guests from the status list, which repeats them. That saves a large request where the
- * comments and digests do not matter.
+ * Extracts the HA guests' settings from the status list, which repeats them. This saves a large request for callers
+ * that don't need the comments and digests.
  */
 export function extractResources(entries: readonly HaEntry[]): HaResource[] {
   return entries.flatMap(({ sid, requestState, failback = true, maxRestart = 1, maxRelocate = 1, group }) => {
     if (sid === undefined || requestState === undefined) return []
 
-    // `judgeHa` reports a requested state that Quorum does not know.
+    // No need to validate the state here: `judgeHa` reports any requested state that Quorum does not recognize.
     const resource: HaResource = { sid, state: requestState as HaResource['state'], failback, maxRestart, maxRelocate }
     return group === undefined ? resource : { ...resource, group }
   })
 }
 
-/** Judges HA by its status list. The manager's own status has further states, so nothing is protected while that is in doubt. */
+/**
+ * Evaluates which guests HA protects, based on its status list. A protected guest is downgraded to `unknown` if the
+ * manager's own status couldn't be read, or shows an unrecognized state for that guest or for any node.
+ */
 export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
   const ha = judgeHa(snapshot.entries, listAbsentNodes(snapshot.nodes))
   const guests = new Map(ha.guests)
@@ -87,7 +93,7 @@ export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
 
 const haNodeStates = ['online', 'maintenance', 'unknown', 'fence', 'gone']
 
-/** The id of a guest in HA: `vm:100`, `ct:101`. */
+/** Returns a guest's ID in HA, such as `vm:100` or `ct:101`. */
 export const sidOf = ({ kind, vmid }: { kind: 'qemu' | 'lxc'; vmid: number }): string =>
   `${kind === 'qemu' ? 'vm' : 'ct'}:${vmid}`
 
@@ -101,26 +107,27 @@ export interface FoundHaGuest {
   vmid: number
   title: string
   resource: HaResource
-  /** HA may still manage a guest that no longer exists. */
+  /** Undefined if the guest no longer exists, in which case HA may still manage it. */
   guest?: Guest
 }
 
 /**
- * The guest managed by HA that a person named.
- * @throws UserError `ha-not-under`, and as `findGuest`
+ * Finds an HA-managed guest by the name, VMID or `sid` that the user typed.
+ * @throws UserError `ha-not-under`, `ha-template`, and the same errors as `findGuest`
  */
 export function findManaged(snapshot: HaSnapshot, input: string, cluster: string): FoundHaGuest {
   const typed = input.trim().toLowerCase()
-  const namedById = snapshot.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
-  const guest = namedById
-    ? snapshot.guests.find(({ vmid }) => vmid === vmidOfSid(namedById.sid))
+  // Try HA's own list first, so that a deleted guest can still be found by its ID.
+  const resourceById = snapshot.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
+  const guest = resourceById
+    ? snapshot.guests.find(({ vmid }) => vmid === vmidOfSid(resourceById.sid))
     : findGuest(snapshot.guests, input, cluster)
 
-  const sid = namedById?.sid ?? sidOf(guest!)
+  const sid = resourceById?.sid ?? sidOf(guest!)
   const vmid = vmidOfSid(sid)
   const name = guest?.name || String(vmid)
 
-  const resource = namedById ?? snapshot.managed.find((candidate) => candidate.sid === sid)
+  const resource = resourceById ?? snapshot.managed.find((candidate) => candidate.sid === sid)
   if (!resource) {
     if (guest?.template) throw new UserError('ha-template', { name, guest: guest.vmid })
     throw new UserError('ha-not-under', { name, guest: vmid, ...wordUnmanaged(snapshot) })
@@ -131,30 +138,33 @@ export function findManaged(snapshot: HaSnapshot, input: string, cluster: string
   return managed
 }
 
-/** `VM 100 (web1)` for `vm:100`. */
+/** Formats a guest for chat messages. For example, `vm:100` named web1 becomes `VM 100 (web1)`. */
 export const titleOfSid = (sid: string, name: string): string =>
   guestTitle({ kind: kindOfSid(sid), vmid: vmidOfSid(sid), name })
 
-/** @throws UserError `no-quorum`: a cluster without quorum accepts no changes */
+/** Throws the user error `no-quorum` if the cluster has no quorum, since it then accepts no changes. */
 export function refuseWithoutQuorum({ entries }: Pick<HaSnapshot, 'entries'>, cluster: string): void {
   const quorum = entries.find(({ type }) => type === 'quorum')
   if (quorum && !quorum.quorate) throw new UserError('no-quorum', { cluster })
 }
 
-/** The name of an affinity rule, if Proxmox accepts it. @throws UserError `ha-bad-name` */
+/** Validates an affinity rule's name, such as `keep-apart`. Throws `ha-bad-name` if Proxmox wouldn't accept it. */
 export function parseRuleName(input: string): string {
   const name = input.trim()
   if (!/^[a-z][\w-]{1,63}$/i.test(name)) throw new UserError('ha-bad-name', { given: name })
   return name
 }
 
-/** @throws UserError with the first conflict, if there is one */
+/** Throws the first conflict as a `UserError`. Does nothing if there are none. */
 export function refuseFirst(conflicts: readonly { code: SharedErrorCode; values: Values }[]): void {
   const [first] = conflicts
   if (first) throw UserError.unchecked(first.code, first.values)
 }
 
-/** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws UserError as `findGuest` */
+/**
+ * Resolves a list such as `web1, 101` to guests without duplicates, whether or not HA manages them.
+ * @throws UserError the same errors as `findGuest`
+ */
 export function findNamedGuests(snapshot: Pick<HaSnapshot, 'guests'>, text: string, cluster: string): Guest[] {
   const guestsByVmid = new Map<number, Guest>()
   for (const input of text.split(/[\s,;]+/).filter(Boolean)) {
@@ -164,14 +174,14 @@ export function findNamedGuests(snapshot: Pick<HaSnapshot, 'guests'>, text: stri
   return [...guestsByVmid.values()]
 }
 
-/** What a person confirms with a plan about HA: if any of it has changed since, they are asked again. */
+/** Returns the HA settings that a user's confirmation applies to. If any of them changes, the user is asked again. */
 export const getConfirmedHaState = ({ managed, rules, groups }: HaSnapshot) => ({
   managed: managed.map(({ digest, ...resource }) => resource),
   rules: (rules ?? []).map(({ digest, unknownKeys, ...rule }) => rule),
   groups: (groups ?? []).map(({ digest, ...group }) => group),
 })
 
-/** The state of HA if it is not armed, and therefore carries out no request. */
+/** Returns `disarmed` or `disarming` if HA isn't armed and so won't carry out requests, and otherwise `undefined`. */
 export function disarmedState({ entries }: Pick<HaSnapshot, 'entries'>): 'disarmed' | 'disarming' | undefined {
   const state = entries.find(({ type }) => type === 'fencing')?.armedState
   return state === 'disarmed' || state === 'disarming' ? state : undefined

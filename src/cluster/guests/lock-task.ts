@@ -1,9 +1,9 @@
 /**
- * Finds the task behind a guest's lock. Proxmox writes a lock such as `backup` into the configuration while a task
- * works on the guest, but not which task that is. So it is matched by its VMID or its type.
+ * Finds the running task that holds a guest's lock. While a task works on a guest, Proxmox writes a lock such as
+ * `backup` into its configuration, but doesn't record which task that is. So we match tasks by VMID or by type.
  *
- * A backup's log tells more: which guest a job for many has reached, and whether that guest ran before. Nothing else
- * shows the latter, because the stop of a container by its backup is no task.
+ * A backup's log tells us more: which guest a multi-guest backup has reached, and whether that guest was running
+ * before. The log is the only source for the latter, because there is no separate task when a backup stops a container.
  */
 
 import { findBackupTask, isSwitchedOff } from '../../core/evidence/guest-condition.ts'
@@ -13,8 +13,8 @@ import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Guest, GuestRef, Proxmox, Task } from '../../proxmox/port.ts'
 
 /**
- * The running task that may hold this lock of a guest. A migration runs on the previous node, a clone is filed under its source,
- * and a backup of several guests under none.
+ * Returns a running task that may hold this lock. Matching on the guest's node and VMID isn't enough: a migration runs
+ * on the previous node, a clone is filed under its source's VMID, and a multi-guest backup has no VMID.
  */
 export function findLockTask(
   guest: Pick<GuestRef, 'vmid' | 'node'>,
@@ -25,6 +25,7 @@ export function findLockTask(
   if (backup) return backup
 
   return tasks.find(({ id, type, endtime }) => {
+    // Skip finished tasks and console sessions such as `vncproxy`.
     if (endtime !== undefined || type.endsWith('proxy')) return false
     if (id === String(guest.vmid)) return true
     return type.endsWith(lock) || (lock === 'create' && type === 'vzclone')
@@ -32,18 +33,22 @@ export function findLockTask(
 }
 
 /**
- * - `interrupted`: the backup has stopped or paused the guest, and lets it run again.
- * - `was-off`: the guest was stopped before, and stays so.
- * - `left-running`: the guest ran, and the backup has not touched its power.
- * - `elsewhere`: the job works on another guest.
+ * What a running backup has done to a guest:
+ *
+ * - `interrupted`: it stopped or paused the guest, and will start or resume it afterwards.
+ * - `was-off`: the guest was already stopped, and stays stopped.
+ * - `left-running`: the guest was running, and the backup hasn't interrupted it.
+ * - `elsewhere`: the backup is working on another guest.
  */
 export type BackupProgress = 'interrupted' | 'was-off' | 'left-running' | 'elsewhere' | 'unknown'
 
-/** The backup of a VM writes up to about 130 lines. */
+/** How many log lines we read at most. Backing up one VM writes up to about 130. */
 const maxLogLines = 20_000
 const guestHeading = /^INFO: Starting Backup of VM (\d+)/
 
-/** What a running backup has done to a guest. The lines are those of `exec_backup_task` in Proxmox's VZDump.pm. */
+/**
+ * Parses a running backup's log, as written by `exec_backup_task` in Proxmox's VZDump.pm, for its effect on a guest.
+ */
 export async function readBackupProgress(
   proxmox: Pick<Proxmox, 'taskLog'>,
   { vmid }: Pick<GuestRef, 'vmid'>,
@@ -54,18 +59,22 @@ export async function readBackupProgress(
   if (!log.isKnown || log.value.lines.length >= maxLogLines) return 'unknown'
 
   const { lines } = log.value
+  // The last heading shows which guest is being backed up now.
   const headingIndex = lines.findLastIndex((line) => guestHeading.test(line))
   if (headingIndex < 0) return 'unknown'
   if (Number(guestHeading.exec(lines[headingIndex]!)![1]) !== vmid) return 'elsewhere'
 
-  const ownLines = lines.slice(headingIndex)
-  if (ownLines.includes('INFO: status = stopped')) return 'was-off'
-  if (ownLines.some((line) => /^INFO: (stopping virtual guest|suspending guest|backup mode: stop)$/.test(line)))
+  const guestLines = lines.slice(headingIndex)
+  if (guestLines.includes('INFO: status = stopped')) return 'was-off'
+  if (guestLines.some((line) => /^INFO: (stopping virtual guest|suspending guest|backup mode: stop)$/.test(line)))
     return 'interrupted'
-  return ownLines.some((line) => /^INFO: backup mode: snapshot$/.test(line)) ? 'left-running' : 'unknown'
+  return guestLines.some((line) => /^INFO: backup mode: snapshot$/.test(line)) ? 'left-running' : 'unknown'
 }
 
-/** Like `findLockTask`, but tonight's job for many guests does not explain a lock that last night's has left behind. */
+/**
+ * Like `findLockTask`, but ignores a multi-guest backup that is working on another guest. Otherwise, tonight's backup
+ * would seem to explain a stale lock from last night's.
+ */
 export async function readLockTask(
   proxmox: Pick<Proxmox, 'taskLog'>,
   guest: Pick<GuestRef, 'vmid' | 'node'>,
@@ -80,13 +89,15 @@ export async function readLockTask(
   return findLockTask(guest, lock, otherTasks)
 }
 
-/** The VMIDs of the guests that are off only until their backup ends. A node backs up one guest at a time. */
+/** Returns the VMIDs of the guests that are only off until their backup finishes (at most one at a time per node). */
 export async function listStoppedByBackup(
   proxmox: Pick<Proxmox, 'taskLog'>,
   guests: readonly Guest[],
   options: CallOptions,
 ): Promise<number[]> {
-  const held = guests.filter((guest) => guest.backup && isSwitchedOff(guest))
-  const progress = await requestEach(held, (guest) => readBackupProgress(proxmox, guest, guest.backup!, options))
-  return held.filter((_, index) => progress[index] === 'interrupted').map(({ vmid }) => vmid)
+  const stoppedGuests = guests.filter((guest) => guest.backup && isSwitchedOff(guest))
+  const progress = await requestEach(stoppedGuests, (guest) =>
+    readBackupProgress(proxmox, guest, guest.backup!, options),
+  )
+  return stoppedGuests.filter((_, index) => progress[index] === 'interrupted').map(({ vmid }) => vmid)
 }

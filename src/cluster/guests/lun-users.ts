@@ -1,8 +1,8 @@
 /**
- * Finds the guests that depend on a LUN, a disk of an iSCSI array, where storage.cfg does not say so.
+ * Finds the guests that depend on an iSCSI LUN in ways that storage.cfg doesn't show, for the `storage` commands.
  *
- * A VM can use a LUN directly as its disk. And an LVM storage names its LUN only if the volume group was created together
- * with it. Proxmox checks neither before it erases a LUN or removes an array.
+ * A VM can use a LUN directly as a disk. Also, an LVM storage only records its LUN if the volume group was created
+ * together with the storage. Proxmox checks for neither before it erases a LUN or removes an iSCSI array.
  */
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -11,14 +11,18 @@ import { readStorage } from '../storage/find-storage.ts'
 import { listGroupsPerhapsOn } from '../storage/lun.ts'
 import { describeUsers, readUsers, refuseUsedVolume } from './storage-users.ts'
 
-/** @throws UserError `volume-of-guest`, `guests-unread` */
+/**
+ * Throws if a guest uses the LUN directly as a disk, or if we can't rule that out.
+ * @throws UserError `volume-of-guest`, `guests-unread`
+ */
 export async function refuseAttachedLun(proxmox: Proxmox, volid: string, signal?: AbortSignal): Promise<void> {
   const array = await readStorage(proxmox, volid.slice(0, volid.indexOf(':')))
-  // No VM starts with a disk on a storage without this content type, so the usual array needs no read of any guest.
+  // Skip reading the guests if the array doesn't allow `images` (the usual case), since no VM could start with its
+  // LUNs.
   if (array.content.includes('images')) await refuseUsedVolume(proxmox, { volid }, signal)
 }
 
-/** Warns of the storages and guests that may be lost when nodes lose the storage `array`. */
+/** Returns a warning for each LVM storage that may be on the iSCSI storage `array`, listing the guests that use it. */
 export function warnOfGroupsOnArray(
   proxmox: Proxmox,
   array: string,
@@ -26,8 +30,8 @@ export function warnOfGroupsOnArray(
 ): Promise<string[]> {
   const warnings = listGroupsPerhapsOn(array, sections).map(async (section) => {
     const { users, unread } = await readUsers(proxmox, section, signal)
-    const perhapsUsers = unread.map(({ name, vmid }) => `${name} (${vmid}) ${strings.common.unknown}`)
-    const guests = [describeUsers(users), ...perhapsUsers].filter(Boolean).join(', ') || '-'
+    const possibleUsers = unread.map(({ name, vmid }) => `${name} (${vmid}) ${strings.common.unknown}`)
+    const guests = [describeUsers(users), ...possibleUsers].filter(Boolean).join(', ') || '-'
     return interpolate(strings.storage.mayBeOnArray, { storage: section.storage, array, guests })
   })
   return Promise.all(warnings)

@@ -1,19 +1,21 @@
 /**
- * Finds the bridges that guests name and their node does not have. Proxmox shows such a guest as running, although its
- * link is down and its next start fails.
+ * Finds network cards that refer to a bridge that their node doesn't have. Proxmox shows such a guest as running,
+ * although its link is down and its next start will fail.
  *
- * Proxmox leaves a bridge or SDN network out of its list if the token may not see it. So one that is not listed counts
- * as missing only if the token sees all of them.
+ * Proxmox omits a bridge or SDN network from its list if our API token isn't allowed to see it. So we only report an
+ * unlisted bridge as missing if the token can see all of them.
  */
 import { known, type Observed, observe, unobserved } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { getPrivilegeCoverage } from '../access/rights.ts'
 import type { Nic } from './config/nics.ts'
 
-/** Either of these shows a bridge. */
+/** Either of these privileges makes a bridge visible. */
 const bridgePrivileges = ['SDN.Audit', 'SDN.Use']
 
-/** Returns those of the network cards whose bridge is missing. It sends two requests at most. */
+/**
+ * Returns the network cards whose bridge is missing, or an unknown result if we can't tell. Makes at most two requests.
+ */
 export async function readNicsWithoutBridge<Card extends Nic>(
   proxmox: Proxmox,
   node: string,
@@ -32,10 +34,10 @@ export async function readNicsWithoutBridge<Card extends Nic>(
   const permissions = await observe(proxmox.permissions({ signal }))
   if (!permissions.isKnown) return permissions
 
-  // A role on a single zone or bridge replaces the inherited one.
-  const singlePaths = Object.keys(permissions.value).filter((path) => path.startsWith('/sdn/zones/'))
+  // Check each individual zone or bridge too, because a role set on one replaces the inherited role.
+  const specificPaths = Object.keys(permissions.value).filter((path) => path.startsWith('/sdn/zones/'))
   const isVisible = (path: string): boolean =>
     bridgePrivileges.some((privilege) => getPrivilegeCoverage(permissions.value, path, privilege) === 'everywhere')
-  const seesAll = isVisible('/sdn/zones/{zone}') && singlePaths.every(isVisible)
+  const seesAll = isVisible('/sdn/zones/{zone}') && specificPaths.every(isVisible)
   return seesAll ? known(unlisted) : unobserved('privilege', 'SDN.Audit (/sdn)')
 }

@@ -1,8 +1,8 @@
 /**
- * Plans changes of a guest's network cards: the bridge (a virtual switch of the node), the VLAN and the IP address.
+ * Plans changes to a guest's network cards: the bridge, the VLAN and the IP address.
  *
- * A network card is one value of the configuration, such as `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20`.
- * Proxmox replaces that value as a whole, so the options that a person has not named are copied from the present one.
+ * A network card is a single configuration value, such as `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20`. Proxmox
+ * replaces the value as a whole, so we copy the options that the user didn't specify from the current one.
  */
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
@@ -16,7 +16,7 @@ import type { ConfigChange } from './config-change.ts'
 import { requireCloudInit } from './create/cloud-init.ts'
 import type { GuestFacts } from './guest.ts'
 
-/** The arguments that describe a network card. */
+/** The command arguments that describe a network card. A `vlan` of 0 means no VLAN. */
 export const nicArgs = {
   bridge: arg.word().optional(),
   vlan: arg.integer({ min: 0, max: 4094 }).optional(),
@@ -27,28 +27,31 @@ export type NicArgs = z.output<z.ZodObject<typeof nicArgs>>
 
 export const defaultBridge = 'vmbr0'
 
-/** `net0`, `net1`, … */
+/** Returns the keys of the guest's network cards, such as `net0` and `net1`. */
 export const nicsOf = (config: GuestConfig): string[] => parseConfig(config).nics.map(({ key }) => key)
 
-/** The key of the named network card, or of the only one. @throws UserError `which-nic` */
+/** Returns the key of the card that the user named, or else of the guest's only card. Otherwise throws `which-nic`. */
 export function findNic({ config, guest }: GuestFacts, typedKey: string | undefined): string {
   const [nic, other] = nicsOf(config).filter((key) => typedKey === undefined || key === typedKey)
   if (nic && !other) return nic
   throw new UserError('which-nic', { vmid: guest.vmid, nics: nicsOf(config).join(', ') || '-' })
 }
 
-/** Where a network card is plugged in. */
+/** The bridge and VLAN that a network card is connected to. */
 export interface Connection {
   bridge?: string | undefined
   vlan?: number | undefined
 }
 
-/** Proxmox accepts any bridge and VLAN for a stopped guest, which then cannot start. */
+/**
+ * Returns whether the bridge exists and, if a VLAN is given, supports VLANs. Proxmox doesn't check this for a stopped
+ * guest, which then fails to start.
+ */
 export function canConnect(networks: readonly GuestNetwork[], { bridge, vlan }: Connection): boolean {
   return bridge === undefined || networks.some(({ name, takesVlans }) => name === bridge && (takesVlans || !vlan))
 }
 
-/** @throws UserError `unknown-bridge`, `vlan-not-allowed` */
+/** Throws the user error `unknown-bridge` or `vlan-not-allowed` unless `canConnect` accepts the connection. */
 export function refuseUnfitBridge(networks: readonly GuestNetwork[], node: string, { bridge, vlan }: Connection): void {
   if (bridge === undefined || canConnect(networks, { bridge, vlan })) return
 
@@ -57,18 +60,21 @@ export function refuseUnfitBridge(networks: readonly GuestNetwork[], node: strin
   throw new UserError('unknown-bridge', { given: bridge, node, bridges: names.join(', ') || '-' })
 }
 
-/** Checks a card's new bridge or VLAN together with what it keeps. @throws UserError as `refuseUnfitBridge` */
+/**
+ * Validates the bridge or VLAN that the user typed, taking the other from `card`, the card's current value.
+ * @throws UserError the same errors as `refuseUnfitBridge`
+ */
 export async function requireBridge(proxmox: Proxmox, node: string, typed: Connection, card?: string): Promise<void> {
   if (typed.bridge === undefined && !typed.vlan) return
 
   const networks = await proxmox.guestNetworks(node)
   const { bridge, tag } = parseOptions(card)
-  // The token may not see the bridge that the card has.
+  // Skip the check if the card keeps its bridge and that bridge isn't listed. Our token may not be allowed to see it.
   if (typed.bridge === undefined && !canConnect(networks, { bridge })) return
   refuseUnfitBridge(networks, node, { bridge: typed.bridge ?? bridge, vlan: typed.vlan ?? Number(tag) })
 }
 
-/** The bridge that a person has named, or else the usual one of those that take the VLAN. */
+/** Returns the bridge that the user named, or else the default one, preferring bridges that support the VLAN. */
 export function chooseConnection(
   networks: readonly GuestNetwork[],
   { bridge, vlan }: Connection,
@@ -79,22 +85,28 @@ export function chooseConnection(
 }
 
 /**
- * The bridge of a new guest if nobody names one: the lowest `vmbrN`, else the first by name. Proxmox lists none to a token without
- * `SDN.Audit`; then it is the one that its installer creates.
+ * Chooses the default bridge for a new guest: the lowest `vmbrN`, or else the first by name. A token without
+ * `SDN.Audit` sees no bridges, so we then assume `vmbr0`, which the Proxmox installer creates.
  */
 export function chooseBridge(bridges: readonly string[]): string {
   const sorted = bridges.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))
   return sorted.find((name) => /^vmbr\d+$/.test(name)) ?? sorted[0] ?? defaultBridge
 }
 
-/** The options `ip` and `gw`, with those that are set already. @throws UserError `gateway-without-address` */
+/**
+ * Returns the `ip` and `gw` options, falling back to the current ones in `before` and then to DHCP.
+ * @throws UserError `gateway-without-address` if the user gave a gateway but the address is DHCP
+ */
 export function addressOptions({ ip, gateway }: NicArgs, before: Record<string, string> = {}) {
   const address = ip ?? before.ip ?? 'dhcp'
   if (address === 'dhcp' && gateway !== undefined) throw new UserError('gateway-without-address')
   return { ip: address, gw: address === 'dhcp' ? undefined : (gateway ?? keepGateway(address, before)) }
 }
 
-/** A gateway does not follow the address into another network. Hosting providers route a /32 through one outside it. */
+/**
+ * Returns the current gateway if it still suits the new address, or `undefined` if the address moves to another
+ * network. A /32 always keeps its gateway, because hosting providers route those through one outside the network.
+ */
 function keepGateway(address: string, { ip, gw }: Record<string, string>): string | undefined {
   if (gw === undefined || isInNetwork(gw, address)) return gw
 
@@ -103,8 +115,9 @@ function keepGateway(address: string, { ip, gw }: Record<string, string>): strin
 }
 
 /**
- * The changes that add a network card or change an existing one. Options that were not named stay, such as its MAC address.
- * @throws UserError `no-cloud-init`: only cloud-init can give an address to a VM
+ * Builds the configuration changes that add or edit a network card. Options that the user didn't specify, such as the
+ * MAC address, are kept.
+ * @throws UserError `no-cloud-init`, because a VM's address can only be set through cloud-init
  */
 export function nicChanges(
   facts: GuestFacts,
@@ -128,7 +141,7 @@ export function nicChanges(
     { ...createChange(config, key, after, strings), isNewDevice: config[key] === undefined },
   ]
 
-  // A container has its address in the card, and a VM in a key of cloud-init.
+  // A container's address is part of the card's value (set above), while a VM's goes in a separate cloud-init key.
   if (setsAddress && isVm) {
     requireCloudInit(facts, 'network')
     const addressKey = `ipconfig${index}`
@@ -145,12 +158,15 @@ function createChange(config: GuestConfig, key: string, options: NicOptions, str
   return { key, value, label: key, before: describeNic(config[key], strings), after: describeNic(value, strings) }
 }
 
-/** `vmbr0, VLAN 20, 10.0.0.5/24` for the value of `netN` or `ipconfigN`. */
+/** Summarizes a `netN` or `ipconfigN` value, for example as `vmbr0, VLAN 20, 10.0.0.5/24`. */
 export function describeNic(value: string | undefined, { guests }: Strings): string {
   const { bridge, tag, ip, gw, link_down } = parseOptions(value)
   const parts = [bridge, tag && `VLAN ${tag}`, ip, gw && `gateway ${gw}`, isOn(link_down) && guests.disconnected]
   return parts.filter(Boolean).join(', ') || '-'
 }
 
-/** Before Proxmox VE 9 the guest agent needs `VM.Monitor`, which allows much more. Without it the addresses are unknown. */
+/**
+ * The privilege needed to ask the guest agent for IP addresses. Before Proxmox VE 9 this took `VM.Monitor`, which
+ * allows much more, so we don't require it there. Without it, the addresses are unknown.
+ */
 export const guestAgentPermission = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const

@@ -1,14 +1,14 @@
 /**
- * The shared definition of the commands that change a guest's power state: start, stop, shutdown, reboot, reset,
- * suspend and resume.
+ * The shared implementation of `vm start`, `stop`, `shutdown`, `reboot`, `reset`, `suspend` and `resume`. Each
+ * command's own file passes its action and texts to `powerCommand`.
  *
- * A command only plans; the worker `guest-power` sends the call. The plan refuses what cannot work in the guest's
- * present state and names what would, such as `vm resume` for a paused VM. A command with `bulk` also takes filters, as
- * in `vm stop tag:lab`, and plans one job for all matching guests. With `at:`, it assumes the state that the action
- * will need by then.
+ * A command only plans the change, and the `guest-power` worker sends the request later. Planning rejects actions that
+ * can't work in the guest's current state and suggests one that would, such as `vm resume` for a paused VM. There are
+ * three special cases:
  *
- * A guest under high availability (HA) is started and stopped by the HA manager, so its warnings and shell lines
- * differ.
+ * - A command with `bulk` also accepts filters, as in `vm stop tag:lab`, and plans one job for all matching guests.
+ * - If the user schedules the command with `at:`, we assume that the guest will be in the required state by then.
+ * - A guest under HA is started and stopped by the HA manager, so it gets different warnings and shell commands.
  */
 
 import { z } from 'zod'
@@ -72,10 +72,12 @@ export const stateAfter = {
 } as const
 export type PowerAction = keyof typeof stateAfter
 
-/** Proxmox can reset and resume only VMs, and pauses containers only as an experiment. */
-const vmOnly: readonly PowerAction[] = ['reset', 'suspend', 'resume']
+/**
+ * Actions that we only allow for VMs. Proxmox can't reset containers, and its support for pausing them is experimental.
+ */
+const vmOnlyActions: readonly PowerAction[] = ['reset', 'suspend', 'resume']
 
-interface PowerOrder {
+interface PowerPayload {
   vmid: number
   kind: 'qemu' | 'lxc'
   name: string
@@ -84,7 +86,7 @@ interface PowerOrder {
   force?: boolean | undefined
 }
 
-type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerOrder): JobRequest }
+type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerPayload): JobRequest }
 
 type PowerStrings = Translation<typeof en.strings> & Required<Omit<PowerText, 'summary' | 'args'>>
 
@@ -95,19 +97,19 @@ type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undef
 interface PowerText {
   summary: string
   args?: { timeout: string; force?: string }
-  /** What is planned: "Start VM 100 (web1)". */
+  /** The title of the planned action, such as "Start VM 100 (web1)". */
   title: Template<'guest'>
-  /** While it runs: "Starting VM 100 (web1)". */
+  /** The title while the job runs, such as "Starting VM 100 (web1)". */
   running: Template<'guest'>
-  /** What the person should know before it happens. */
+  /** A warning to show the user beforehand. */
   warning?: Template<'vmid'>
-  /** The same, if HA manages the guest. */
+  /** An additional warning for guests that HA manages. */
   underHa?: Template<'name' | 'vmid'>
-  /** Where to click in the web interface of Proxmox once the guest is selected. */
+  /** What to click in the Proxmox UI, after selecting the guest, to do the same thing. */
   click: Template<never>
 }
 
-/** Any string is assignable to a `Template`, so this checks that the written texts need no other values. */
+/** Checks at compile time that the texts only use known placeholders, since `Template` itself accepts any string. */
 type WithKnownPlaceholders<En> = {
   [Key in keyof En & keyof PowerText]: Placeholders<En[Key]> extends Placeholders<PowerText[Key]>
     ? unknown
@@ -118,8 +120,9 @@ interface PowerCommand {
   action: PowerAction
   aliases: Aliases
   risk: Risk
+  /** The commands that this one doesn't wait for, because it overrides them or helps them finish. */
   overtakes?: readonly string[]
-  /** The worker `guest-bulk`, if the command also takes a tag, a node or a pool. */
+  /** The `guest-bulk` worker. Set it if the command also accepts a tag, node or pool instead of a single guest. */
   bulk?: Parameters<typeof planBulkJob>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
   text: Readonly<Record<Language, PowerText>>
@@ -128,22 +131,22 @@ interface PowerCommand {
 }
 
 /**
- * Defines a command that starts, stops or pauses a guest. It refuses what the guest's state does not allow, shows the plan,
- * and hands the job to `worker`, which is `guest-power`.
+ * Defines a command that starts, stops or pauses a guest. The command rejects actions that the guest's state doesn't
+ * allow, and otherwise plans a job for `worker`, which is the `guest-power` worker.
  */
 export function powerCommand<const En extends PowerText, const Es extends PowerText>(
   worker: PowerWorker,
-  written: Omit<PowerCommand, 'text'> & { text: WrittenTexts<En, Es> & { en: NoInfer<WithKnownPlaceholders<En>> } },
+  options: Omit<PowerCommand, 'text'> & { text: WrittenTexts<En, Es> & { en: NoInfer<WithKnownPlaceholders<En>> } },
 ): Command {
-  const command: PowerCommand = written
+  const command: PowerCommand = options
   const { action, bulk, args: actionArgs = {}, text, ...definition } = command
 
-  // Without `bulk` the guest is required, so the other arguments of a selection are never read.
+  // Without `bulk`, `guest` is required and the other selection arguments are never read, so the cast is safe.
   const guestArgs = bulk ? selectionArgs : ({ guest: arg.guest() } as unknown as typeof selectionArgs)
   const { pools, dependentArguments } = bulkCommandDefaults
   const scope = bulk ? { pools, dependentArguments } : { pools: ['guest'] as const }
 
-  const defined = defineCommand({
+  const definedCommand = defineCommand({
     ...definition,
     ...scope,
     role: 'operator',
@@ -156,41 +159,45 @@ export function powerCommand<const En extends PowerText, const Es extends PowerT
       es: mergeSharedTexts(text.es, es, bulk && guestsEs.selectionArgs),
     },
     async plan(planContext) {
-      // The types of `timeout` and `force` are lost, because only some actions have these arguments.
+      // Cast to restore the types of `timeout` and `force`, which are lost because only some actions have them.
       const context = planContext as PowerContext
       const typedGuest = singleGuest(context.args)
       if (typedGuest === undefined) return planForSelection(context, command)
 
       const currentFacts = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
-      const facts = context.isForLater ? assumeReady(action, currentFacts) : currentFacts
-      // Every list calls a VM running whose start hangs.
+      const facts = context.isForLater ? assumeRequiredState(action, currentFacts) : currentFacts
+      // Proxmox lists a VM whose start is hanging as running, so check its start tasks before saying "already running".
       const mayOnlySeemRunning = action === 'start' && isWorking(facts.state)
       const { condition } = mayOnlySeemRunning
         ? await readCondition(context.proxmox, facts.guest)
         : judgeState(facts.state)
       refuseImpossible(action, facts, condition)
-      // HA stores a start in its configuration, but drops the request to stop a frozen guest.
+      // While a guest is frozen in HA, a request to stop it would be dropped. A start is fine, because HA stores it.
       const needsHaNow = ['stop', 'shutdown'].includes(action) && facts.state.haManaged && !context.isForLater
       if (needsHaNow && facts.guest.haState === 'freeze') throw powerError('frozen-in-ha', { name: facts.guest.name })
 
       const plan = planForGuest(context, command, facts, worker)
+      // If we assumed a different state for a scheduled job, warn the user about the real one.
       if (plan.kind === 'run' && facts !== currentFacts) {
         const warning = currentFacts.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
         plan.warnings.unshift(context.translate(warning, { name: facts.guest.name }))
 
-        // The plan's state is only assumed, and the warning has the real one.
+        // Remove the status field, which would show the assumed state.
         const { labels } = context.services.strings[context.caller.language]
         plan.fields = plan.fields.filter(({ name }) => name !== labels.status)
       }
       return plan
     },
   })
-  if (!vmOnly.includes(action)) defined.also = ['ct']
-  return defined
+  if (!vmOnlyActions.includes(action)) definedCommand.also = ['ct']
+  return definedCommand
 }
 
-/** People schedule a shutdown for the night and the start for the morning, so a later job is planned for the state that it needs. */
-function assumeReady(action: PowerAction, facts: GuestFacts): GuestFacts {
+/**
+ * Returns the facts with the state that a scheduled action will need. For example, users schedule a shutdown for the
+ * night and a start for the morning, so we must accept the start although the guest is running now.
+ */
+function assumeRequiredState(action: PowerAction, facts: GuestFacts): GuestFacts {
   const { status } = facts.state
   const withStatus = (assumed: typeof status): GuestFacts => ({
     ...facts,
@@ -229,7 +236,7 @@ function planForGuest(
   const { guest, state } = facts
   const { name, vmid, node, kind } = guest
   const seconds = args.timeout
-  // HA always stops a guest hard when the timeout ends.
+  // HA always forces the guest off when a shutdown times out.
   const force = args.force || (action === 'shutdown' && state.haManaged)
 
   const before = describeStatus(state.status, { guestStates })
@@ -240,7 +247,7 @@ function planForGuest(
   ]
   if (state.uptime > 0) {
     const uptime: Field = { name: labels.uptime, value: formatDuration(state.uptime) }
-    // The card of the result keeps this field, and the guest may have a new process by then.
+    // Label the uptime as "before the reboot", because this field is still shown with the job's result.
     if (action === 'reboot') uptime.short = translate('beforeReboot', { uptime: uptime.value })
     fields.push(uptime)
   }
@@ -270,7 +277,10 @@ function planForGuest(
   })
 }
 
-/** @throws UserError if Proxmox would not do it, or would answer OK and do nothing */
+/**
+ * Throws a `UserError` if Proxmox would reject the action, or would return OK and do nothing. `withMetGoal` marks the
+ * errors where the guest is already in the requested state, so that a batch of commands treats them as done.
+ */
 function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: GuestCondition): void {
   const { guest, state, config, called } = facts
   const { name, vmid } = guest
@@ -278,12 +288,12 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
   const isPaused = condition === 'paused'
   const isFrozen = condition === 'frozen'
 
-  if (guest.kind === 'lxc' && vmOnly.includes(action)) throw powerError('is-container', { name, vmid })
+  if (guest.kind === 'lxc' && vmOnlyActions.includes(action)) throw powerError('is-container', { name, vmid })
   if (guest.template) throw powerError('is-template', { name, called })
   if (status === 'stopped' && action !== 'start') {
     if (guest.backup) throw new UserError('guest-in-backup', { vmid }).withCode('not-running')
 
-    // HA starts a guest again that is meant to run, so that one would not stay off.
+    // A stopped guest that HA wants running will be started again, so the user's goal isn't met in that case.
     const staysOff = (action === 'stop' || action === 'shutdown') && guest.haState !== 'started'
     const refusal = new UserError('not-running', { vmid })
     throw staysOff ? refusal.withMetGoal() : refusal
@@ -293,14 +303,18 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
   if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
 
-  // A VM that was suspended to disk keeps that lock until it is started, and Proxmox resumes one during its backup.
+  // Allow two locks: a VM suspended to disk stays locked until it is started, and Proxmox can resume a VM during its
+  // backup.
   const startsFromDisk = action === 'start' && config.lock === 'suspended'
   const resumesInBackup = action === 'resume' && config.lock === 'backup' && (isPaused || isFrozen)
   if (!startsFromDisk && !resumesInBackup) refuseLocked(facts)
   if (action === 'start' && guest.haState === 'error') throw new UserError('ha-error-first', { name, guest: vmid })
 }
 
-/** Proxmox says "already running" of every guest with a process. In an unknown state anything is tried. */
+/**
+ * Throws a specific error if the guest has a process that can't be started or resumed. Proxmox would just say "already
+ * running" for all of these. If the guest's condition is unknown, we let the action proceed.
+ */
 function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFacts, condition: GuestCondition): void {
   const { name, vmid } = guest
   const { status } = state
@@ -311,12 +325,12 @@ function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFa
   if (condition === 'start-failed') throw powerError('start-left-process', { name, vmid })
   if (condition === 'starting' && action === 'start') throw powerError('is-starting', { name, vmid })
 
-  // A paused VM that is reset waits in `prelaunch` until it is resumed.
+  // `starting` is included because a paused VM that was reset waits in `prelaunch` until it is resumed.
   const canResume = action === 'resume' && ['paused', 'frozen', 'starting'].includes(condition)
   if (!canResume) throw powerError('in-other-state', { name, vmid, status })
 }
 
-/** The shell line that does the same on the node of the guest. */
+/** Builds the equivalent shell command for `--explain`. */
 function buildShellLine(
   action: PowerAction,
   { guest, state, tool, sid }: GuestFacts,

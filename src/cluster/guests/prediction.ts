@@ -1,10 +1,10 @@
 /**
- * The input and the wording of predictions about where guests will run after a node fails or is emptied. The
- * predictions themselves are made in ha/prediction/.
+ * Reads the input for predictions of where guests will run after a node fails or is drained, as in `impact pve2`, and
+ * formats the results. The predictions themselves are made in ha/prediction/.
  *
- * The facts are the state of high availability (HA), the votes that decide on quorum, the cluster's options, and the
- * guests' configurations. Each configuration is a request of its own, so the caller selects the guests that matter. One
- * that cannot be read is left out, and its guest is then predicted as unknown.
+ * The input consists of the HA state, the quorum votes, the cluster's options and the guests' configurations. Each
+ * configuration costs a request, so the caller selects the guests that matter. If a configuration can't be read, it is
+ * omitted and the prediction for that guest is "unknown".
  */
 import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import { observe, type Reason } from '../../core/observed.ts'
@@ -22,40 +22,40 @@ import { listStoppedByBackup } from './lock-task.ts'
 import type { HaObstacle } from './site-advice.ts'
 import { readStartFacts, readStartFactsAhead, type StartFacts } from './start-facts.ts'
 
-/** What a prediction needs to know of a cluster. */
+/** Everything that a prediction needs to know about a cluster. */
 export interface PlacementFacts extends StartFacts {
   ha: HaSnapshot
   zfsCaches: ZfsCaches
   status: ClusterStatus
   voters: Voters
-  /** Missing if datacenter.cfg cannot be read. */
+  /** Undefined if datacenter.cfg couldn't be read. */
   options?: ClusterOptions
-  /** By VMID. A guest whose configuration cannot be read is missing. */
+  /** The configurations by VMID, without those that couldn't be read. */
   configs: ReadonlyMap<number, GuestConfig>
-  /** Read only if one of `configs` needs it. */
+  /** The nodes' CPU flags. They are only read if one of `configs` passes the host's CPU through. */
   cpuFeatures?: CpuFeatures
   /** The VMIDs of the guests that a backup has stopped and will start again. */
   stoppedByBackup?: readonly number[]
 }
 
-/** Reads the cluster in ten requests, and the configuration of each guest that `needsConfig` selects in one more. */
+/** Reads the cluster in about ten requests, plus one for the configuration of each guest that `needsConfig` selects. */
 export async function readPlacementFacts(
   proxmox: Proxmox,
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
 ): Promise<PlacementFacts> {
-  const stateReading = readHaState(proxmox, signal)
-  const statusReading = proxmox.clusterStatus({ signal })
-  const optionsReading = observe(proxmox.clusterOptions({ signal }))
+  const statePromise = readHaState(proxmox, signal)
+  const statusPromise = proxmox.clusterStatus({ signal })
+  const optionsPromise = observe(proxmox.clusterOptions({ signal }))
   const [state, affinities, status, voters, options, guestFacts, zfsCaches, stoppedByBackup] = await Promise.all([
-    stateReading,
+    statePromise,
     proxmox.haAffinities({ signal }),
-    statusReading,
-    statusReading.then((clusterStatus) => readVotersOf(clusterStatus, proxmox, { signal })),
-    optionsReading,
-    stateReading.then((ha) => readGuestNeeds(proxmox, ha, needsConfig, { earlierRead: optionsReading, signal })),
-    stateReading.then((ha) => readZfsCaches(proxmox, ha)),
-    stateReading.then((ha) => listStoppedByBackup(proxmox, ha.guests, { signal })),
+    statusPromise,
+    statusPromise.then((clusterStatus) => readVotersOf(clusterStatus, proxmox, { signal })),
+    optionsPromise,
+    statePromise.then((ha) => readGuestNeeds(proxmox, ha, needsConfig, { earlierRead: optionsPromise, signal })),
+    statePromise.then((ha) => readZfsCaches(proxmox, ha)),
+    statePromise.then((ha) => listStoppedByBackup(proxmox, ha.guests, { signal })),
   ])
 
   const snapshot: PlacementFacts = {
@@ -70,9 +70,9 @@ export async function readPlacementFacts(
   return snapshot
 }
 
-/** For a plan that must find its node or guest in the cluster's list before it can call `readPlacementFacts`. */
+/** Prefetches data for `readPlacementFacts`, for commands that must first look up their node or guest. */
 export function readPlacementAhead(proxmox: Proxmox, signal: AbortSignal): void {
-  // The settings follow the list, so that a node does not get all requests at once.
+  // Request the settings only after the resource list has arrived, so that the node doesn't get every request at once.
   const readSettings = async (): Promise<void> => {
     readStartFactsAhead(proxmox, await proxmox.resources({ signal }), signal)
     await proxmox.clusterOptions({ signal })
@@ -80,9 +80,13 @@ export function readPlacementAhead(proxmox: Proxmox, signal: AbortSignal): void 
   proxmox.memo?.readAhead(readHa(proxmox, signal), readVoters(proxmox, { signal }), readSettings())
 }
 
-/** A node has three API workers, so only this many configurations are requested together with the reads about the cluster. */
+/**
+ * How many guest configurations to request alongside the cluster-wide data. A node has only three API workers, so the
+ * rest wait for `earlierRead`.
+ */
 const firstConfigCount = 4
 
+/** Reads the selected guests' configurations, and the facts that decide which other nodes they could run on. */
 async function readGuestNeeds(
   proxmox: Proxmox,
   ha: HaSnapshot,
@@ -107,7 +111,7 @@ async function readGuestNeeds(
   return { ...startFacts, configs, cpuFeatures, storageFaults: findStorageFaults(ha) }
 }
 
-/** What is predicted for one guest, as `ha/prediction/impact.ts` computes it. */
+/** The prediction for one guest. See `ha/prediction/impact.ts`, which computes it and documents the fields. */
 interface Prediction {
   from: string
   to?: string
@@ -127,13 +131,13 @@ interface Prediction {
   replica?: keyof Strings['ha']['impact']['replicas']
 }
 
-/** `pve2`, or `pve2 or pve3` if HA may choose either. The text is empty if there is no target. */
+/** Returns `pve2`, or `pve2 or pve3` if HA may choose either. Returns an empty string if there is no target. */
 export const describeTarget = (
   { to, possibleTargets = [] }: { to?: string | undefined; possibleTargets?: readonly string[] | undefined },
   strings: Strings,
 ): string => to ?? possibleTargets.join(` ${strings.ha.impact.or} `)
 
-/** What happens to the guest, and why. */
+/** Formats a prediction as two texts: what happens to the guest, and why. */
 export function describePrediction(prediction: Prediction, strings: Strings): [then: string, why: string] {
   const { outcomes, tight, homeAgain, replicas, failbackRisks, blocksShutdown } = strings.ha.impact
   const to = describeTarget(prediction, strings) || (prediction.values.to ?? '')
@@ -144,7 +148,7 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   if (prediction.home !== undefined) consequences.push(interpolate(homeAgain, values))
   if (prediction.tight) consequences.push(interpolate(tight, values))
 
-  // Each code has values of its own, which the prediction carries as a plain record.
+  // Interpolate without type checks, because each code has different placeholders and `values` is a plain record.
   const reasons = [interpolateUnchecked(chooseReason(prediction, strings), values)]
   if (prediction.reason) reasons.push(describeUnread(prediction.reason, strings))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
@@ -153,6 +157,10 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   return [consequences.join('; '), reasons.join(' ')]
 }
 
+/**
+ * Selects the message that explains a prediction. `haObstacle` says why adding the guest to HA wouldn't help, and
+ * `isOwnWithoutHa` means that Quorum itself runs in this unprotected guest.
+ */
 function chooseReason({ code, haObstacle, isOwnWithoutHa, isByGroup }: Prediction, strings: Strings): string {
   const { predictions, ownGuest, withoutHa } = strings.ha.impact
   const startsAtBoot = code === 'not-ha-boots'
@@ -164,7 +172,7 @@ function chooseReason({ code, haObstacle, isOwnWithoutHa, isByGroup }: Predictio
   return startsAtBoot ? `${withoutHa[haObstacle]} ${withoutHa.boots}` : withoutHa[haObstacle]
 }
 
-/** Words why something is unknown, as a sentence of its own. */
+/** Formats the reason why something is unknown as a complete sentence. */
 export function describeUnread({ kind, detail }: Reason, { ha: { outlook } }: Strings): string {
   return interpolate(outlook.reason, { reason: interpolate(outlook.reasons[kind], { detail }) })
 }

@@ -1,11 +1,11 @@
 /**
- * Reads whether guests work after a job has started or moved them. Their "condition" is our verdict; "status" is
- * Proxmox's word.
+ * Checks whether guests really work after a job has started or moved them. A guest's `status` is what Proxmox reports,
+ * and its `condition` is our own assessment.
  *
- * The state `started` of high availability (HA) and a node's list of guests only show that a process exists, and the
- * cluster's list is up to 10 s old. So each guest is asked for the state of QEMU, the process that runs a VM. Even that
- * can mislead: a VM that hangs on its disk while starting is reported as running. Only its failed or unfinished start
- * task shows that, so the node's tasks are read too.
+ * HA's `started` state and a node's guest list only show that a process exists, and the cluster-wide list is up to 10 s
+ * old. So we query each guest for the state of QEMU, the process that runs a VM. Even that can mislead: a VM that hangs
+ * on its disk while starting is reported as running. Only its failed or unfinished start task reveals that, so we read
+ * the node's tasks too.
  */
 import {
   type ConditionFacts,
@@ -23,10 +23,10 @@ import { describeStatus } from './describe-guest.ts'
 import { taskType } from './guest-job.ts'
 
 export interface ConditionReading {
-  /** The word of Proxmox or QEMU. */
+  /** The status as Proxmox or QEMU reports it. */
   status: string
   condition: GuestCondition
-  /** Why it is stopped, if a start has failed during the job. */
+  /** The error of the start task, if the guest is stopped and a start failed during the job. */
   startError?: string | undefined
 }
 
@@ -37,10 +37,13 @@ interface NamedGuest {
 
 type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'pollUntil' | 'strings'>
 
-/** Proxmox gives up an ordinary start after about 30 s. */
+/** How long to wait for guests to settle. Proxmox gives up on an ordinary start after about 30 s. */
 const settlePolling = { intervalMs: 1000, timeoutMs: 60_000 }
 const maxReadAttempts = 3
-/** A guest's uptime and its node's clock are read one after the other, and a silent QEMU delays the first by 3 s. */
+/**
+ * Tolerance for computing when a process started. We read the guest's uptime and the node's clock in separate requests,
+ * and an unresponsive QEMU delays the first by 3 s.
+ */
 const clockSlackSeconds = 5
 
 const texts = defineTexts({
@@ -60,38 +63,44 @@ const texts = defineTexts({
   },
 })
 
-/** The state alone is enough right after a task of the job has made QEMU answer, such as its own start. */
+/**
+ * Assesses a guest from its state alone. That is enough right after one of the job's own tasks, such as a start, has
+ * shown that QEMU responds.
+ */
 export const judgeState = ({ status, lock }: Pick<ConditionFacts, 'status' | 'lock'>): ConditionReading => ({
   status,
   condition: judgeGuest({ status, lock }),
 })
 
 /**
- * For a guest that something else has started, such as HA, a migration or an earlier job.
- * @param guest if this is its row of the cluster's list, its counters show whether it has booted after a start that timed out
+ * Reads the condition of a guest that something else started, such as HA, a migration or an earlier job.
+ * @param guest pass the guest's entry from the cluster-wide list if you have it, because its counters show whether it
+ *   booted after a start that timed out
  */
 export async function readCondition(proxmox: Proxmox, guest: GuestRef): Promise<ConditionReading> {
   const { node, vmid } = guest
   const { status, uptime } = await proxmox.guestState(guest)
-  const byState = judgeState({ status })
-  if (byState.condition !== 'works') return byState
+  const readingFromState = judgeState({ status })
+  if (readingFromState.condition !== 'works') return readingFromState
 
-  const starts = await proxmox.tasks(node, { source: 'all', vmid, typefilter: taskType(guest, 'start') })
-  const judgeWith = (tasks: typeof starts): GuestCondition =>
+  // The guest seems to work. Check whether its latest start task has failed or is still running.
+  const startTasks = await proxmox.tasks(node, { source: 'all', vmid, typefilter: taskType(guest, 'start') })
+  const judgeWith = (tasks: typeof startTasks): GuestCondition =>
     judgeGuest(markOpenStarts([{ ...guest, status, openStart: undefined }], tasks)[0]!)
-  if (judgeWith(starts) === 'works') return byState
+  if (judgeWith(startTasks) === 'works') return readingFromState
 
-  // A rollback starts a VM without a start task, so a failed one may be older than the process.
+  // Ignore start tasks that finished before the current process began. A rollback starts a VM without a start task, so
+  // the latest one may be an old failure.
   const sinceSeconds = (await proxmox.nodeTime(node)) - uptime - clockSlackSeconds
-  const startsOfProcess = starts.filter(({ endtime }) => endtime === undefined || endtime >= sinceSeconds)
+  const startsOfProcess = startTasks.filter(({ endtime }) => endtime === undefined || endtime >= sinceSeconds)
   return { status, condition: judgeWith(startsOfProcess) }
 }
 
-/** Whether waiting a moment may give another answer. */
+/** Returns whether the condition is temporary, so that it's worth checking again shortly. */
 export const isInTransition = ({ condition }: ConditionReading): boolean =>
   condition === 'starting' || condition === 'busy'
 
-/** The warning for a guest that should work, if it does not. */
+/** Returns a warning if a guest that should be working isn't, and otherwise an empty list. */
 export function warnOfCondition(
   { job, strings }: Pick<Context, 'job' | 'strings'>,
   { name, vmid }: NamedGuest,
@@ -104,7 +113,10 @@ export function warnOfCondition(
   return [interpolate(texts[job.language][key], { name, vmid, status: describeStatus(status, strings) })]
 }
 
-/** Waits until these guests have settled, on whichever node, and gives a warning for each that is broken or unknown. */
+/**
+ * Waits up to a minute for the guests to settle, on whichever node they are, and returns a warning for each one that
+ * isn't working or couldn't be read.
+ */
 export async function warnUnlessWorking(context: Context, guests: readonly NamedGuest[]): Promise<string[]> {
   const { proxmox, job, pollUntil } = context
   if (guests.length === 0) return []
@@ -112,11 +124,13 @@ export async function warnUnlessWorking(context: Context, guests: readonly Named
   const readings = new Map<number, Observed<ConditionReading>>()
   const failureCounts = new Map<number, number>()
 
+  /** Returns whether to read the guest (again): it is in transition, or it is unread and has attempts left. */
   function isPending({ vmid }: NamedGuest): boolean {
     const reading = readings.get(vmid)
     return reading?.isKnown ? isInTransition(reading.value) : (failureCounts.get(vmid) ?? 0) < maxReadAttempts
   }
 
+  /** Reads the pending guests once. Returns `true` when none are left, or `undefined` to keep polling. */
   async function readPending(): Promise<true | undefined> {
     const resources = proxmox.resources()
     const readGuest = async (vmid: number): Promise<ConditionReading> => {
