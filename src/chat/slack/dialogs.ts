@@ -1,11 +1,13 @@
 /**
- * Opens Quorum's forms as modal dialogs in Slack, and handles what people do in them. modal.ts draws them.
+ * Opens Quorum's forms as modal dialogs in Slack, and handles what users do in them. `modal.ts` renders them.
  *
- * Slack allows 3 s for each step: to open a dialog with the `trigger_id` of a command or click, to answer a submission,
- * and to return suggestions. So the lookups for an answer have shorter limits and a fallback. For example, if checking
- * the values takes too long, they are stored unchecked, and the bot checks them when it handles the form.
+ * Slack allows 3 s for each step: opening a dialog with the `trigger_id` of a command or click, responding to a
+ * submission, and returning suggestions. So the lookups that a response needs have shorter timeouts and a fallback. For
+ * example, if validating the values takes too long, we store them anyway, and the bot validates them when it handles
+ * the form.
  *
- * A form belongs to a card, one of Quorum's messages. Submitting or closing it is stored as a click on that card.
+ * A form belongs to a card (one of Quorum's messages). Submitting or closing the form is stored as a click on that
+ * card.
  */
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
@@ -36,37 +38,38 @@ import { cut } from './texts.ts'
 
 const triggerLifetimeMs = 3000
 
-/** Parts of the 3 s within which Slack wants an answer. */
+/** Timeouts for our lookups, chosen so that we can respond within Slack's 3 s. */
 const reopenTimeoutMs = 1800
 const checkTimeoutMs = 800
 const completeTimeoutMs = 2000
 const maxFieldErrorLength = 300
 
 /**
- * Opens the dialog that `find` returns; `none` if it returns none. The event is acknowledged by now, so giving up early gains
- * nothing: Slack itself says if the dialog comes too late.
+ * Opens the form that `findForm` returns, or returns `none` if there isn't one. The event has already been
+ * acknowledged, so we gain nothing by giving up early: Slack itself tells us if the dialog is too late.
  */
 export async function openDialog(
   { interactive, health, log }: ListenPorts,
   trigger_id: string,
   target: string,
-  find: () => Promise<OpenForm | undefined>,
+  findForm: () => Promise<OpenForm | undefined>,
 ): Promise<'opened' | 'none' | 'failed'> {
   try {
-    const form = await withTimeLimit(triggerLifetimeMs, find())
+    const form = await withTimeLimit(triggerLifetimeMs, findForm())
     if (form === undefined) return 'none'
 
     const view = modal(form, target)
     await health.watch('views.open', undefined, () => interactive.views.open({ trigger_id, view }))
     return 'opened'
   } catch (error) {
-    // The same click was delivered twice, and its dialog is open.
+    // The same click was delivered twice, and its dialog is already open.
     if (classifyFailure(error).code === 'exchanged_trigger_id') return 'opened'
     log.warn({ error: (error as Error).message }, 'a dialog could not be opened in Slack')
     return 'failed'
   }
 }
 
+/** Returns the dialog with its advanced fields added, or with a note if they can't be loaded. */
 async function expandDialog(view: OpenView, user: string, ports: ListenPorts): Promise<ModalView> {
   const metadata = readMetadata(view.private_metadata)
   try {
@@ -79,7 +82,7 @@ async function expandDialog(view: OpenView, user: string, ports: ListenPorts): P
   }
 }
 
-/** What people do in dialogs: ask for more options, send, close, and type into fields that complete themselves. */
+/** Registers the handlers for dialogs: "More options", submitting, closing and autocomplete. */
 export function listenToDialogs(app: App, ports: ListenPorts): void {
   listenToMoreOptions(app, ports)
   listenToSubmissions(app, ports)
@@ -88,7 +91,7 @@ export function listenToDialogs(app: App, ports: ListenPorts): void {
 }
 
 function listenToMoreOptions(app: App, ports: ListenPorts): void {
-  // Every click is acknowledged by `listenToButtons`.
+  // There is no `ack` here, because `listenToButtons` acknowledges every click.
   app.action<BlockAction>(moreOptions, async ({ body: { view, user } }) => {
     if (!view) return
     await ports.interactive.views.update({ view_id: view.id, view: await expandDialog(view, user.id, ports) })
@@ -102,28 +105,30 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     if (!metadata) return ack()
 
     const values = submittedValues(view.state.values)
-    // Without an answer in time the values are stored, and checked again there.
-    const faults = await bestEffort(
+    // Validate the values. If that fails or times out, store them anyway, since the bot validates them again.
+    const errorsByField = await bestEffort(
       withTimeLimit(checkTimeoutMs, forms.check(metadata.card, values)),
       'the bot checks the values again',
       {},
     )
-    const errors = Object.entries<string>(faults)
+    const errors = Object.entries<string>(errorsByField)
       .filter(([name]) => name in values)
       .map(([name, text]) => [name, cut(text, maxFieldErrorLength)])
     if (errors.length > 0) return ack({ response_action: 'errors', errors: Object.fromEntries(errors) })
 
     const identity = identityOf(body.user.id)
-    // One value can make an advanced field necessary, such as the server for the type of a storage.
-    if (Object.keys(faults).length > 0) {
+    // Any remaining errors are on hidden fields, so reveal those. One value can make an advanced field required, as
+    // when a storage's type needs a server.
+    if (Object.keys(errorsByField).length > 0) {
       const form = await bestEffort(
         withTimeLimit(reopenTimeoutMs, forms.reopen({ ...metadata, identity })),
         'the faults are then shown in the form as it is',
       )
-      const needed = (form ? listHiddenFields(view, form) : [])
-        .filter(({ name }) => name in faults)
-        .map((field) => withFaultAsHint(field, faults))
-      if (form && needed.length > 0) return ack({ response_action: 'update', view: withFields(view, form, needed) })
+      const fieldsToReveal = (form ? listHiddenFields(view, form) : [])
+        .filter(({ name }) => name in errorsByField)
+        .map((field) => withFaultAsHint(field, errorsByField))
+      if (form && fieldsToReveal.length > 0)
+        return ack({ response_action: 'update', view: withFields(view, form, fieldsToReveal) })
     }
 
     const locales = await membership.localesOf(body.user.id)

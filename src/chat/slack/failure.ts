@@ -1,30 +1,30 @@
 /**
- * Sorts the errors of Slack's Web API by what to do about them. Slack reports a failure as a code such as
- * `channel_not_found`, and the kind of that code decides whether to wait, retry, post elsewhere or give up.
+ * Classifies the errors of Slack's Web API by how to handle them. Slack reports a failure as a code such as
+ * `channel_not_found`, and the kind of code decides whether we wait, retry, post elsewhere or give up.
  *
- * A code that is not listed may be temporary, like `update_failed`. The sender tries again a few times, and only then
- * takes it for `gone`. The card is then shown elsewhere, with its buttons.
+ * An unlisted code, such as `update_failed`, may be temporary. So the sender retries a few times before treating it as
+ * `gone` and showing the card, with its buttons, somewhere else.
  */
 import { Gone, Throttled } from '../../core/cards/sending.ts'
 
-/** What a failed call means for the message or the dialog that it is about. */
+/** What a failed call means for the message or dialog that it concerned. */
 type FailureKind =
-  /** Too many calls: Slack says when the next one may come. */
+  /** We hit a rate limit. Slack says when we may call again. */
   | 'throttled'
-  /** Slack does not answer, or not as it should: the same call can succeed later. */
+  /** Slack didn't respond, or not properly. The same call may succeed later. */
   | 'unavailable'
-  /** Slack does not accept the token any more. */
+  /** Slack no longer accepts the token. */
   | 'revoked'
-  /** The app has to be installed again with this scope. */
+  /** The app has to be reinstalled with an additional scope. */
   | 'missing-scope'
-  /** The message, its thread or its channel cannot be reached any more. */
+  /** The message, its thread or its channel is no longer accessible. */
   | 'gone'
-  /** Slack does not accept what was sent, however often it is sent. */
+  /** Slack rejects the content, so retrying won't help. */
   | 'refused'
 
 /**
- * Slack's error codes (docs.slack.dev/reference/methods). A code is listed only if a few more tries would be wrong: it is
- * sure to last, or it belongs to an outage, which the message must outlast.
+ * Slack's error codes by kind (docs.slack.dev/reference/methods). We only list a code if the default of a few retries
+ * would be wrong: either the error is permanent, or it indicates an outage that we have to wait out.
  */
 const codesByKind: readonly [FailureKind, RegExp][] = [
   ['gone', /^(channel|message|thread)_not_found$|not_in_channel$|^restricted_action|^is_(archived|inactive)$/],
@@ -36,7 +36,7 @@ const codesByKind: readonly [FailureKind, RegExp][] = [
   ['unavailable', /^(team_added_to_org|org_login_required|ekm_access_denied)$/],
 ]
 
-/** Slack refuses a reply in the thread, and may still take a message in its channel. */
+/** The codes with which Slack rejects a reply in a thread, while it may still accept a message in the channel. */
 export const closedThreadCodes = [
   'thread_not_found',
   'message_not_found',
@@ -47,16 +47,16 @@ export const closedThreadCodes = [
 
 export interface SlackFailure {
   kind: FailureKind
-  /** Slack's error code; absent if Slack did not answer with one. */
+  /** Slack's error code, or `undefined` if there was none. */
   code?: string | undefined
-  /** The code is not listed, so `kind` holds only if it comes again and again. */
+  /** True if the code isn't listed, so `kind` should only be trusted if the error keeps recurring. */
   isUnfamiliar?: boolean
   /** How long to wait after a `throttled` call. */
   retryAfterMs: number
   scope?: string | undefined
 }
 
-/** Reads an error of Slack's SDK. */
+/** Classifies an error thrown by Slack's SDK. */
 export function classifyFailure(error: unknown): SlackFailure {
   const { code, retryAfter, data } = error as {
     code?: string
@@ -77,7 +77,7 @@ export function classifyFailure(error: unknown): SlackFailure {
 export type CallResult<T> = { kind: 'accepted'; value: T } | { kind: 'rejected'; code: string }
 type Rejection = 'gone' | 'refused' | 'missing-scope' | (typeof closedThreadCodes)[number]
 
-/** Turns the failures that the caller can work around, given by kind or by code, into a result. Any other is thrown. */
+/** Awaits a call, and turns the `expected` failures (given by kind or code) into a result. Rethrows any other. */
 export async function tryCall<T>(call: Promise<T>, expected: readonly Rejection[]): Promise<CallResult<T>> {
   try {
     return { kind: 'accepted', value: await call }
@@ -88,7 +88,10 @@ export async function tryCall<T>(call: Promise<T>, expected: readonly Rejection[
   }
 }
 
-/** Translates an error for the delivery of cards. Refused content is given up, so that it does not block its thread. */
+/**
+ * Rethrows an error for card delivery, as `Throttled` or `Gone` where they apply. Rejected content counts as `Gone`, so
+ * that it doesn't block the rest of its thread.
+ */
 export function throwDeliveryError(error: unknown): never {
   const { kind, code, retryAfterMs } = classifyFailure(error)
   if (kind === 'throttled') throw new Throttled(retryAfterMs)

@@ -1,8 +1,8 @@
 /**
- * Lays out the fields of a card (pairs of name and value) as Slack blocks.
+ * Lays out a card's fields (name and value pairs) as Slack blocks.
  *
- * Slack shows up to ten `fields` of a section in two columns, which suits `Node: pve1` but squeezes a sentence on a
- * phone. So consecutive short fields share a section, and a long one ends it and gets a section of its own.
+ * Slack shows up to ten `fields` of a section in two columns. That suits `Node: pve1`, but squeezes a sentence on a
+ * phone. So consecutive short fields share a section, and each long field gets a section of its own.
  */
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
 import { andMore } from '../../core/cards/name-list.ts'
@@ -13,15 +13,15 @@ import { firstLines, isLinkable } from '../cards.ts'
 import { fieldText, markPrefix } from '../marks.ts'
 import { mrkdwn, section, smallText, type TextBudget } from './budget.ts'
 
-/** Slack's limits: docs.slack.dev/reference/block-kit. A value leaves room for its name within 2000 characters. */
+/** Slack's limits (docs.slack.dev/reference/block-kit). A name and its value together must fit 2000 characters. */
 const limits = { textsInBlock: 10, name: 100, value: 1890, shell: 2850 }
 const maxFields = 30
-/** Further fields are left out when less room than this remains. */
+/** We omit the remaining fields once the budget has fewer characters left than this. */
 const minRoomForField = 200
-/** Half of a phone's width holds this many characters in two lines. */
+/** How many characters fit on two lines in a column that is half as wide as a phone. */
 const maxColumnLength = 32
 
-/** Short values stand in two columns, and sentences get the whole width. The order stays. */
+/** Lays out fields in their original order: short values in two columns, and longer ones at full width. */
 export function fieldBlocks(fields: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
   const blocks: KnownBlock[] = []
   let columns: MrkdwnElement[] = []
@@ -47,7 +47,7 @@ export function fieldBlocks(fields: readonly Field[], language: Language, budget
   return blocks
 }
 
-/** Fields of secondary interest, in small type. */
+/** Lays out the less important fields in small text. */
 export function detailBlocks(details: readonly Field[], language: Language, budget: TextBudget): KnownBlock[] {
   const texts: MrkdwnElement[] = []
   for (const field of details.slice(0, maxFields)) {

@@ -1,8 +1,8 @@
 /**
- * Uploads the picture and the attachments of one of Quorum's messages to Slack.
+ * Uploads the picture and attachments of one of Quorum's messages to Slack.
  *
- * A picture such as a chart comes as a `data:` URL, but Slack's image block takes only an address that Slack can fetch.
- * So it is uploaded as a file into the message's thread, together with any attached texts.
+ * A picture such as a chart comes as a `data:` URL, but Slack's image block only accepts a URL that Slack can fetch. So
+ * we upload the picture as a file to the message's thread, together with any attachments.
  */
 import type { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
@@ -14,21 +14,21 @@ interface Upload {
   bytes: Buffer
   filename: string
   title: string
-  /** Of a picture: what it shows, for people who cannot see it. */
+  /** For a picture, a description for users who can't see it. */
   alt?: string
 }
 
 const maxPictureBytes = 5 * 1024 ** 2
 const maxTextLength = 2900
 
-/** The files of a message: the picture that it contains (`data:image/png;base64,…`) and its attached texts. */
+/** Returns the files to upload: the message's embedded picture (`data:image/png;base64,…`) and its attachments. */
 export function listUploads({ image, files = [] }: Message): Upload[] {
   const texts = files.map((file) => ({ bytes: readFileBytes(file), filename: file.name, title: file.name }))
   const picture = image && decodePicture(image)
   return picture ? [picture, ...texts] : texts
 }
 
-/** Finds no picture in an image that is only linked, or too large. */
+/** Decodes an embedded picture. Returns `undefined` if the image is only a link or is too large. */
 function decodePicture(image: NonNullable<Message['image']>): Upload | undefined {
   const [, format, base64] = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image.url) ?? []
   if (base64 === undefined || base64.length > (maxPictureBytes * 4) / 3) return undefined
@@ -38,7 +38,7 @@ function decodePicture(image: NonNullable<Message['image']>): Upload | undefined
   return { bytes: Buffer.from(base64, 'base64'), filename, title: alt.slice(0, 200), alt }
 }
 
-/** Shares all files in one message. */
+/** Uploads all the files as one message. */
 export async function uploadFiles(
   client: webApi.WebClient,
   uploads: readonly Upload[],
@@ -52,7 +52,7 @@ export async function uploadFiles(
   await client.filesUploadV2({ ...place, file_uploads: files })
 }
 
-/** The same as text, where Slack accepts no files: what the picture shows, and the beginning of each attached text. */
+/** The fallback if Slack won't accept files: the picture's description and the beginning of each attached text. */
 export function filesAsText({ image, files = [] }: Message): Rendered {
   const texts = files.map(({ name, text }) => {
     const code = cutCode(text.replaceAll('```', "'''"), maxTextLength)

@@ -1,21 +1,21 @@
 /**
- * Tracks which calls Slack is refusing, so that an operator learns of a broken installation.
+ * Tracks which calls Slack is rejecting, so that an operator finds out about a broken installation.
  *
- * A revoked token, a missing scope or an archived channel makes the same call fail again and again, and the bot may be
- * unable to report that in Slack. So it is logged once with its remedy, and listed until the same call succeeds in that
- * channel.
+ * A revoked token, a missing scope or an archived channel makes the same call fail over and over, and the bot may be
+ * unable to report that in Slack. So we log the problem once, with the fix, and list it until the same call succeeds in
+ * that channel.
  */
 
 import type { Log } from '../../core/log.ts'
 import { classifyFailure, type SlackFailure } from './failure.ts'
 import { botScopes } from './manifest.ts'
 
-/** The repair for every difference from the manifest. Adding only what is missing would leave out `/pve` and events. */
+/** The fix for any deviation from the manifest. Adding only the missing part would leave out `/pve` and events. */
 export const applyManifest =
   'paste the output of "quorum register slack --manifest" under App Manifest at api.slack.com/apps, ' +
   'save it and reinstall the app'
 
-/** Refusals that concern one message or one dialog, so there is nothing to repair. */
+/** Errors that only concern one message or dialog, so there is nothing to fix. */
 const harmlessCodes = new Set([
   'message_not_found',
   'thread_not_found',
@@ -26,7 +26,7 @@ const harmlessCodes = new Set([
   'exchanged_trigger_id',
 ])
 
-/** What Slack refuses at the moment. Each refusal is logged once, with what to do, until the same call succeeds again. */
+/** Tracks the calls that are currently failing. Logs each problem once, until the same call succeeds again. */
 export class SlackHealth {
   readonly #log: Log
   readonly #troublesByCall = new Map<string, string>()
@@ -36,23 +36,26 @@ export class SlackHealth {
     this.#log = log
   }
 
-  /** False while Slack refuses the bot token. */
+  /** False while Slack rejects the bot token. */
   get isTrusted(): boolean {
     return !this.#isRevoked
   }
 
-  /** Returns one line for each refused call: `chat.postMessage in C1: is_archived`. */
+  /** Returns one line per failing call, such as `chat.postMessage in C1: is_archived`. */
   troubles(): string[] {
     return [...this.#troublesByCall.values()]
   }
 
-  /** Logs the scopes that the bot token lacks. An app without `/pve` receives nothing, so no call would ever fail. */
+  /**
+   * Logs any scopes that the bot token is missing. We check them up front, because an app without `/pve` receives
+   * nothing, so no call would ever fail.
+   */
   reportMissingScopes(heldScopes: readonly string[]): void {
     const missing = botScopes.filter((scope) => !heldScopes.includes(scope))
     if (missing.length > 0) this.#log.error({ missing }, `the Slack app lacks scopes: ${applyManifest}`)
   }
 
-  /** Runs a call and notes whether Slack refuses it. */
+  /** Runs a call and records whether Slack rejects it. Rethrows its error. */
   async watch<T>(method: string, channel: string | undefined, call: () => Promise<T>): Promise<T> {
     const key = `${method} ${channel ?? ''}`
     try {

@@ -1,9 +1,9 @@
 /**
- * Quorum's Home tab in Slack: the state of each cluster, what waits for this person, and the open incidents.
+ * Quorum's Home tab in Slack, which shows each cluster's status, what is waiting for the user, and the open incidents.
  *
- * The tab is a snapshot for one person, published when they open or refresh it. It changes nothing itself: each entry
- * links to its card, on which the whole plan or incident is shown with its buttons. A view has at most 100 blocks, so
- * the summaries come first, and a cluster's details are added only if they still fit.
+ * The tab is a snapshot for one user, published when they open or refresh it. It's read-only: each entry links to its
+ * chat card, which shows the full plan or incident with its buttons. A view can have at most 100 blocks, so the
+ * summaries come first, and we only add a cluster's details if they still fit.
  */
 import type { App, BlockAction } from '@slack/bolt'
 import type { HomeView, KnownBlock, SectionBlock } from '@slack/types'
@@ -24,32 +24,32 @@ import { detailBlocks, fieldBlocks } from './fields.ts'
 import { fetchPermalink, identityOf } from './place.ts'
 import { cutEscaped, plainText } from './texts.ts'
 
-/** Something to look at or to decide. It is done on its card, where the whole plan or incident is shown. */
+/** An item that needs the user's attention or decision. They act on it on its card, not in the tab. */
 export interface HomeEntry {
   message: Pick<Message, 'title' | 'state' | 'text' | 'incidentState' | 'countdownEndsAt'>
-  /** Where its card is in Slack, if it has one there. */
+  /** The location of the item's card in Slack, if it has one there. */
   posted?: string | undefined
 }
 
-/** What one person may see. */
+/** The content that one user is allowed to see. */
 export interface HomeContent {
-  /** The answer of `status` for each cluster. */
+  /** The output of the `status` command for each cluster. */
   clusters: { name: string; status: Message }[]
   waiting: HomeEntry[]
-  /** Absent where the person's role does not show incidents. */
+  /** Omitted if the user's role may not see incidents. */
   incidents?: HomeEntry[] | undefined
 }
 
 export interface HomePage {
   look: CardStyle
-  /** When its oldest part was read, as a `timestampMarkup`. */
+  /** When the oldest part of the content was read, formatted with `timestampMarkup`. */
   updated: string
   content: HomeContent | 'no-role' | 'unreadable'
 }
 
 export type ReadHome = (person: { identity: Identity; locales: string[] }) => Promise<HomePage>
 
-/** A view has at most 100 blocks: docs.slack.dev/reference/views. */
+/** Size limits. Slack allows at most 100 blocks in a view (docs.slack.dev/reference/views). */
 const limits = {
   blocks: 100,
   clusters: 20,
@@ -63,7 +63,7 @@ const limits = {
 const refreshAction = 'home-refresh'
 const linkFreshMs = 60 * 60_000
 
-/** @param links the addresses of cards, by where they are posted */
+/** Renders the Home tab. `links` maps each card's location (`posted`) to its URL. */
 export function homeView({ look, updated, content }: HomePage, links: ReadonlyMap<string, string>): HomeView {
   const { language, simulated } = look
   const refresh = plainText(translate('refresh', [language]), limits.button)
@@ -112,7 +112,7 @@ function clusterSummaryBlock(
 ): KnownBlock {
   const needsName = clusterCount > 1 && !title.includes(name)
 
-  // A button needs a card, so the tab shows the line of one that cannot wait.
+  // A button needs a card, so for an urgent action we show the command to type instead.
   const urgent = actions?.find(({ style }) => style === 'danger')
   const clusterArgument = clusterCount > 1 ? ` cluster:${name}` : ''
   const urgentLine = urgent && `${urgent.label}: \`/pve ${urgent.line}${clusterArgument}\``
@@ -146,7 +146,7 @@ function clusterBlocks(name: string, status: Message, language: Language, budget
   return blocks.length === 0 ? [] : [header(interpolate(translate('clusterNamed', [language]), { name })), ...blocks]
 }
 
-/** A table as lines, which wrap on a phone. */
+/** Renders a table as lines of text, which can wrap on a phone. */
 function rowsBlock(table: Table, language: Language): KnownBlock {
   const { columns, rows } = arrangeTable(table)
   const writeRow = ([first, ...others]: Cell[]): string => {
@@ -156,7 +156,7 @@ function rowsBlock(table: Table, language: Language): KnownBlock {
   return section(writeFirst(rows, writeRow, limits.section, language).text)
 }
 
-/** Publishes a person's Home tab whenever they open or refresh it. An app without that tab never gets the event. */
+/** Publishes a user's Home tab whenever they open or refresh it. An app without that tab never gets the event. */
 export function listenToHome(app: App, readHome: ReadHome, { main, health, membership }: SlackClients, log: Log): void {
   const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack gives no link to a card')
   const linkCache = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: steadyNow, onError })
@@ -185,6 +185,6 @@ export function listenToHome(app: App, readHome: ReadHome, { main, health, membe
   app.event('app_home_opened', async ({ event }) => {
     if (event.tab === 'home') await publish(event.user)
   })
-  // Every click is acknowledged by `listenToButtons`.
+  // There is no `ack` here, because `listenToButtons` acknowledges every click.
   app.action<BlockAction>(refreshAction, ({ body }) => publish(body.user.id))
 }

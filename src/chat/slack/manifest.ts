@@ -1,6 +1,6 @@
 /**
- * The manifest from which an admin creates Quorum's Slack app with the right scopes, command and events. In Socket Mode
- * the bot connects out to Slack, so it needs no public address.
+ * Builds the manifest from which an admin creates Quorum's Slack app with the right scopes, command and events. In
+ * Socket Mode, the bot connects out to Slack and so needs no public address.
  */
 
 const purposeByScope = {
@@ -19,16 +19,16 @@ const purposeByScope = {
 
 export const botScopes: readonly string[] = Object.keys(purposeByScope)
 
-/** Chooses how Slack reaches the bot. It uses Socket Mode unless only a signing secret is configured. */
+/** Returns whether to use Socket Mode, which we do unless there is a signing secret and no app token. */
 export function usesSocketMode(slack: { appToken?: unknown; signingSecret?: unknown } | undefined): boolean {
   return slack?.signingSecret === undefined || slack.appToken !== undefined
 }
 
-/** Builds the link that creates the app. Slack may ignore the manifest in it, so people need the manifest as well. */
+/** Builds the link that creates the app. Slack may ignore the manifest in it, so admins also need a copy. */
 export const newAppLink = (app: object): string =>
   `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(app))}`
 
-/** The app manifest for api.slack.com/apps. Without Socket Mode, Slack sends everything to the public address. */
+/** Builds the manifest for api.slack.com/apps. Without Socket Mode, Slack sends everything to `publicUrl`. */
 export function manifest(options: { publicUrl?: string | undefined; socketMode: boolean }): object {
   const { socketMode } = options
   const url = socketMode ? {} : { request_url: `${options.publicUrl ?? 'https://YOUR.ADDRESS'}/slack/events` }

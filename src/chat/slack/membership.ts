@@ -1,9 +1,9 @@
 /**
- * Finds out who a Slack user is: their name and language, and the groups by which Quorum's configuration grants roles.
+ * Looks up a Slack user's name, language and groups. Quorum's configuration grants roles based on those groups.
  *
  * `slack:*` stands for every full member of the workspace, and `slack:group:S1` for a user group. A shared channel can
- * also hold guests and people from other organisations, who must not get a role in either way, so membership is checked
- * first. Groups are cached for two minutes, and the language for an hour.
+ * also contain guests and users from other organizations, who must not get a role either way, so we check for full
+ * membership first. Groups are cached for two minutes, and the language for an hour.
  */
 import type { webApi } from '@slack/bolt'
 import type { Log } from '../../core/log.ts'
@@ -16,11 +16,11 @@ import type { SlackHealth } from './health.ts'
 
 const freshMs = 2 * 60_000
 const localeFreshMs = 60 * 60_000
-/** Events wait for the locale of their author, and Slack waits for their acknowledgement. */
+/** Kept short, because we look up the user's locale while Slack is waiting for us to acknowledge their event. */
 const localeTimeoutMs = 500
 
 interface Member {
-  /** A member of our workspace: no guest, no bot, not deactivated. */
+  /** Whether the user belongs to our workspace and isn't a guest, a bot or deactivated. */
   isFull: boolean
   locale: string | undefined
 }
@@ -28,15 +28,15 @@ interface Member {
 interface Options {
   client: webApi.WebClient
   health: SlackHealth
-  /** Which groups the configuration names. */
+  /** Whether the configuration refers to workspace members (`slack:*`) and to user groups. */
   names: { members: boolean; groups: boolean }
   now: () => number
   log: Pick<Log, 'warn'>
 }
 
 /**
- * The groups of a Slack identity, `slack:group:S1` and `slack:*`. Only full members of the workspace in which the app is
- * installed have any. While Slack cannot be asked, nobody gains a group.
+ * Resolves a Slack identity to its groups. Only full members of the workspace in which the app is installed have any.
+ * While Slack is unreachable, nobody gains a group.
  */
 export class SlackMembership implements Membership {
   readonly #options: Options
@@ -69,23 +69,24 @@ export class SlackMembership implements Membership {
     return identities
   }
 
-  /** The name that Slack shows, once Slack has been asked about this person. */
+  /** Returns the user's display name, or `undefined` if we haven't looked them up yet. */
   nameOf(identity: Identity): string | undefined {
     return this.#names.get(identity)
   }
 
-  /** The language tag of a person, such as `es-EC`; empty if Slack does not say it in time. */
+  /** Returns the user's language tag, such as `['es-EC']`, or an empty list if Slack doesn't provide it in time. */
   async localesOf(user: string): Promise<string[]> {
     const request = this.#members.get(user, () => this.#fetchMember(user), localeFreshMs)
     const member = await bestEffort(withTimeLimit(localeTimeoutMs, request), 'the default language is used')
     return member?.locale === undefined ? [] : [member.locale]
   }
 
-  /** The ids of our workspace and our bot user. Undefined until Slack has answered once. */
+  /** The IDs of our workspace and our bot user. `undefined` until `askSelf` has succeeded. */
   get self(): { team: string; user: string } | undefined {
     return this.#self
   }
 
+  /** Fetches and caches `self`, and logs any scopes that the token is missing. */
   async askSelf(): Promise<{ team: string; user: string }> {
     if (this.#self) return this.#self
 
@@ -110,7 +111,7 @@ export class SlackMembership implements Membership {
       const name = account.profile?.display_name || account.real_name || account.name
       if (name) this.#names.set(`slack:${user}`, name)
 
-      // On Enterprise Grid a person can be in several workspaces, and `team_id` names at most one of them.
+      // On Enterprise Grid, a user can be in several workspaces, and `team_id` lists at most one of them.
       const isInWorkspace = account.team_id === team || account.enterprise_user?.teams?.includes(team) === true
       const isOutside = !isInWorkspace || account.is_stranger || account.is_restricted || account.is_ultra_restricted
       const isFull = !isOutside && !account.is_bot && !account.deleted && user !== 'USLACKBOT'
@@ -121,7 +122,7 @@ export class SlackMembership implements Membership {
     }
   }
 
-  /** The members of each user group, by its id. */
+  /** Fetches the members of each user group, by group ID. */
   async #fetchGroups(): Promise<ReadonlyMap<string, readonly string[]>> {
     const { client, health } = this.#options
     const { usergroups = [] } = await health.watch('usergroups.list', undefined, () =>

@@ -1,10 +1,11 @@
+/** Adds the mentions that make a Slack message notify users or user groups. */
 import type { Identity } from '../../core/roles.ts'
 import type { Rendered } from './render.ts'
 
-/** Keeps the text of the mentions within the limit of a section. */
+/** Keeps the mentions within the length limit of a section block. */
 const maxMentions = 100
 
-/** Undefined for anything but the id of a Slack user or user group. */
+/** Returns the mention markup for a Slack user or user group, or `undefined` for any other identity. */
 function formatMention(identity: Identity): string | undefined {
   const user = /^slack:([UW][A-Z0-9]+)$/.exec(identity)?.[1]
   if (user !== undefined) return `<@${user}>`
@@ -13,14 +14,18 @@ function formatMention(identity: Identity): string | undefined {
   return group === undefined ? undefined : `<!subteam^${group}>`
 }
 
-/** Puts mentions before a rendered card. All other text of a card is escaped, so these are its only ones. */
+/** Puts mentions at the top of a rendered card. All its other text is escaped, so it can't contain any others. */
 export function withMentions(rendered: Rendered, identities: readonly Identity[] = []): Rendered {
   const mentions = identities.flatMap((identity) => formatMention(identity) ?? []).slice(0, maxMentions)
   if (mentions.length === 0) return rendered
 
-  const line = mentions.join(' ')
-  const text = `${line} ${rendered.text}`
+  const mentionText = mentions.join(' ')
+  const text = `${mentionText} ${rendered.text}`
   if (rendered.blocks.length === 0) return { ...rendered, text }
 
-  return { ...rendered, text, blocks: [{ type: 'section', text: { type: 'mrkdwn', text: line } }, ...rendered.blocks] }
+  return {
+    ...rendered,
+    text,
+    blocks: [{ type: 'section', text: { type: 'mrkdwn', text: mentionText } }, ...rendered.blocks],
+  }
 }

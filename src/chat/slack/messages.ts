@@ -1,9 +1,9 @@
 /**
- * Takes commands that arrive as ordinary Slack messages: mentions of the bot, and direct messages to it. Mentions are
- * needed because an app's slash commands cannot be used in threads.
+ * Handles commands that arrive as ordinary Slack messages: mentions of the bot, and direct messages to it. We need
+ * mentions because an app's slash commands don't work in threads.
  *
- * Slack can deliver an event more than once. Each message is stored in Quorum's inbox under an id that is the same for
- * every delivery, so its command runs once.
+ * Slack can deliver an event more than once. We store each message in the inbox queue under an ID that is the same for
+ * every delivery, so its command only runs once.
  */
 import { createHash } from 'node:crypto'
 import type { App } from '@slack/bolt'
@@ -20,7 +20,10 @@ interface PersonMessage {
   thread_ts?: string | undefined
 }
 
-/** A plain message has no subtype. The others have a file, are a reply that also goes to the conversation, or begin with /me. */
+/**
+ * The subtypes of messages that a user typed: plain (no subtype), with a file, a thread reply that is also sent to the
+ * conversation, or `/me`.
+ */
 const typedSubtypes = [undefined, 'file_share', 'thread_broadcast', 'me_message'] as const
 
 const isTyped = (
@@ -29,8 +32,8 @@ const isTyped = (
   typedSubtypes.some((subtype) => subtype === message.subtype)
 
 /**
- * Mentions in channels, and direct messages to the bot. An edited message never runs: it may have run before the edit, longer ago
- * than anything here remembers.
+ * Registers the handlers for mentions and direct messages. We never run an edited message, because it may already have
+ * run before the edit, too long ago for us to remember.
  */
 export function listenToMessages(app: App, ports: ListenPorts): void {
   const { membership } = ports
@@ -43,7 +46,7 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
     const message = { ...event, user: event.user }
     if (event.edited) return notifyAuthor(message, 'editIgnored', ports)
 
-    // A message that changes without an edit, as when a link gets its preview, may come again under a new event id.
+    // Don't use the event ID: a message can be delivered again under a new one, as when a link preview is added.
     const textHash = createHash('sha256').update(event.text).digest('base64url')
     await storeMessage(message, `${event.channel}:${event.ts}:${textHash}`, command, ports)
   })
@@ -62,7 +65,7 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
   })
 }
 
-/** @param id the same whenever Slack delivers this message */
+/** Stores a command in the inbox. `id` must be the same every time that Slack delivers this message. */
 async function storeMessage(message: PersonMessage, id: string, command: string, ports: ListenPorts): Promise<void> {
   const { inbox, membership, responses, log } = ports
   const { user, channel, thread_ts } = message
@@ -78,12 +81,12 @@ async function storeMessage(message: PersonMessage, id: string, command: string,
   responses.keep(ports.cardKeys.forLine(typedLine.event), undefined, user)
   await inbox.said(typedLine).catch((error: Error) => {
     log.error({ error: error.message }, 'a message from Slack could not be stored')
-    // Bolt has acknowledged the event already, so Slack does not deliver it again.
+    // Tell the user, because Bolt has already acknowledged the event and Slack won't deliver it again.
     return notifyAuthor(message, 'notStored', ports)
   })
 }
 
-/** Says why a message does not run. Its author would otherwise wait for an answer. */
+/** Privately tells the author why their message wasn't run, so that they don't wait for a reply. */
 async function notifyAuthor(
   { user, channel, thread_ts }: PersonMessage,
   reason: 'editIgnored' | 'notStored',

@@ -1,10 +1,9 @@
 /**
- * Draws one of Quorum's forms as a modal dialog of Slack, and reads the submitted values. dialogs.ts handles the
- * events.
+ * Renders one of Quorum's forms as a Slack modal, and reads the submitted values. `dialogs.ts` handles the events.
  *
- * A form asks for the arguments of a command, and belongs to a card. The dialog first has only the main fields and a
- * button for the advanced ones. It carries the card's key in `private_metadata`, and each input has the name of its
- * field as `block_id`, so any bot process can handle the submission.
+ * A form asks for a command's arguments, and belongs to a chat card. At first, the modal only has the main fields and a
+ * button that reveals the advanced ones. It stores the card's key in `private_metadata`, and each input uses its
+ * field's name as `block_id`, so any bot process can handle the submission.
  */
 import type { ViewOutput } from '@slack/bolt'
 import type {
@@ -26,7 +25,7 @@ import { translate } from '../texts.ts'
 import { section } from './budget.ts'
 import { cutEscaped, plainText } from './texts.ts'
 
-/** Slack's limits (docs.slack.dev/reference/views and /block-kit), except `fields`: no command has more arguments. */
+/** Slack's limits (docs.slack.dev/reference/views and /block-kit). `fields` is ours: no command has more arguments. */
 const limits = {
   title: 24,
   button: 24,
@@ -41,29 +40,29 @@ const limits = {
 
 export const formCallback = 'form.submit'
 export const noteCallback = 'note'
-/** The `action_id` of a field is this and its name. */
+/** The prefix of a field's `action_id`. The field's name follows it. */
 export const fieldAction = 'field.'
 
 /** The `block_id` and the `action_id` of the button that shows the advanced fields. */
 export const moreOptions = 'more-options'
 const noteBlock = 'more-options-note'
 
-/** Slack takes no option with an empty value, so this stands for it. */
+/** Stands in for an empty value, which Slack doesn't allow in an option. */
 const notSetValue = '(not set)'
 
-/** Slack on iOS cannot clear a single choice, so an optional one has an entry for that. */
+/** Builds the "Not set" choice for an optional field. We need it because Slack on iOS can't clear a selection. */
 export const notSetChoice = (locales: readonly string[]): { value: string; label: string } => ({
   value: notSetValue,
   label: translate('notSet', locales),
 })
 
-// Secrets are entered elsewhere, because Slack could read them here.
-const listAskedFields = ({ fields }: OpenForm): FormField[] =>
+// Leave out secrets. They are entered elsewhere, because Slack could read them here.
+const listModalFields = ({ fields }: OpenForm): FormField[] =>
   fields.filter(({ type }) => type !== 'secret').slice(0, limits.fields)
 
-/** A form as a dialog of Slack, with a button for its advanced fields. `private_metadata` has its card, channel and plan. */
+/** Builds a form's modal, with a button for its advanced fields. `private_metadata` has its card, channel and plan. */
 export function modal(form: OpenForm, target: string): ModalView {
-  const fields = listAskedFields(form)
+  const fields = listModalFields(form)
   const mainFields = fields.filter(({ isAdvanced }) => !isAdvanced)
   const blocks = [
     section(cutEscaped(form.text, limits.text) || '–'),
@@ -88,14 +87,17 @@ function moreButton(count: number, { language = 'en' }: OpenForm): KnownBlock {
   return { type: 'actions', block_id: moreOptions, elements: [{ type: 'button', action_id: moreOptions, text }] }
 }
 
-/** A dialog as Slack hands it back with a click. */
+/** An open modal, as Slack sends it back with a click or submission. */
 export type OpenView = Pick<ViewOutput, 'callback_id' | 'private_metadata' | 'title' | 'submit' | 'close' | 'blocks'>
 
-/** The fields of a form that its dialog does not show yet. */
+/** Returns the form's fields that the modal doesn't show yet. */
 export const listHiddenFields = ({ blocks }: OpenView, form: OpenForm): FormField[] =>
-  listAskedFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
+  listModalFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
 
-/** The dialog with these hidden fields too. Slack keeps what was typed into inputs whose ids stay, so those are left as they are. */
+/**
+ * Returns the modal with the given hidden fields added. We leave the existing inputs alone, because Slack only keeps
+ * what the user has typed if their IDs stay the same.
+ */
 export function withFields(view: OpenView, form: OpenForm, fields: readonly FormField[]): ModalView {
   const blocks = view.blocks.filter(({ block_id }) => block_id !== moreOptions && block_id !== noteBlock)
   blocks.push(...fields.map((field) => inputBlock(field, form)))
@@ -105,7 +107,7 @@ export function withFields(view: OpenView, form: OpenForm, fields: readonly Form
   return withBlocks(view, blocks)
 }
 
-/** The dialog with a sentence at its end, in place of an earlier one. */
+/** Returns the modal with a note at the end, replacing any earlier note. */
 export function withModalNote(view: OpenView, note: string): ModalView {
   const blocks = view.blocks.filter(({ block_id }) => block_id !== noteBlock)
   return withBlocks(view, [...blocks, { ...section(`⚠️ ${note}`), block_id: noteBlock }])
@@ -134,7 +136,7 @@ function inputBlock(field: FormField, form: OpenForm): InputBlock {
   return block
 }
 
-/** The kind of input that suits a field. */
+/** Builds the kind of input that suits the field: a multi-select, radio buttons, a select or a text input. */
 function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   const action_id = fieldAction + field.name
   const options = listOptions(field).map(toOption).filter(isValidOption)
@@ -163,7 +165,7 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
     return select
   }
 
-  // A value that is none of the options stays as it was typed, so that it can be corrected.
+  // If the current value isn't one of the options, show it in a text input so that the user can correct it.
   const hasOtherValue = field.value !== undefined && !selectedOption
   if (options.length > 0 && !hasOtherValue) {
     const select: StaticSelect = { type: 'static_select', action_id, options }
@@ -183,7 +185,7 @@ const toOption = ({ value, label }: { value: string; label: string }): PlainText
 
 const isValidOption = ({ value }: { value: string }) => value.length > 0 && value.length <= limits.value
 
-/** The options for what is typed so far. They include the typed text itself, since lists may be old. */
+/** Builds the autocomplete options. They include the typed text itself, because our lists may be out of date. */
 export function selectOptions(
   choices: readonly { value: string; label: string }[],
   typed: string,
@@ -197,7 +199,7 @@ export function selectOptions(
   return shown.map(toOption).filter(isValidOption)
 }
 
-/** The values of a dialog by field; that of an empty field is an empty text. */
+/** Returns a submitted modal's values by field name. An empty field yields an empty string. */
 export function submittedValues(values: ViewOutput['state']['values']): Record<string, string> {
   return Object.fromEntries(
     Object.entries(values).map(([name, block]) => {
@@ -209,7 +211,7 @@ export function submittedValues(values: ViewOutput['state']['values']): Record<s
   )
 }
 
-/** The `private_metadata` of a dialog. Undefined if it is not one of ours. */
+/** Parses a modal's `private_metadata`. Returns `undefined` if it isn't in our format. */
 export function readMetadata(metadata: string): { card: string; target: string; plan?: string } | undefined {
   try {
     const { card, target, plan } = JSON.parse(metadata) as Record<string, unknown>

@@ -1,45 +1,45 @@
 /**
- * Keeps the posts and edits of cards within Slack's rate limits.
+ * Keeps the posts and edits of cards (Quorum's chat messages) within Slack's rate limits.
  *
- * Posts are limited for each channel, but edits for the whole workspace, so twenty running jobs share about 50 edits a
- * minute. Their results must not queue behind their progress. So a final state reserves the next free time, and a
- * transient state, such as a percentage, is sent only when nothing else is due.
+ * Posts are limited per channel, but edits per workspace, so twenty running jobs share about 50 edits a minute. Their
+ * results must not queue up behind their progress updates. So a final state reserves the next free slot, while a
+ * transient state, such as a percentage, is only sent when nothing else is due.
  *
- * Nothing here sleeps. Each method returns how long to wait, and the caller asks again then, with the card's newest
- * state.
+ * Nothing here sleeps. `edit` and `post` return how long to wait, and the caller then tries again with the card's
+ * latest state.
  */
 
 interface Rate {
   intervalMs: number
-  /** How many calls can follow each other at once after a pause. */
+  /** How many calls may be made back to back after a pause. */
   burst: number
 }
 
 /**
- * Slack's limits (docs.slack.dev/apis/web-api/rate-limits): chat.update 50 a minute and workspace (Tier 3), one message a
- * second and channel. With 48 a minute and two at once there are never more than 50 edits in any minute.
+ * Slack allows 50 `chat.update` calls per minute and workspace (Tier 3), and one post per second and channel
+ * (docs.slack.dev/apis/web-api/rate-limits). At 48 edits a minute with a burst of two, no minute has more than 50.
  */
 const editRate: Rate = { intervalMs: 1250, burst: 2 }
 const postRate: Rate = { intervalMs: 1000, burst: 2 }
 const maxWaitMs = 30_000
 
-/** Spreads calls that share a limit. A caller that has to wait gets a time of its own, so that nobody overtakes it. */
+/** Spaces out calls that share a limit. A caller that has to wait gets a reserved slot, so it can't be overtaken. */
 class Schedule {
   readonly #rate: Rate
   readonly #reservedAtByCaller = new Map<string, number>()
-  /** When the next call would be due if all came evenly. */
+  /** When the next call would be due if all calls were evenly spaced. */
   dueAt = 0
 
   constructor(rate: Rate) {
     this.#rate = rate
   }
 
-  /** How much earlier than `dueAt` a call may come. */
+  /** How much earlier than `dueAt` a call may be made, which is what allows bursts. */
   get #leewayMs(): number {
     return (this.#rate.burst - 1) * this.#rate.intervalMs
   }
 
-  /** Returns the milliseconds that the caller has to wait. With 0 it may call now, and the call is counted. */
+  /** Returns how many milliseconds the caller must wait. 0 means that it may call now, and the call is counted. */
   take(caller: string, now: number): number {
     const reservedAt = this.#reservedAtByCaller.get(caller)
     if (reservedAt !== undefined) {
@@ -57,7 +57,7 @@ class Schedule {
     return allowedAt - now
   }
 
-  /** Moves everything so that the next call comes at `until`. */
+  /** Delays the schedule, including all reservations, so that no call is made before `until`. */
   pause(until: number): void {
     const firstCallAt = Math.min(until, ...this.#reservedAtByCaller.values())
     for (const [caller, at] of this.#reservedAtByCaller) this.#reservedAtByCaller.set(caller, at + until - firstCallAt)
@@ -73,15 +73,16 @@ export class RateLimiter {
   readonly #now: () => number
   readonly #edits = new Schedule(editRate)
   readonly #posts = new Map<string, Schedule>()
-  /** When to ask again for cards in transient states. */
+  /** For each waiting card in a transient state, the time at which it should try again. */
   readonly #transientTurnAtByCard = new Map<string, number>()
+  /** The earliest time that we can give to the next card in a transient state. */
   #transientDueAt = 0
 
   constructor(now: () => number) {
     this.#now = now
   }
 
-  /** Returns the milliseconds until this card may be edited. With 0 the edit is counted. */
+  /** Returns the milliseconds until this card may be edited. 0 means now, and counts the edit. */
   edit(card: string, isTransient: boolean): number {
     const now = this.#now()
     if (isTransient) return this.#editWhenIdle(card, now)
@@ -90,7 +91,7 @@ export class RateLimiter {
     return this.#edits.take(card, now)
   }
 
-  /** Allows the edit only if no other one is due. Otherwise the card gets a time to ask again, which reserves nothing. */
+  /** Allows the edit only if no other is due. Otherwise gives the card a time to try again, without reserving it. */
   #editWhenIdle(card: string, now: number): number {
     const turnAt = this.#transientTurnAtByCard.get(card) ?? this.#transientDueAt
     if (this.#edits.dueAt <= now && turnAt <= now) {
@@ -109,12 +110,12 @@ export class RateLimiter {
     return Math.max(1, nextTurnAt - now)
   }
 
-  /** Returns the milliseconds until this card may be posted to its channel. With 0 the post is counted. */
+  /** Returns the milliseconds until this card may be posted to its channel. 0 means now, and counts the post. */
   post(card: string, channel: string): number {
     return this.#getPostSchedule(channel).take(card, this.#now())
   }
 
-  /** Slack has refused a call for this long. */
+  /** Holds back edits, or a channel's posts, for `ms` after Slack has rate-limited a call. */
   pause(kind: 'edit' | 'post', channel: string, ms: number): void {
     const schedule = kind === 'edit' ? this.#edits : this.#getPostSchedule(channel)
     schedule.pause(this.#now() + ms)

@@ -1,9 +1,9 @@
 /**
- * Renders a card, Quorum's platform-neutral message, in Slack's Block Kit.
+ * Renders a card (Quorum's platform-neutral message) in Slack's Block Kit.
  *
- * Slack refuses a whole message if one text or the number of blocks exceeds its limit, so every part is cut. The
- * buttons and the line that says who asked are laid out first, so that a long log or table never pushes them out. If
- * Slack still refuses the blocks, `renderFallbacks` gives the main content as text.
+ * Slack rejects the whole message if any text or the number of blocks exceeds its limit, so we truncate every part. We
+ * lay out the buttons and the line that shows the requester first, so that a long log or table can't push them out. If
+ * Slack still rejects the blocks, `renderFallbacks` provides the main content as text.
  */
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
@@ -15,7 +15,7 @@ import { detailBlocks, fieldBlocks, shellBlock } from './fields.ts'
 import { tableBlocks } from './table.ts'
 import { cut, cutCode, cutEscaped, plainText } from './texts.ts'
 
-/** The longest that each part may be, within Slack's limits (docs.slack.dev/reference/block-kit). */
+/** The maximum size of each part, within Slack's limits (docs.slack.dev/reference/block-kit). */
 const limits = {
   title: 250,
   section: 3000,
@@ -34,21 +34,21 @@ const limits = {
   hint: 1000,
   alt: 1000,
 }
-/** `chat.update` takes 4000 bytes of text. */
+/** Our limit for a plain-text message. `chat.update` accepts 4000 bytes of text. */
 const maxPlainBytes = 3900
 
 export interface Rendered {
-  /** What notifications show. */
+  /** The text that notifications show. */
   text: string
   blocks: KnownBlock[]
 }
 
-/** A card as Block Kit, within all limits. Every text is escaped, since people and guests can write anything. */
+/** Renders a card within all of Slack's limits. Escapes all text, because users and guests can write anything. */
 export function render(message: Message, card: string, { language, simulated }: CardStyle): Rendered {
   const budget = new TextBudget()
   const title = `${iconOf(message)} ${message.title}`
 
-  // The footer is rendered first, so that a long body cannot use up its share of the text.
+  // Render the footer first, so that a long body can't use up its share of the budget.
   const footer: KnownBlock[] = actionBlocks(message, card)
   if (message.request) footer.unshift(requestBlock(message.request, budget))
   if (simulated !== undefined) footer.push(smallText(`*${simulated}*`))
@@ -80,12 +80,12 @@ function bodyBlocks(message: Message, language: Language, budget: TextBudget): K
   return blocks
 }
 
-/** For when Slack refuses the blocks of a card: its text with its buttons, and then the text alone. */
+/** Returns the fallbacks for when Slack rejects a card's blocks: its text with the buttons, then the text alone. */
 export function renderFallbacks(message: Message, card: string): Rendered[] {
   const plain = renderPlain(message)
   const buttons = actionBlocks(message, card)
 
-  // Nobody must agree to a plan whose end was cut off.
+  // Only offer the buttons if the text is complete, so that nobody approves a truncated plan.
   const isWhole =
     plain.text.length <= limits.section && plain.text.startsWith(escapePlainBody(message, 2 * limits.section))
   if (buttons.length === 0 || !isWhole) return [plain]
@@ -98,7 +98,7 @@ function escapePlainBody(message: Message, maxLength: number): string {
   return linkChannels(cutEscaped(lines.filter(Boolean).join('\n'), maxLength), error)
 }
 
-/** The main content of a card, without blocks. */
+/** Renders a card's main content as text without blocks, shortening it until it fits `maxPlainBytes`. */
 export function renderPlain(message: Message): Rendered {
   const { request } = message
   const footer = request ? `\n${writePlainRequest(request)}` : ''
@@ -109,7 +109,7 @@ export function renderPlain(message: Message): Rendered {
   }
 }
 
-/** Slack reads no markup in `plain_text`, so a name stays as it is. */
+/** Shows who requested what. The name is `plain_text`, so that Slack doesn't interpret any markup in it. */
 function requestBlock({ by, line }: Requested, budget: TextBudget): KnownBlock {
   const person = plainText(`${cut(by, limits.person)}:`, limits.person + 1)
   const command = inlineCode(line)
@@ -138,7 +138,7 @@ function errorBlocks(error: Message['error'], budget: TextBudget): KnownBlock[] 
   return blocks
 }
 
-/** Slack fetches a picture from its address. A picture inside the message is uploaded instead (files.ts). */
+/** Builds an image block if Slack can fetch the image's URL. Embedded pictures are uploaded by `files.ts`. */
 function imageBlocks(image: Message['image']): KnownBlock[] {
   if (!image || !/^https:\/\/\S{1,2990}$/.test(image.url)) return []
   return [{ type: 'image', image_url: image.url, alt_text: plainText(image.alt, limits.alt).text }]
@@ -163,7 +163,7 @@ function renderButton(action: Action, message: Message, card: string): Button {
   return button
 }
 
-/** Slack asks again before it sends the click. `No` is the same word in Spanish. */
+/** Builds the confirmation that Slack shows before it sends the click. `No` is the same in Spanish. */
 const buildConfirmDialog = (label: string, title: string) => ({
   title: plainText(label, limits.confirmTitle),
   text: plainText(title, limits.confirmText),

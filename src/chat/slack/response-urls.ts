@@ -1,15 +1,15 @@
 /**
- * Answers a person in Slack through the `response_url` that comes with their command or click.
+ * Replies to a Slack user through the `response_url` that comes with their command or click.
  *
- * Quorum answers asynchronously, with a message called a card, so the URL is remembered under the key of that card.
- * After a restart the URLs are gone, and `send` returns false.
+ * Quorum replies asynchronously with a message called a card, so we store the URL under that card's key. A restart
+ * loses the URLs, in which case `send` returns `false`.
  */
 import { firstCardOfBlock } from '../../core/cards/card-keys.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { clickOn } from '../cards.ts'
 import type { Rendered } from './render.ts'
 
-/** Slack's limits: five answers within 30 minutes. */
+/** Slack allows five responses per URL, within 30 minutes. */
 const validMs = 29 * 60_000
 const maxUses = 5
 const requestTimeoutMs = 5000
@@ -23,8 +23,8 @@ interface Entry {
 }
 
 /**
- * The `response_url` of each slash command and click, by the card that answers it. Through it a person gets an answer also where the
- * bot may not post, such as in a private channel that it is not in. Kept in this process only.
+ * Stores the `response_url` of each slash command and click in memory, by the card that responds to it. The URL reaches
+ * the user even where the bot can't post, such as in a private channel that it hasn't joined.
  */
 export class ResponseUrls {
   readonly #now: () => number
@@ -34,7 +34,7 @@ export class ResponseUrls {
     this.#now = now
   }
 
-  /** A message that mentions the bot has no URL; its author is kept all the same. */
+  /** Stores the URL for a card. An ordinary message has no URL, but we still record its author. */
   keep(card: string, url: string | undefined, user: string, thread?: string): void {
     const now = this.#now()
     for (const [otherCard, { at }] of this.#entriesByCard) {
@@ -46,38 +46,41 @@ export class ResponseUrls {
     this.#entriesByCard.set(card, { url, user, thread, at: now, uses: 0 })
   }
 
-  /** The Slack id of the person whom the card answers. Later lines of a block get no URL, whose five uses would not do. */
+  /**
+   * Returns the Slack ID of the user that the card responds to. If several commands were pasted at once, the later ones
+   * share the first one's user but not its URL, whose five uses wouldn't be enough.
+   */
   callerOf(card: string): string | undefined {
     return (this.#entriesByCard.get(card) ?? this.#entriesByCard.get(firstCardOfBlock(card)))?.user
   }
 
-  /** The first message of the thread, if the card answers a click on one of its replies. */
+  /** If the card responds to a click inside a thread, returns the `ts` of that thread's first message. */
   threadOfClick(card: string): string | undefined {
     return this.#entriesByCard.get(card)?.thread
   }
 
-  /** Whether the card answers a message, which others can read, and not a slash command or a click. */
+  /** Returns whether the card responds to a message, which others can read, rather than a slash command or click. */
   answersMessage(card: string): boolean {
     const entry = this.#entriesByCard.get(firstCardOfBlock(card))
     return entry !== undefined && entry.url === undefined
   }
 
-  /** Whether an earlier state of the card was shown this way. */
+  /** Returns whether the card's URL has already been used for an earlier state. */
   wasUsed(card: string): boolean {
     return (this.#entriesByCard.get(card)?.uses ?? 0) > 0
   }
 
-  /** Shows the card to the person who typed the command. False if there is no URL, or it does not work any more. */
+  /** Shows the card privately to the user. Returns `false` if there is no URL or the request fails. */
   send(card: string, { text, blocks }: Rendered): Promise<boolean> {
     return this.#post(card, { response_type: 'ephemeral', replace_original: false, text, blocks })
   }
 
-  /** Edits the ephemeral message of a card. Slack allows that only after a click on it. */
+  /** Edits a card's ephemeral message. Slack only allows this after a click on it. */
   edit(card: string, { text, blocks }: Rendered): Promise<boolean> {
     return this.#post(clickOn(card), { replace_original: true, text, blocks })
   }
 
-  /** Removes the ephemeral message of a card, which also takes a click on it. */
+  /** Deletes a card's ephemeral message. Like `edit`, this only works after a click on it. */
   remove(card: string): Promise<boolean> {
     return this.#post(clickOn(card), { delete_original: true })
   }

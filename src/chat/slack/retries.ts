@@ -1,22 +1,24 @@
 /**
- * Gives a card a few more tries after an error code of Slack that Quorum does not know.
+ * Allows a card a few retries when Slack returns an error code that we don't know.
  *
- * The delivery of cards does the waiting, and searches for a message that was posted in spite of the error. The counts are
- * kept in this process only, so a restart adds a few tries.
+ * Card delivery does the actual waiting and retrying, and searches for a message that was posted despite the error. The
+ * failure counts are only kept in memory, so a restart allows a few extra attempts.
  */
 import { classifyFailure } from './failure.ts'
 
-/** The pauses of the delivery double, so these take about 8 s. */
+/** Card delivery doubles its delay each time, so these retries take about 8 s. */
 const maxRetries = 4
-/** A card that is given up leaves its count behind. */
+/** The most failure counts that we keep. A card that we give up on leaves its count behind. */
 const maxCounts = 1000
 
 export class Retries {
   readonly #failureCounts = new Map<string, number>()
 
   /**
-   * @param key names the card and the call
-   * @throws an error that counts as `unavailable` while tries are left, and then Slack's own
+   * Runs `call`, and makes an unknown error look temporary until the retries are used up.
+   * @param key identifies the card and the call
+   * @throws for an unknown code, an error that is classified as `unavailable` while retries remain, and then Slack's
+   *   own
    */
   async run<T>(key: string, call: () => Promise<T>): Promise<T> {
     try {

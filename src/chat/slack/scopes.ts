@@ -1,9 +1,9 @@
 /**
- * Compares the scopes (permissions) of the Slack tokens with those that Quorum uses. A token keeps the scopes with
- * which its app was installed, so it can lack one that a later release of Quorum needs.
+ * Compares the scopes (permissions) of the Slack tokens with those that Quorum needs. A token keeps the scopes that its
+ * app was installed with, so it can be missing one that a later Quorum release uses.
  *
- * Slack does not show an app's commands and events to these tokens. Missing scopes and a disabled Socket Mode are the
- * visible signs of an app that was not made from Quorum's manifest.
+ * These tokens can't read the app's commands and events. So missing scopes and a disabled Socket Mode are the only
+ * visible signs that an app wasn't created from Quorum's manifest.
  */
 import type { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
@@ -14,13 +14,16 @@ import { botScopes } from './manifest.ts'
 interface Scopes {
   held: string[]
   wanted: readonly string[]
-  /** Only the token of an app with token rotation expires. */
+  /** Only set if the app uses token rotation. Other tokens don't expire. */
   expiresInSeconds?: number | undefined
-  /** Known only if an app-level token was tested. */
+  /** Only known if we tested an app-level token. */
   isSocketModeOff?: boolean
 }
 
-/** Reads an answer of `apps.connections.open`. Without Socket Mode, Slack only warns, and the socket gets no events. */
+/**
+ * Checks a response from `apps.connections.open`. If Socket Mode is off, Slack only adds a warning, and the socket
+ * never receives events.
+ */
 export function isSocketModeOff({ response_metadata }: webApi.WebAPICallResult): boolean {
   const warnings = response_metadata?.messages ?? []
   return warnings.some((warning) => warning.includes('Socket Mode is not turned on'))
@@ -28,15 +31,15 @@ export function isSocketModeOff({ response_metadata }: webApi.WebAPICallResult):
 
 export async function inspectScopes(client: webApi.WebClient): Promise<Scopes> {
   const answer = await client.auth.test()
-  // The scopes come from the header x-oauth-scopes, which every answer carries.
+  // The SDK takes the scopes from the `x-oauth-scopes` header, which is on every response.
   const held = answer.response_metadata?.scopes
   if (!held) throw new Error('Slack did not say which scopes the token has')
   return { held, wanted: botScopes, expiresInSeconds: answer.expires_in }
 }
 
 /**
- * Reads the scopes without a running bot. Also tries the app-level token, whose scope is `connections:write`.
- * @throws Error with the name of the token that Slack refuses
+ * Reads the scopes without a running bot. Also tests the app-level token, which needs `connections:write`.
+ * @throws Error with the name of the token that Slack rejects
  */
 export async function inspectTokens(tokens: {
   botToken: Secret
@@ -59,6 +62,6 @@ export async function inspectTokens(tokens: {
   return { ...scopes, held, wanted, isSocketModeOff: isSocketModeOff(connection.value) }
 }
 
-/** Returns an error handler that puts the name of the token in front of Slack's message. */
+/** Returns an error handler that prefixes Slack's message with the token's name. */
 const rejectForToken = (tokenName: string) => (error: Error) =>
   Promise.reject(new Error(`${tokenName}: ${error.message}`))

@@ -1,4 +1,4 @@
-/** The requests with which Quorum's setup finds people in a Slack workspace and posts a first message. */
+/** The Slack requests that Quorum's setup uses to find users in a workspace and to post a first message. */
 import type { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { createQuietClient } from './clients.ts'
@@ -8,7 +8,7 @@ export interface SlackWorkspace {
   apiUrl: string | undefined
 }
 
-/** `names`: the user name first, then the names that Slack shows. */
+/** A workspace member. `names` has the username first, then the names that Slack displays. */
 interface Member {
   id: string
   names: string[]
@@ -24,7 +24,7 @@ const toActiveMembers = (users: SlackUser[]): Member[] =>
       names: [name, real_name, profile?.display_name].flatMap((text) => text || []),
     }))
 
-/** The person with this member ID. Slack cannot search by name, so for a name the result is everybody. */
+/** Returns the member with this ID. Slack can't search by name, so for a name this returns all active members. */
 export async function listCandidates(workspace: SlackWorkspace, nameOrId: string): Promise<Member[]> {
   const client = createQuietClient(workspace.botToken, workspace.apiUrl)
   const isMemberId = /^[UW](?=.*\d)[A-Z\d]{8,}$/.test(nameOrId)
@@ -40,7 +40,7 @@ export async function listCandidates(workspace: SlackWorkspace, nameOrId: string
   return members
 }
 
-/** Returns the ID of the channel. Slack also accepts its name here, so the app needs no scope to list channels. */
+/** Posts a message and returns the channel's ID. `channel` may be a name, so we need no scope to list channels. */
 export async function postText(workspace: SlackWorkspace, channel: string, text: string): Promise<string> {
   const posted = await createQuietClient(workspace.botToken, workspace.apiUrl).chat.postMessage({ channel, text })
   return posted.channel ?? channel

@@ -1,9 +1,9 @@
 /**
  * Starts the Slack side of the bot: the receivers, the Bolt app and its handlers.
  *
- * Slack can reach a bot in two ways. In Socket Mode the bot opens WebSockets and needs no public address; Slack sends
- * each event to one of them and replaces them every few hours. Otherwise Slack posts signed requests to
- * `/slack/events`. If Slack is down at the start, the bot starts anyway, so the other chats keep working.
+ * Slack can reach a bot in two ways. In Socket Mode, the bot opens WebSockets and needs no public address. Slack sends
+ * each event to one of the sockets, and replaces them every few hours. Otherwise, Slack posts signed requests to
+ * `/slack/events`. If Slack is down at startup, the bot starts anyway so that the other platforms keep working.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { App, HTTPReceiver, type Receiver, type webApi } from '@slack/bolt'
@@ -16,14 +16,14 @@ import { type ListenPorts, listen } from './listen.ts'
 import { isSocketModeOff } from './scopes.ts'
 import { openSocket, type Socket } from './sockets.ts'
 
-/** The bot starts without Slack if it does not connect within this time, and keeps trying. */
+/** How long startup waits for Slack to connect. After that, the bot continues without it and keeps trying. */
 const startTimeoutMs = 10_000
 
 export interface SlackConnection {
   connected(): boolean
-  /** What Slack refuses at the moment, one line each. */
+  /** Returns one line for each call that Slack is currently rejecting. */
   troubles(): string[]
-  /** Takes Slack's requests if there are no sockets. Checks their signature and age. */
+  /** The handler for Slack's HTTP requests, which checks their signature and age. Omitted in Socket Mode. */
   requests?: (request: IncomingMessage, response: ServerResponse) => void
   close(): Promise<void>
 }
@@ -36,8 +36,8 @@ interface SlackOptions extends SlackAccess, Pick<ListenPorts, 'inbox' | 'forms' 
 }
 
 /**
- * Receives messages and clicks from Slack. With an app token they come over two sockets, so that no event is lost while Slack
- * refreshes one of them. Without one they come over signed HTTP.
+ * Starts receiving messages and clicks from Slack. With an app token, we open two sockets so that no event is lost
+ * while Slack refreshes one of them. Without an app token, events arrive as signed HTTP requests.
  */
 export async function connectSlack(options: SlackOptions): Promise<SlackConnection> {
   const { log, clients } = options
@@ -89,7 +89,7 @@ function createApp(receiver: Receiver, options: SlackOptions): App {
   const { clients, apiUrl, log } = options
   const botToken = options.botToken.reveal()
 
-  // By default Bolt asks Slack who the bot is, and drops events while Slack does not answer that.
+  // Supply our own `authorize`. By default, Bolt asks Slack who the bot is, and drops events while that fails.
   const authorize = async () => {
     const { self } = clients.membership
     return self ? { botToken, botUserId: self.user, teamId: self.team } : { botToken }
