@@ -1,10 +1,10 @@
 /**
- * Finds what the other nodes logged when a node left the cluster. A node's own log can end long before the node does,
- * so theirs dates the loss.
+ * Finds out when and how a node left the cluster, from the logs of the other nodes (the survivors). We need them
+ * because a node's own log can end long before the node goes down.
  *
- * Corosync, which connects the nodes, logs each new membership with the ids of those that left. It adds "Failed to
- * receive the leave message" if a node vanished without saying so. That tells an orderly shutdown from a sudden loss,
- * but no more: a crash, a power cut and a pulled cable look the same.
+ * When node 3 drops out, corosync on the others logs "A new membership … was formed. Members left: 3". If the node
+ * vanished without notice, it adds "Failed to receive the leave message". That distinguishes an orderly shutdown from a
+ * sudden loss, but nothing more: a crash, a power cut and a pulled cable all look the same.
  */
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { ClusterMember } from '../../../proxmox/port.ts'
@@ -20,19 +20,19 @@ interface SurvivorLog {
 
 export interface Departure {
   atSeconds: number
-  /** `announced`: its corosync said that it leaves, as it does in a shutdown. */
+  /** `announced` means that the node's corosync said it was leaving, as it does during a shutdown. */
   manner: 'vanished' | 'announced'
   evidence: EvidenceLine[]
 }
 
-/** Only this many nodes are asked, so that the number of requests does not grow with the cluster. */
+/** How many other nodes we query, so that the number of requests doesn't grow with the cluster. */
 const maxSurvivors = 2
-/** The beginning of a message tells what happened. The rest can be a dump of registers, which fills a phone's screen. */
+/** How much of a log message we keep. Its start says what happened, and the rest may be a screenful of registers. */
 const maxEvidenceCharacters = 140
-/** Corosync forms the new membership this long after the link went down, at most. */
+/** The longest time that corosync takes to form a new membership after a link goes down. */
 const membershipSeconds = 60
 
-/** Reads corosync's log on a few of the other nodes that are online. */
+/** Reads the corosync log of up to `maxSurvivors` other online nodes. */
 export function readSurvivorLogs(
   proxmox: LogSource,
   { node, members }: { node: string; members: readonly ClusterMember[] },
@@ -53,7 +53,9 @@ export const toEvidence = (node: string, { atSeconds, program, text }: LogLine):
   text: cutText(text, maxEvidenceCharacters),
 })
 
-/** The last time that the node left without joining again, according to the first survivor that saw it. */
+/**
+ * Returns the node's last departure, unless it rejoined afterwards, according to the first survivor that logged one.
+ */
 export function findDeparture(survivors: readonly SurvivorLog[], nodeId: number): Departure | undefined {
   const departures = survivors.map(({ node, log }) =>
     log.outcome === 'read' ? findDepartureIn(node, log.lines, nodeId) : undefined,
@@ -62,18 +64,19 @@ export function findDeparture(survivors: readonly SurvivorLog[], nodeId: number)
 }
 
 function findDepartureIn(survivor: string, lines: readonly LogLine[], nodeId: number): Departure | undefined {
-  const namesNode = (sign: Sign) => (line: LogLine) => sign(line)?.[1]?.split(' ').includes(String(nodeId)) === true
+  // Each matcher in `signs` that we use here captures corosync node IDs, separated by spaces.
+  const mentionsNode = (sign: Sign) => (line: LogLine) => sign(line)?.[1]?.split(' ').includes(String(nodeId)) === true
 
-  const index = lines.findLastIndex(namesNode(signs.membersLeft))
+  const index = lines.findLastIndex(mentionsNode(signs.membersLeft))
   const leftLine = lines[index]
   if (!leftLine) return undefined
 
   const laterLines = lines.slice(index + 1)
-  if (laterLines.some(namesNode(signs.membersJoined))) return undefined
+  if (laterLines.some(mentionsNode(signs.membersJoined))) return undefined
 
   const isNear = ({ atSeconds }: LogLine) => Math.abs(atSeconds - leftLine.atSeconds) <= membershipSeconds
-  const linkDown = lines.slice(0, index).filter(isNear).findLast(namesNode(signs.linkDown))
-  const failedLine = laterLines.filter(isNear).find(namesNode(signs.membersFailed))
+  const linkDown = lines.slice(0, index).filter(isNear).findLast(mentionsNode(signs.linkDown))
+  const failedLine = laterLines.filter(isNear).find(mentionsNode(signs.membersFailed))
 
   const evidence = [linkDown, leftLine, failedLine].flatMap((line) => (line ? toEvidence(survivor, line) : []))
   return { atSeconds: leftLine.atSeconds, manner: failedLine ? 'vanished' : 'announced', evidence }

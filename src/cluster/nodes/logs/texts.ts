@@ -1,3 +1,4 @@
+/** The English and Spanish texts that explain why a node went down. describe-verdict.ts puts them together. */
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 import type { OutageCause, PowerRequester } from './verdict.ts'
 

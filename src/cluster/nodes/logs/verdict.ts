@@ -1,43 +1,42 @@
 /**
- * The types of a verdict: what the logs say about why a node went down. Incidents store it as JSON, so the fields must
- * keep their names. "Fencing" is the reset of a node by the watchdog of high availability (HA), usually after it has
- * lost quorum.
+ * Types for a verdict, which is our conclusion from the logs about why a node went down, such as "pve3 was reset by the
+ * HA watchdog". Verdicts are stored as JSON with each incident, so the fields must not be renamed.
  */
 import type { Identity } from '../../../core/roles.ts'
 
 export type OutageCause =
-  /** It lost its corosync links and quorum, and HA's watchdog reset it. */
+  /** The node lost its corosync links and quorum, and the HA watchdog then reset it. */
   | 'self-fenced'
-  /** HA's watchdog reset it, and the log shows no lost links. */
+  /** The HA watchdog reset the node, but the log shows no lost links. */
   | 'watchdog'
   | 'hung-nic'
   | 'out-of-memory'
   | 'kernel-panic'
   | 'shutdown'
   | 'reboot'
-  /** It did not reboot, and was away from the cluster. */
+  /** The node didn't reboot, but was disconnected from the cluster. */
   | 'cut-off'
-  /** It did not reboot during an outage of the whole cluster. */
+  /** The node didn't reboot during an outage of the whole cluster. */
   | 'kept-running'
   // The remaining values mean that the cause is unknown.
   | 'log-ends'
   | 'ambiguous'
   | 'no-log'
   | 'no-privilege'
-  /** The node answers, but did not deliver its log. A later attempt may work, so no incident stores this. */
+  /** The node responds, but we couldn't get its log. This is never stored with an incident, since a retry may work. */
   | 'unread'
 
-/** Who asked for a shutdown or reboot. Proxmox logs no user for its own, so only those by Quorum have a person. */
+/** Who requested a shutdown or reboot. Proxmox doesn't log the user, so only requests via Quorum have a `person`. */
 export type PowerRequester =
   | { via: 'power-key' }
   | { via: 'proxmox' }
   | { via: 'shell'; user?: string | undefined }
-  /** Nothing names the caller, and this user was logged in. */
+  /** The log doesn't identify the caller, but this user was logged in at the time. */
   | { via: 'open-shell'; user: string }
   | { via: 'service'; unit: string }
   | { via: 'quorum'; person: Identity }
 
-/** A line that a verdict rests on, from the log of `node`. */
+/** A line from the log of `node` that supports a verdict. */
 export interface EvidenceLine {
   node: string
   atSeconds: number
@@ -47,26 +46,32 @@ export interface EvidenceLine {
 
 export interface LogFinding {
   cause: OutageCause
-  /** `likely`: its watchdog was active and the times fit, but the watchdog's own line did not reach the disk. */
+  /**
+   * Set if the HA watchdog reset the node. `likely` means that the watchdog was active and the timing fits, but its own
+   * log line didn't reach the disk.
+   */
   fencing?: 'proven' | 'likely' | undefined
   /** The network card that hung. */
   nic?: string | undefined
   requester?: PowerRequester | undefined
   /** When the shutdown or reboot began, on the node's clock. */
   requestedAtSeconds?: number | undefined
-  /** It had lost quorum before it was shut down or rebooted. */
+  /** Set if the node had already lost quorum when it was shut down or rebooted. */
   wasCutOff?: true | undefined
-  /** With an unknown cause: the time of the last line. That line can say anything, and viewers see verdicts. */
+  /**
+   * The time of the last log line, if the cause is unknown. We don't keep the line itself, because it could contain
+   * anything and users with only the viewer role can see verdicts.
+   */
   endedAtSeconds?: number | undefined
-  /** Only lines that are signs, oldest first. */
+  /** The supporting lines, oldest first. Only includes lines that match a known pattern (see signs.ts). */
   evidence: EvidenceLine[]
 }
 
 export interface LogVerdict extends LogFinding {
   node: string
-  /** The node's newest boot when the verdict was made, on its own clock. */
+  /** When the node had last booted at the time of the verdict, on the node's clock. */
   bootedAtSeconds: number
-  /** The token, if it lacks the privilege to read the log. */
+  /** The ID of the API token, set only if it is missing the privilege to read the log. */
   token?: string | undefined
 }
 
@@ -74,6 +79,6 @@ const isOrderly = ({ cause }: LogFinding): boolean => cause === 'shutdown' || ca
 
 export const hasRebooted = ({ cause }: LogFinding): boolean => cause !== 'cut-off' && cause !== 'kept-running'
 
-/** Whether it was shut down or rebooted, and nothing says by whom. */
+/** Returns whether the node was shut down or rebooted, but we don't know by whom. */
 export const lacksRequester = (finding: LogFinding): boolean =>
   isOrderly(finding) && (finding.requester === undefined || finding.requester.via === 'open-shell')

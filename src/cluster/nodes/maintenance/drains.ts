@@ -1,24 +1,27 @@
-/** Records which nodes are drained, that is, emptied for maintenance, and which guests are to return to them. */
+/** Records which nodes are drained (emptied for maintenance), and which guests should return to them afterwards. */
 import { ClusterRecords } from '../../../engine/store/cluster-records.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 
-/** A node that `node drain` has emptied. It gets no new guests until `node undrain`. */
+/** A node that was emptied by `node drain`. It receives no new guests until `node undrain`. */
 export interface DrainedNode {
   node: string
   drainedAtMs: number
-  /** The guests to migrate back. `seenAtSeconds`, on the clock of Proxmox, tells each from a later guest with the same VMID. */
+  /**
+   * The guests to migrate back. VMIDs can be reused, so `seenAtSeconds` (on Proxmox's clock) lets us tell each guest
+   * from a later one with the same VMID.
+   */
   guests: { sid: string; name: string; seenAtSeconds: number }[]
 }
 
 export interface Drains {
-  /** Sorted by the name of the node. */
+  /** Returns the cluster's drained nodes, sorted by name. */
   list(cluster: string): Promise<DrainedNode[]>
   save(cluster: string, drain: DrainedNode): Promise<void>
   delete(cluster: string, node: string): Promise<void>
 }
 
-/** Drains are stored in Redis, because the API has no maintenance mode and cannot read the notes of a node that is off. */
+/** Stores drains in Redis, because the Proxmox API has no maintenance mode and can't read an offline node's notes. */
 export class RedisDrains extends ClusterRecords<DrainedNode> implements Drains {
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     super({

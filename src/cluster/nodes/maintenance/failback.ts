@@ -1,14 +1,14 @@
 /**
- * Reads and switches the failback of HA guests for a drain, which empties a node for maintenance.
+ * Turns HA failback off while a node is drained (emptied for maintenance), and back on afterwards.
  *
- * With failback, Proxmox's high availability (HA) migrates a guest back to its preferred node at once, which would undo
- * the drain. So the drain disables it, and adds `[quorum: failback off while pve1 is drained]` to the HA comment in the
- * same request. That mark tells the drain's change from an admin's own setting, so `node undrain` enables only what was
- * disabled for it, and needs no record in Redis for that. With several drained nodes, the last drain that needs
- * failback off enables it.
+ * When `node drain pve1` moves a guest that prefers pve1, failback would make HA migrate it straight back. So the drain
+ * disables failback, and in the same request adds the marker `[quorum: failback off while pve1 is drained]` to the HA
+ * comment. The marker distinguishes our change from an admin's own setting, so `node undrain` only re-enables what the
+ * drain disabled, without needing a record in Redis. If several drains need failback off, the last one to end turns it
+ * back on.
  *
- * A node is often drained for its upgrade to Proxmox VE 9, after which Proxmox turns the groups into rules. A group's
- * mark is then in the comment of its rule, and failback is disabled on each of its guests.
+ * Nodes are often drained for the upgrade to Proxmox VE 9, which converts HA groups into rules. A group's marker then
+ * ends up in the rule's comment, while the failback setting moves to each of its guests.
  */
 
 import { z } from 'zod'
@@ -22,20 +22,23 @@ import { hasDrainMark, type Move } from '../../ha/drain/drain.ts'
 import { listDrainMarks, setDrainMarks } from '../../ha/drain/drain-holds.ts'
 import { toCommentParams } from '../../ha/write-changes.ts'
 
-/** Where HA stores whether a guest fails back: in its HA resource, before Proxmox VE 9 in its HA group. */
+/**
+ * Identifies where a failback setting is stored: on a guest's HA resource, on an HA group (before Proxmox VE 9), or on
+ * the guests of a rule that used to be a group.
+ */
 export const failbackPlace = z.object({
   what: z.enum(['resource', 'group', 'rule']),
   id: z.string(),
-  /** The guests of a rule, for the plan. */
+  /** For a rule, the HA IDs of its guests, such as `vm:100`. Used when showing the plan. */
   sids: z.array(z.string()).optional(),
-  /** When a drain ends: another drained node, for which failback stays disabled. */
+  /** Set when a drain ends, if failback has to stay off for this other drained node. */
   keptFor: z.string().optional(),
 })
 export type FailbackPlace = z.output<typeof failbackPlace>
 
 interface FailbackState {
   comment: string | undefined
-  /** `mixed`: the guests of a rule differ. */
+  /** `mixed` means that some of a rule's guests have failback on and others have it off. */
   setting: 'on' | 'off' | 'mixed'
 }
 
@@ -45,6 +48,7 @@ async function readFailback(proxmox: ProxmoxPort, { what, id }: FailbackPlace): 
     return { comment: resource?.comment, setting: resource?.failback === false ? 'off' : 'on' }
   }
 
+  // The response has `rules` on Proxmox VE 9 and later, and `groups` before that.
   const { groups = [], rules } = await proxmox.haAffinities()
   if (rules) {
     const { rule, members } = await readFormerGroup(proxmox, rules, { what, id })
@@ -56,7 +60,10 @@ async function readFailback(proxmox: ProxmoxPort, { what, id }: FailbackPlace): 
   return { comment: group?.comment, setting: group?.nofailback ? 'off' : 'on' }
 }
 
-/** A guest with a mark of its own is left to that drain. */
+/**
+ * Returns the rule that replaced an HA group, and its guests. Skips guests that have their own drain marker, because
+ * that drain manages their failback.
+ */
 async function readFormerGroup(
   proxmox: ProxmoxPort,
   rules: readonly HaRule[],
@@ -85,7 +92,8 @@ async function setFailback(
   const { rule, members } = await readFormerGroup(proxmox, rules, { what, id })
   if (!rule) return
 
-  // The mark is written first and removed last. A resumed job takes a disabled failback without a mark for the owner's.
+  // Write the marker before disabling, and remove it after enabling. If the job crashed in between and left failback
+  // off without a marker, it would mistake that for an admin's setting when it resumes.
   const writeComment = (): Promise<void> => proxmox.updateHaRule(rule.rule, { type: rule.type, ...params })
   if (!isOn) await writeComment()
   for (const { sid, failback } of members) {
@@ -94,16 +102,14 @@ async function setFailback(
   if (isOn) await writeComment()
 }
 
-/**
- * Returns whether a drain has nothing to change here: failback is off, for this drain or by the owner's own setting.
- */
+/** Returns whether failback is already off, either for this node's drain or because an admin turned it off. */
 export async function isFailbackHeld(proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> {
   const { comment, setting } = await readFailback(proxmox, place)
   const markedNodes = listDrainMarks(comment)
   return setting === 'off' && (markedNodes.length === 0 || markedNodes.includes(node))
 }
 
-/** Disables failback and marks that as the work of this node's drain. */
+/** Disables failback, and adds the marker of this node's drain to the comment. */
 export async function holdFailback(proxmox: ProxmoxWriterPort, place: FailbackPlace, node: string): Promise<void> {
   const { comment } = await readFailback(proxmox, place)
   await setFailback(proxmox, place, {
@@ -112,39 +118,42 @@ export async function holdFailback(proxmox: ProxmoxWriterPort, place: FailbackPl
   })
 }
 
-/** Returns whether the comment has the mark of this node's drain. */
+/** Returns whether the comment contains the marker of this node's drain. */
 export async function isMarkedByDrain(proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> {
   const { comment } = await readFailback(proxmox, place)
   return listDrainMarks(comment).includes(node)
 }
 
-/** Returns whether this node's mark is gone, and failback is either on again or off for the drain of another node. */
+/** Returns whether this node's marker is gone, and failback is either back on or off for another node's drain. */
 export async function isFailbackReleased(proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> {
   const { comment, setting } = await readFailback(proxmox, place)
   const markedNodes = listDrainMarks(comment)
   return !markedNodes.includes(node) && (setting === 'on' || markedNodes.length > 0)
 }
 
-/** Removes the mark of this node's drain, and enables failback unless the drain of another node still needs it off. */
+/** Removes the marker of this node's drain, and enables failback unless another node's drain still needs it off. */
 export async function releaseFailback(proxmox: ProxmoxWriterPort, place: FailbackPlace, node: string): Promise<void> {
   const { comment, setting } = await readFailback(proxmox, place)
   const otherNodes = listDrainMarks(comment).filter((marked) => marked !== node)
   if (place.keptFor !== undefined) otherNodes.push(place.keptFor)
 
-  // Somebody who has enabled failback in Proxmox meanwhile has overruled all drains.
-  const holders = setting === 'on' ? [] : otherNodes
-  await setFailback(proxmox, place, { isOn: holders.length === 0, comment: setDrainMarks(comment, holders) })
+  // If someone has enabled failback in Proxmox in the meantime, respect that and drop all markers.
+  const nodesKeepingItOff = setting === 'on' ? [] : otherNodes
+  await setFailback(proxmox, place, {
+    isOn: nodesKeepingItOff.length === 0,
+    comment: setDrainMarks(comment, nodesKeepingItOff),
+  })
 }
 
-/** Writes the shell command that does the same as `setFailback`. */
+/** Returns the shell command that turns failback on or off, like `setFailback`. */
 export function failbackLine({ what, id, sids = [id] }: FailbackPlace, { isOn }: { isOn: boolean }): string {
   if (what === 'group') return `ha-manager groupset ${id} --nofailback ${Number(!isOn)}`
   return sids.map((sid) => `ha-manager set ${sid} --failback ${Number(isOn)}`).join(' && ')
 }
 
 /**
- * Finds where failback must be disabled so that HA does not reverse these migrations at once. A failback that the owner
- * has disabled is left out, because the end of the drain must not enable it.
+ * Finds where failback must be disabled so that HA doesn't immediately undo these migrations (`move.bounces`). Skips
+ * any that an admin has disabled, because those must not be enabled when the drain ends.
  */
 export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: readonly Move[]): FailbackPlace[] {
   const returningGuests = managed.filter(({ sid }) => moves.some((move) => move.sid === sid && move.bounces))
@@ -162,7 +171,7 @@ export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: r
 
 type HaSections = Pick<HaSnapshot, 'managed' | 'groups' | 'rules'>
 
-/** Finds where this node's drain has disabled failback. */
+/** Finds all places where this node's drain has disabled failback. */
 export function findDisabledFailbacks({ managed, groups = [], rules = [] }: HaSections, node: string): FailbackPlace[] {
   const sections: { place: FailbackPlace; comment: string | undefined }[] = []
   for (const { sid, comment } of managed) sections.push({ place: { what: 'resource', id: sid }, comment })
@@ -181,9 +190,9 @@ export function findDisabledFailbacks({ managed, groups = [], rules = [] }: HaSe
 }
 
 /**
- * Plans what the end of a node's drain does with the failbacks that it has disabled. One stays off if HA would
- * otherwise migrate a guest to another node that is still drained; that node's drain then takes it over.
- * @returns the places to release, and the guests whose failback is on afterwards
+ * Decides what happens to the failback settings that a drain disabled, now that it is ending. A setting stays off if HA
+ * would otherwise migrate a guest to another node that is still drained, and that node's drain takes it over.
+ * @returns The places to release, and the guests whose failback will be on afterwards.
  */
 export function planFailbackRelease(
   snapshot: HaSnapshot,
@@ -194,7 +203,7 @@ export function planFailbackRelease(
   const otherDrained = snapshot.nodes
     .map(({ name }) => name)
     .filter((name) => name !== node && drains.some((drain) => drain.node === name))
-  // A drained node is often offline, and would attract the guests when it boots.
+  // Include the other drained nodes even if they are offline, because HA would move guests there when they boot.
   const candidates = [...new Set([...receivingNodes(snapshot), ...otherDrained])]
   const listPreferred = (sid: string): string[] =>
     findAppliedAffinity(affinities, sid) ? preferredNodes(affinities, sid, candidates) : []

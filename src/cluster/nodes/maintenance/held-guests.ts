@@ -1,10 +1,9 @@
 /**
- * Finds the guests of a dead node that high availability (HA) manages but will never recover, and says how to free
- * them.
+ * Finds the HA guests of a dead node that HA will never recover (held guests), and explains how to free them.
  *
- * For example, HA freezes its guests when their node announces a reboot, and waits for that node for ever.
- * `node rescue` can move a guest by hand, but only one that HA leaves alone. So the way out is to set its HA state to
- * `ignored` first.
+ * For example, HA freezes a node's guests when the node announces a reboot, and then waits forever for it to return.
+ * `node rescue` can move a guest manually, but not while HA manages it, so the user first has to set its HA state to
+ * `ignored`.
  */
 import { UserError } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation, interpolate, type Language } from '../../../core/language.ts'
@@ -50,7 +49,7 @@ const es = defineTranslation(en, {
 
 const texts = defineTexts({ en, es })
 
-/** The lines of this many guests fit into one field on every chat platform. */
+/** How many guests we list. That many lines fit into one message field on every chat platform. */
 const maxListedCount = 5
 
 export function findHeldGuests(snapshot: HaSnapshot, node: string): HeldGuest[] {
@@ -62,7 +61,10 @@ export function findHeldGuests(snapshot: HaSnapshot, node: string): HeldGuest[] 
   })
 }
 
-/** Follows the states of Proxmox's HA manager (`manage` in PVE/HA/Manager.pm). Undefined if HA recovers or ignores the guest. */
+/**
+ * Returns why HA won't recover the guest, or `undefined` if HA will recover it or is told to ignore it. Mirrors the
+ * state machine of Proxmox's HA manager (`manage` in PVE/HA/Manager.pm).
+ */
 function findReason(snapshot: HaSnapshot, { sid, state: requested }: HaResource, node: string): Reason | undefined {
   if (requested === 'ignored') return undefined
 
@@ -72,17 +74,20 @@ function findReason(snapshot: HaSnapshot, { sid, state: requested }: HaResource,
   if (disarmedState(snapshot) !== undefined) return 'disarmed'
   if (state === 'fence' || state === 'recovery') return undefined
 
-  // Without quorum the manager has not yet acted on the node's last report.
+  // Without quorum the manager hasn't frozen the guest yet, so also check the mode that the node last reported.
   const hasAnnouncedReboot = snapshot.manager?.lrms[node]?.mode === 'restart'
   if (state === 'freeze' || hasAnnouncedReboot) return 'frozen'
   return requested === 'disabled' ? 'disabled' : undefined
 }
 
-/** `ignored` keeps the guest's HA settings and rules. In the state `error`, Proxmox accepts only `disabled`. */
+/**
+ * Returns the HA states to set, in order, to free a guest. `ignored` preserves its HA settings and rules, but a guest
+ * in the `error` state must be `disabled` first, because Proxmox accepts nothing else.
+ */
 const listFreeingStates = (reason: Reason): [string, ...string[]] =>
   reason === 'error' ? ['disabled', 'ignored'] : ['ignored']
 
-/** One field for each reason, with the commands for each guest. */
+/** Builds one message field per reason, listing the commands that free each guest. */
 export function describeHeldGuests(heldGuests: readonly HeldGuest[], node: string, language: Language): Field[] {
   const strings = texts[language]
   return reasons.flatMap((reason) => {
@@ -100,7 +105,10 @@ export function describeHeldGuests(heldGuests: readonly HeldGuest[], node: strin
   })
 }
 
-/** @throws UserError `rescue-held-by-ha`, with the first step for the first guest, if there is one */
+/**
+ * Throws if there are any held guests, suggesting the first step for the first of them.
+ * @throws UserError `rescue-held-by-ha`
+ */
 export function refuseHeldGuests(heldGuests: readonly HeldGuest[], node: string): void {
   const [first] = heldGuests
   if (!first) return

@@ -1,13 +1,13 @@
 /**
- * The job steps that migrate a list of guests, for example off a node that is drained for maintenance, and the texts
- * that describe such moves.
+ * Migrates a list of guests as part of a job, for example when `node drain` empties a node. Also formats those moves
+ * for the chat.
  *
- * A guest under high availability (HA) is moved by the HA manager. Proxmox only queues that request and gives no task,
- * so the job watches the HA status: first for the move to begin, since the manager may drop it silently, and then for
- * its end.
+ * An HA guest has to be moved by the HA manager. Proxmox only queues that request and returns no task, so we poll the
+ * HA status: first until the move begins, because the manager may silently drop the request, and then until it ends.
  *
- * Each guest has its own stored steps. After a crash the job passes over the finished ones, and for the current guest
- * finds its migration task, or sees that HA has the request, instead of sending it again.
+ * Each guest's progress is stored in separate steps (`runStep` and `applyOnce`, keyed by `iteration`). After a crash,
+ * the job skips the finished steps. For the current guest, it finds the existing migration task or sees that HA already
+ * has the request, instead of sending it again.
  */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -33,13 +33,13 @@ type MoveContext = Omit<
 >
 
 interface MoveReport {
-  /** The reason for each guest that was not migrated, by HA id. */
+  /** The reason for each failed migration, keyed by HA ID (such as `vm:100`). */
   failures: Map<string, string>
-  /** One for each guest that ran before its migration and is down or unknown after it. */
+  /** A warning for each guest that was running before its migration, but is down or in an unknown state afterwards. */
   warnings: string[]
 }
 
-/** Migrates guests one by one, skipping those that have left their source node. A failure does not stop the others. */
+/** Migrates the guests one at a time, skipping any that have left their source node. Continues after a failure. */
 export async function moveGuests(context: MoveContext, moves: readonly MoveFromNode[]): Promise<MoveReport> {
   const report: MoveReport = { failures: new Map(), warnings: [] }
   const vmids = moves.map(({ sid }) => vmidOfSid(sid))
@@ -53,8 +53,8 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
 }
 
 /**
- * Migrates one guest and checks that it still runs. The check cannot wait for the end of the job, because other jobs
- * may stop the guest as soon as its lock is released.
+ * Migrates one guest and checks that it is still running. We can't postpone that check until the end of the job,
+ * because other jobs may stop the guest as soon as its lock is released.
  */
 async function moveAndCheck(
   context: MoveContext,
@@ -63,14 +63,15 @@ async function moveAndCheck(
 ): Promise<{ failure?: string; warnings?: string[] }> {
   const { proxmox, runStep, strings } = context
   const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
-  const readNode = async (): Promise<string> =>
+  const readCurrentNode = async (): Promise<string> =>
     (await proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
-  if ((await runStep('look', readNode, iteration)) !== move.source) return {}
+  if ((await runStep('look', readCurrentNode, iteration)) !== move.source) return {}
 
-  // The cluster's list lags by some seconds, so ask the node. After a crash, the guest may already have left it.
+  // The cluster-wide guest list lags by a few seconds, so ask the node for the state. This can fail after a crash, when
+  // the guest may already have left that node.
   const state = await bestEffort(proxmox.guestState(guest), 'the state in the plan is used instead')
-  // Leave a guest behind that was started after the plan. Nobody has checked that it can migrate live, or agreed to
-  // restart it. HA decides for its own guests.
+  // Don't move a guest that was started after the plan was made. Nobody has checked that it can migrate live, or agreed
+  // to restart it. For HA guests, that decision is up to HA.
   if (state?.status === 'running' && !move.running && !move.ha) {
     return { failure: interpolate(strings.hosts.moves.started, { guest: guest.vmid, target: move.target }) }
   }
@@ -82,7 +83,7 @@ async function moveAndCheck(
   return wasRunning ? { warnings: await warnUnlessWorking(context, [{ name: move.name, vmid: guest.vmid }]) } : {}
 }
 
-/** Returns the reason if the guest was not migrated. */
+/** Migrates the guest. Returns the reason if that fails, or `undefined` on success. */
 async function tryMove(
   context: MoveContext,
   guest: GuestRef,
@@ -100,7 +101,7 @@ async function tryMove(
   }
 }
 
-/** Returns the reason if HA did not migrate the guest. */
+/** Asks HA to migrate the guest and waits for the result. Returns the reason for a failure, or `undefined`. */
 async function migrateByHa(
   context: MoveContext,
   { sid, target }: PlannedMove,
@@ -113,6 +114,7 @@ async function migrateByHa(
   const request = {
     call: `POST /cluster/ha/resources/${sid}/migrate`,
     id: sid,
+    // `heading` is the node that the guest is moving to, or its current node if it isn't moving.
     isDone: async () => (await readHaPlace(proxmox, sid))?.heading === target,
     async send() {
       const { blocking } = await proxmox.moveHaResource(sid, 'migrate', target)
@@ -139,12 +141,16 @@ async function migrateByHa(
   return runStep('moved', waitForMove, iteration)
 }
 
-/** Where a guest goes and what its users notice. */
+/** Builds the message field that shows where a guest goes and how that affects it, such as `→ pve2, live`. */
 export function describeMove(move: PlannedMove, { hosts }: Strings): Field {
   const how = interpolate(hosts.moves[kindOfMove(move)], { target: move.target })
   return { name: `${move.name} (${move.sid})`, value: move.ha ? interpolate(hosts.moves.byHa, { how }) : how }
 }
 
+/**
+ * Classifies a migration: a stopped guest is `cold`, a running container `restarts`, and a running VM moves `live`, or
+ * is `copied` if its local disks have to move with it.
+ */
 export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 'restarts' | 'copied' | 'live' {
   if (!running) return 'cold'
   if (kindOfSid(sid) === 'lxc') return 'restarts'
@@ -156,12 +162,13 @@ export const listRestarts = (moves: readonly PlannedMove[]): Interruption[] =>
     .filter((move) => kindOfMove(move) === 'restarts')
     .map(({ sid }) => ({ vmid: vmidOfSid(sid), effect: 'restarts' }))
 
+/** Builds the message field that explains why a guest can't leave `node`. */
 export function describeStay({ sid, name, why, key }: StayingGuest, node: string, { hosts }: Strings): Field {
   const reason = interpolate(hosts.stays[why], { key, node, guest: vmidOfSid(sid) })
   return { name: `${name} (${sid})`, value: interpolate(hosts.moves.stays, { why: reason }) }
 }
 
-/** The same migration in a shell. */
+/** Returns the shell command that performs the same migration. */
 export function moveLine(move: PlannedMove): string {
   if (move.ha) return `ha-manager migrate ${move.sid} ${move.target}`
   return formatMigrationCommand({ kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }, move)

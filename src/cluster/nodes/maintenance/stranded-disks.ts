@@ -1,8 +1,8 @@
 /**
- * Says where the guests of a dead node have their disks, which decides how each can come back.
+ * Works out where the guests of a dead node keep their disks, which determines how each can be recovered.
  *
- * Proxmox cannot read their configurations while their node is down. So the evidence is the volumes on the shared
- * storages, and the replication jobs. A guest with a shared disk may have a local one too, which `node rescue` finds.
+ * Proxmox can't read a guest's configuration while its node is down. So we go by the volumes on shared storages and by
+ * the replication jobs instead. A guest with a shared disk may have a local one as well, which `node rescue` detects.
  */
 
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
@@ -31,7 +31,7 @@ type DiskKind = keyof typeof texts.en
 
 export type GuestsByDisk = Map<DiskKind, Guest[]>
 
-/** The names of all four kinds must fit into one field of a card. */
+/** How many guest names we list per kind of disk, so that all four kinds fit into one message field. */
 const maxNamesOfKind = 10
 
 export const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'
@@ -42,6 +42,7 @@ interface Sources {
   resources: Resources
 }
 
+/** Groups the guests by kind of disk. A guest is only `local` if all storages and replication jobs could be read. */
 export async function readDiskKinds(
   guests: readonly Guest[],
   { proxmox, volumeReader, resources }: Sources,
@@ -49,7 +50,7 @@ export async function readDiskKinds(
   const guestsByDisk: GuestsByDisk = new Map()
   if (guests.length === 0) return guestsByDisk
 
-  // A storage often hangs in the same outage, and the steps must be shown all the same.
+  // Use a short timeout. Storages often hang during the same outage, and we still have to show the recovery steps.
   const signal = proxmox.pace.signal('probe')
   const shared = markOfflineStorages(resources.storages, resources.nodes).filter(
     (storage) => storage.shared && storage.content.some(isDiskContent),
@@ -77,7 +78,7 @@ export async function readDiskKinds(
   return guestsByDisk
 }
 
-/** A line for each kind: `db1, mail: disk on shared storage.` */
+/** Returns one line per kind of disk, such as `db1, mail: disk on shared storage.` */
 export function describeDiskKinds(guestsByDisk: GuestsByDisk, language: Language): string[] {
   return [...guestsByDisk].map(([kind, guests]) => {
     const names = guests.map(({ name }) => name)

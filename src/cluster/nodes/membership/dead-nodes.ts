@@ -1,9 +1,10 @@
 /**
- * The safety checks for commands that treat a node as dead, such as moving its guests to another node by hand.
+ * Safety checks for commands that assume a node is dead, such as `node rescue`, which moves its guests to another node
+ * without HA.
  *
- * The cluster calls a node offline as soon as it cannot reach it. If that node is only cut off and still runs a guest,
- * a second copy of the guest would write to the same disk. So two more witnesses are asked: whether the node's API
- * answers Quorum directly, and whether its BMC (the management controller of a server) reports that it has power.
+ * The cluster reports a node as offline as soon as it can't reach it. If that node is merely cut off and still runs a
+ * guest, a second copy of the guest would write to the same disk. So we check two more things: whether the node's API
+ * responds to Quorum directly, and whether its management controller (BMC) reports that it has power.
  */
 import { UserError } from '../../../core/errors.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -11,14 +12,14 @@ import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 import { type PowerReader, refuseAmbiguousDevice } from '../power-device.ts'
 
-/** How long a job waits for a person to paste its lines, and how often it looks for their result. */
+/** How often and for how long a job checks for the effect of shell commands that it asked the user to paste. */
 export const pastePolling = { intervalMs: 2000, timeoutMs: 15 * 60_000 }
 
-/** The nodes that answer Quorum directly. A node without power takes the whole time limit. */
+/** Returns the nodes that respond to Quorum directly. If a node has no power, this takes the full timeout. */
 export const readAnsweringNodes = (proxmox: Proxmox, signal: AbortSignal): Promise<string[]> =>
   proxmox.reachableNodes({ signal, wait: 'urgent', awaitsSlowNodes: true })
 
-/** The first of these nodes that answers Quorum directly. */
+/** Returns the first of `nodes` that responds to Quorum directly, if any. */
 export async function findAnswering(
   proxmox: Proxmox,
   nodes: readonly string[],
@@ -29,8 +30,8 @@ export async function findAnswering(
 }
 
 /**
- * A node that its cluster calls offline may only be cut off from the others, and still run its guests.
- * @throws UserError `node-still-answers` if one of the nodes answers Quorum directly
+ * Throws if any of the supposedly offline nodes responds to Quorum, since it may still be running its guests.
+ * @throws UserError `node-still-answers`
  */
 export async function refuseIfAnswering(
   proxmox: Proxmox,
@@ -46,15 +47,20 @@ const unreadBmcTexts = defineTexts({
   es: 'No se pudo leer el BMC de {node}, así que no se sabe si el nodo está apagado. Asegúrate de eso primero.',
 })
 
-/** @param nodes the result of `refuseIfPowered`, which a job of an earlier release has not stored */
+/**
+ * Returns a warning for each node whose BMC couldn't be read.
+ * @param nodes The result of `refuseIfPowered`. Undefined if an earlier release stored the job's progress.
+ */
 export const warnOfUnreadBmcs = (nodes: readonly string[] | undefined, language: Language): string[] =>
   (nodes ?? []).map((node) => interpolate(unreadBmcTexts[language], { node }))
 
 /**
- * @returns the nodes whose BMC could not be read. They are not refused, because a BMC loses its power with its node.
- * @throws UserError `node-still-powered` if the BMC of one of the nodes reports any state but off
+ * Throws if the BMC of any of the nodes reports a state other than off. Nodes without a BMC are skipped.
+ * @returns The nodes whose BMC couldn't be read. We accept those, because a power cut takes the BMC down too.
+ * @throws UserError `node-still-powered`
  */
 export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<string[]> {
+  // Also throw if quorum.yaml has a BMC for this node name that might belong to another cluster.
   for (const powerControl of nodes.map((node) => devices.powerControl(node))) {
     if (powerControl.ambiguity?.restore === 'redfish') refuseAmbiguousDevice(powerControl)
   }
@@ -68,13 +74,16 @@ export async function refuseIfPowered(devices: PowerReader, nodes: readonly stri
   return unreadNodes
 }
 
-/** The guests and templates of a failed node that HA does not manage, or is told to ignore. */
+/** Returns the guests and templates on a failed node that HA doesn't manage or is set to ignore. */
 export function findStrandedGuests({ guests, managed }: HaSnapshot, node: string): Guest[] {
   const managedSids = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
   return guests.filter((guest) => guest.node === node && !managedSids.includes(sidOf(guest)))
 }
 
-/** The line that gives a guest to another node, as "Recovering/Moving Guests from Failed Nodes" in Proxmox's manual has it. */
+/**
+ * Returns the shell command that reassigns a guest to another node by moving its configuration file, as described in
+ * "Recovering/Moving Guests from Failed Nodes" in the Proxmox manual.
+ */
 export function moveConfigLine({ kind, vmid }: Pick<Guest, 'kind' | 'vmid'>, from: string, to: string): string {
   const folder = kind === 'qemu' ? 'qemu-server' : 'lxc'
   return `mv /etc/pve/nodes/${from}/${folder}/${vmid}.conf /etc/pve/nodes/${to}/${folder}/`

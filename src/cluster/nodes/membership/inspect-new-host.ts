@@ -1,10 +1,14 @@
 /**
- * Checks a host that somebody wants to join to the cluster by typing its address, such as `10.0.0.4`.
+ * Checks a host that a user wants to add to the cluster by address, as in `cluster join 10.0.0.4`.
  *
- * A typed address could make the bot probe any machine in its network. So the order of the checks matters: the caller's
- * role comes first, then everything that the cluster alone can refuse, and only then a TLS handshake to read the host's
- * certificate. No login is tried. The address and fingerprint go into the plan, so the job later talks only to the host
- * that was confirmed.
+ * An arbitrary address could be used to make the bot probe any machine on its network, so the order of the checks
+ * matters:
+ *
+ * 1. The user must be an admin.
+ * 2. Everything that can be checked without contacting the host must pass.
+ * 3. Only then do we perform a TLS handshake to read the host's certificate. We don't try to log in.
+ *
+ * The address and fingerprint become part of the plan that the user confirms, so the job later only talks to that host.
  */
 import type { CommandStrings, PlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -30,18 +34,18 @@ type Context = Pick<
 >
 
 interface Request {
-  /** As it was typed. */
+  /** The address as the user typed it. */
   address: string
   fingerprint: string | undefined
-  /** The given addresses of the host, by the number of the link. */
+  /** The host's corosync addresses that the user specified, indexed by link number. */
   links: readonly (string | undefined)[]
 }
 
 /**
- * Finds out what the plan of a join can know about a host that was named in the chat. This is the only place where a typed
- * address makes Quorum connect before anybody has agreed, and it does so last: when nothing else refuses the join, or
+ * Collects what we need to plan the join of a host given by address. This is the only place where Quorum connects to a
+ * user-supplied address before anyone has confirmed it. We connect last: either after all other checks have passed, or
  * to see whether an offline member was reinstalled.
- * @throws UserError
+ * @throws UserError if the host can't join.
  */
 export async function inspectNewHost(
   context: Context,
@@ -49,7 +53,7 @@ export async function inspectNewHost(
 ): Promise<{ newHost: NewHost; target: TargetCluster; info: JoinInfo | undefined }> {
   const { proxmox, signal } = context
   const origin = parseAddress(request.address)
-  refuseToConnect(context, origin)
+  assertMayConnect(context, origin)
   const endpoint = await resolveAddress(origin, proxmox.webUrl)
   const address = formatAddress(endpoint)
 
@@ -75,22 +79,27 @@ export async function inspectNewHost(
   return { newHost: { endpoint, fingerprint: certificate.fingerprint, reservedNames }, target, info }
 }
 
-/** @throws UserError `not-allowed`, `join-not-simulated` */
-function refuseToConnect({ caller, cluster, channel, path, services }: Context, origin: string): void {
-  // A line is also planned later, such as when its form is sent. Its requester may have lost the role by then.
+/**
+ * Throws unless the caller is allowed to make Quorum connect to this address.
+ * @throws UserError `not-allowed`, `join-not-simulated`
+ */
+function assertMayConnect({ caller, cluster, channel, path, services }: Context, origin: string): void {
+  // Check the role again, because a command can be planned later, such as when its form is submitted, and the user may
+  // have lost the role by then.
   if (caller.role !== 'admin') {
     const { none } = services.strings[caller.language].common
     const who = services.access.whoMay('admin', { cluster, channel }).join(', ') || none
     throw new UserError('not-allowed', { command: path, needs: 'admin', have: caller.role ?? none, who })
   }
 
-  // Every student is the admin of a simulated cluster.
+  // Every student is an admin of their simulated cluster, so only allow the configured hosts there.
   const configuredOrigins = services.hosts.map(({ endpoint }) => endpointOrigin(endpoint))
   if (services.isSimulated && !configuredOrigins.includes(origin)) {
     throw new UserError('join-not-simulated', { addresses: configuredOrigins.map(formatAddress).join(', ') })
   }
 }
 
+/** Throws the appropriate error for an address or certificate that belongs to an existing cluster member. */
 async function refuseMember(
   { proxmox, signal }: Context,
   { endpoint, member, cluster }: { endpoint: string; member: JoinInfo['members'][number]; cluster: string },
@@ -100,10 +109,11 @@ async function refuseMember(
   if (membership?.online !== false) throw new UserError('join-already-member', values).withMetGoal()
 
   const refusal = new UserError('join-offline-member', values)
+  // For an offline Ceph node, this returns an error with the steps for rejoining after a reinstall.
   const advice = await explainRejoin(proxmox, refusal, { node: member.name, nameOrAddress: values.address }, { signal })
   if (advice === refusal) throw refusal
 
-  // A node that still shows its old certificate was not reinstalled. It is only cut off, and must stay a member.
+  // If the node still has its old certificate, it wasn't reinstalled. It's only cut off, and must remain a member.
   const certificate = await bestEffort(readHostCertificate(endpoint), 'the host may not be installed yet')
   const isOldInstallation = certificate !== undefined && certificate.fingerprint === member.fingerprint
   if (isOldInstallation) throw new UserError('node-still-answers', { node: member.name }).withCode(refusal.code)

@@ -1,10 +1,10 @@
 /**
- * Checks the address of a host that somebody named in the chat, and reads its certificate. Nothing but a TLS handshake
- * is sent.
+ * Validates the address in `cluster join 10.0.0.4` and reads that host's certificate. Nothing but a TLS handshake is
+ * sent.
  *
  * The join will later send root's password to this host. A new Proxmox host has a self-signed certificate, so no
- * authority can vouch for it. Instead the plan fixes one IP address and one fingerprint, which a person confirms.
- * Loopback and link-local addresses are refused, unless the cluster's own address is of the same kind.
+ * certificate authority can vouch for it. Instead we pin one IP address and one fingerprint, and a user confirms both.
+ * Loopback and link-local addresses are rejected, unless the cluster's own address is of the same kind.
  */
 import { lookup } from 'node:dns/promises'
 import { BlockList, isIP } from 'node:net'
@@ -14,13 +14,16 @@ import { UserError } from '../../../core/errors.ts'
 import { type Certificate, readCertificate } from '../../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 
-/** A host that quorum.yaml does not list, with the address and certificate that people saw when they confirmed its join. */
+/** A host that isn't in quorum.yaml, with the address and certificate that the user saw when confirming the join. */
 export const NewHost = z.object({
-  /** `https://IP:PORT`. A name is resolved only once, so that it cannot lead elsewhere after the check. */
+  /** `https://IP:PORT`. A hostname is resolved only once, so that it can't point elsewhere after the check. */
   endpoint: z.string(),
-  /** SHA-256 of its certificate, `AB:CD:…`. */
+  /** The SHA-256 fingerprint of its certificate, as `AB:CD:…`. */
   fingerprint: z.string(),
-  /** The hosts that quorum.yaml has at other addresses. Their stored passwords would be meant for a member of that name. */
+  /**
+   * The names of the hosts that quorum.yaml lists at other addresses. The new host can't use one of them, because the
+   * password stored under that name would then apply to it.
+   */
   reservedNames: z.array(z.string()),
 })
 export type NewHost = z.output<typeof NewHost>
@@ -34,12 +37,12 @@ nonHostAddresses.addSubnet('224.0.0.0', 3)
 nonHostAddresses.addAddress('::', 'ipv6')
 nonHostAddresses.addSubnet('ff00::', 8, 'ipv6')
 
-/** Whether it can only be the name of a node: it has no domain and no port. */
+/** Returns whether the text is a plain node name such as `pve4`, without a domain or port. */
 export const isNodeName = (text: string): boolean => /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/i.test(text)
 
 /**
- * Reads `10.0.0.4`, `fd00::4`, `pve4.example.com:8006` or `https://10.0.0.4:8006/` as `https://HOST:PORT`.
- * @throws UserError `join-bad-address`, which does not repeat the text, since it may contain a password
+ * Normalizes `10.0.0.4`, `fd00::4`, `pve4.example.com:8006` or `https://10.0.0.4:8006/` to `https://HOST:PORT`.
+ * @throws UserError `join-bad-address`. The error doesn't include the input, which might contain a password.
  */
 export function parseAddress(typed: string): string {
   if (/[\s\\?#]/.test(typed)) throw new UserError('join-bad-address')
@@ -51,14 +54,14 @@ export function parseAddress(typed: string): string {
   }
 }
 
-/** An endpoint as people type it: `10.0.0.4`, with the port only if it is not 8006. */
+/** Formats an endpoint the way users type it, such as `10.0.0.4`. The port is only included if it isn't 8006. */
 export const formatAddress = (endpoint: string): string => endpoint.replace(/^https:\/\/|:8006$/g, '')
 
 export const ipOf = (endpoint: string): string => hostOf(new URL(endpoint))
 
 /**
- * The endpoint with an IP address in the place of its name.
- * @param clusterUrl an endpoint of the cluster
+ * Returns the endpoint with its hostname replaced by an IP address.
+ * @param clusterUrl Any endpoint of the cluster.
  * @throws UserError `join-unknown-name`, `join-local-address`
  */
 export async function resolveAddress(endpoint: string, clusterUrl: string): Promise<string> {
@@ -66,7 +69,7 @@ export async function resolveAddress(endpoint: string, clusterUrl: string): Prom
   const addresses = await lookup(hostOf(new URL(endpoint)), { all: true }).catch((cause: unknown) => {
     throw new UserError('join-unknown-name', { address }, { cause })
   })
-  // Sorted, because the plan must be the same when it is confirmed and approved.
+  // Sort the addresses, because the plan must come out the same when it is rebuilt for confirmation and approval.
   const [resolved] = addresses.toSorted((a, b) => a.family - b.family || a.address.localeCompare(b.address))
   if (!resolved) throw new UserError('join-unknown-name', { address })
   if (!isPlausibleNodeAddress(resolved.address, hostOf(new URL(clusterUrl))))
@@ -76,7 +79,10 @@ export async function resolveAddress(endpoint: string, clusterUrl: string): Prom
   return resolved.family === 6 ? `https://[${resolved.address}]${port}` : `https://${resolved.address}${port}`
 }
 
-/** Loopback and link-local addresses lead to Quorum's own machine and to its cloud provider, unless the cluster is there too. */
+/**
+ * Returns whether a node could have this address. Loopback and link-local addresses lead to Quorum's own machine or its
+ * cloud provider, so we only allow them if the cluster uses that kind of address too.
+ */
 function isPlausibleNodeAddress(ip: string, clusterHost: string): boolean {
   if (nonHostAddresses.check(ip, isIP(ip) === 6 ? 'ipv6' : 'ipv4')) return false
   if (isLoopback(ip)) return isLoopback(clusterHost)
@@ -92,8 +98,8 @@ export async function readHostCertificate(endpoint: string): Promise<Certificate
 }
 
 /**
- * Accepts the certificate that a person has named by its fingerprint. Without one, it must look like the certificate that
- * Proxmox VE generates. That proves nothing, but it tells a mistyped address from a host.
+ * Throws unless the certificate has the fingerprint that the user gave. If they gave none, it must look like one that
+ * Proxmox VE generates. That proves nothing, but it catches a mistyped address.
  * @throws UserError `join-other-fingerprint`, `join-foreign-certificate`
  */
 export function refuseUnfitCertificate(

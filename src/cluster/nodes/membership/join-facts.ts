@@ -1,10 +1,9 @@
 /**
- * Reads what is needed to let a host join a cluster: the facts of both sides, which join-rules.ts compares, and whether
- * the host is a member yet.
+ * Reads the information needed to add a host to a cluster: the facts about both sides, which join-rules.ts compares,
+ * and whether the host is a member yet.
  *
- * Membership is kept by corosync, which connects the nodes over one or more networks ("links") and counts their votes.
- * A join has stages: the host is first `listed` in corosync's configuration, and is a member only once it is online
- * with a vote.
+ * A join happens in stages. The host is first `listed` in the corosync configuration, and only becomes a member once it
+ * is online and has a vote.
  */
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -16,22 +15,22 @@ import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from 
 
 interface Options {
   signal?: AbortSignal
-  /** Nodes that the request must not be sent to. */
+  /** Nodes to send the request to only as a last resort. */
   avoid?: readonly string[]
 }
 
-/** The state of a host in the cluster, as another member reports it. */
+/** A host's state in the cluster, as reported by another member. */
 export interface NodeMembership {
-  /** The member that reports it. */
+  /** The member that reported it. */
   by: string
   cluster: string
   quorate: boolean
-  /** Number of nodes in the cluster, online or not. */
+  /** The number of nodes in the cluster, including offline ones. */
   nodes: number
-  /** Whether it is in corosync's list of nodes. */
+  /** Whether the host is in corosync's node list. */
   listed: boolean
   online: boolean
-  /** 0 when it is not listed. */
+  /** The host's votes, or 0 if it isn't listed. */
   votes: number
 }
 
@@ -40,8 +39,8 @@ export function isMember(membership: NodeMembership | undefined): membership is 
 }
 
 /**
- * Asks another member about a host, since a disconnected node reports outdated facts about itself. There is no result if no
- * other member answers.
+ * Asks another member about the host, because a disconnected node reports stale information about itself. Returns
+ * `undefined` if there is no cluster, or if only the host itself responds.
  */
 export async function readMembership(
   proxmox: Pick<ProxmoxPort, 'clusterStatus' | 'votes'>,
@@ -70,8 +69,8 @@ export async function readMembership(
 }
 
 /**
- * Reads the facts of the cluster that a host joins.
- * @throws UserError `no-own-cluster` if the node that answers is in no cluster
+ * Reads the facts about the cluster that a host wants to join.
+ * @throws UserError `no-own-cluster` if the responding node isn't in a cluster.
  */
 export async function readTargetCluster(proxmox: ProxmoxPort, options: Options = {}): Promise<TargetCluster> {
   const status = await proxmox.clusterStatus(options)
@@ -85,6 +84,7 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
   ])
 
   const { present, needed, expected } = computeQuorum(voters)
+  // The new node adds one vote to both the votes that are present and the expected total.
   const hasMajorityAfterJoin = 2 * (present + 1) > expected + 1
 
   const memberInfo = info.members.find(({ name }) => name === member)
@@ -131,8 +131,8 @@ async function readHost(proxmox: ProxmoxPort, node: string, options: Options = {
 }
 
 /**
- * Compares the clocks of the host and a member. The member is read before and after the host, so that slow answers do
- * not count as a difference.
+ * Throws if the host's clock differs too much from a member's. We read the member's clock before and after the host's,
+ * so that slow responses aren't mistaken for clock skew.
  * @throws UserError `join-clock`
  */
 export async function refuseOtherClock(
@@ -152,8 +152,9 @@ export async function refuseOtherClock(
 type StatusReader = Pick<ProxmoxPort, 'clusterStatus'>
 
 /**
- * The node name that the host reports. With the name of a member, it would be taken for that member.
- * @param cluster its `name` in quorum.yaml is shown if the node that answers has left its cluster since the plan
+ * Returns the node name that the host reports. Throws if the name is taken, because the host would then be mistaken for
+ * that node.
+ * @param cluster Its `name` (from quorum.yaml) is used in the error if the responding node has left the cluster.
  * @throws UserError `join-bad-name`, `join-name-in-use`, `join-name-reserved`
  */
 export async function readNewName(

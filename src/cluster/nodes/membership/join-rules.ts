@@ -1,23 +1,22 @@
 /**
- * Decides whether a host can join a cluster and with which addresses, and explains a join that has failed. It sends
- * nothing.
+ * Decides whether a host can join a cluster and with which addresses, and diagnoses failed joins. This file sends no
+ * requests. We check up front because a join that fails halfway has to be repaired by hand.
  *
- * A join replaces the host's whole Proxmox configuration with the cluster's. So the host may have no guests, and loses
- * its own users, tokens and storages. It also needs an address on each "link", one of the networks over which corosync
- * connects the nodes: if link0 of the cluster is 10.0.0.0/24, the host's address in that network is chosen.
- *
- * A join that fails halfway needs repairs by hand, which is why these checks come first.
+ * Joining replaces the host's entire Proxmox configuration with the cluster's. The host therefore can't have any
+ * guests, and it loses its own users, tokens and storages. It also needs an address on each corosync link (a network
+ * that connects the nodes). For example, if the cluster's link0 is 10.0.0.0/24, we pick the host's address in that
+ * network.
  */
 import { type SharedErrorCode, UserError } from '../../../core/errors.ts'
 import type { Values } from '../../../core/placeholders.ts'
 import { isInNetwork } from '../../hosts/ipv4.ts'
 import type { Links } from './links.ts'
 
-/** Facts about a host that may join, read as root. */
+/** Facts about the host that wants to join, read as root. */
 export interface JoiningHost {
   /** The name that the host itself reports. */
   name: string
-  /** The cluster that it is already in. */
+  /** The cluster that the host already belongs to, if any. */
   cluster?: string
   version: string
   guests: number
@@ -34,33 +33,39 @@ export interface TargetCluster {
   member: string
   version: string
   quorate: boolean
-  /** Links of the member, the lowest number first. Jobs of earlier releases have stored no `number`: it is the index then. */
+  /** The member's links, sorted by number. Jobs stored by earlier releases have no `number`, so use the index there. */
   links: { address: string; cidr?: string; number?: number }[]
   /** The addresses of all members on all links. */
   usedAddresses?: { node: string; address: string }[]
-  /** It has quorum only by `pvecm expected`, and would lose it when a join changes corosync.conf. */
+  /**
+   * Whether the cluster only has quorum thanks to `pvecm expected`, and would lose it when a join changes
+   * corosync.conf.
+   */
   needsLoweredVotes?: boolean
   members: string[]
   users: { id: string; tokens: string[] }[]
   storages: string[]
 }
 
-/** With a larger difference Proxmox refuses tickets and corosync becomes unstable. */
+/** The largest clock skew that we accept. Beyond it, Proxmox rejects login tickets and corosync becomes unstable. */
 export const maxClockDifferenceSeconds = 5
 
-/** Finds an address in /etc/hosts that has the host's own name but is not its own. Corosync could not reach the host there. */
+/**
+ * Returns an address that /etc/hosts gives for the host's own name but that the host doesn't have, if there is one.
+ * Corosync wouldn't be able to reach the host at that address.
+ */
 export function findWrongHostsEntry(host: Pick<JoiningHost, 'name' | 'hosts' | 'addresses'>): string | undefined {
   const hostAddresses = host.addresses.map(({ address }) => address)
 
   for (const line of host.hosts.split('\n')) {
     const [address, ...names] = line.replace(/#.*/, '').trim().split(/\s+/)
-    const namesThisHost = names.some((name) => name === host.name || name.startsWith(`${host.name}.`))
-    if (address && namesThisHost && !hostAddresses.includes(address)) return address
+    const isForThisHost = names.some((name) => name === host.name || name.startsWith(`${host.name}.`))
+    if (address && isForThisHost && !hostAddresses.includes(address)) return address
   }
   return undefined
 }
 
-/** Refuses a link whose address the host does not have. Proxmox checks this only for a join. */
+/** Throws if a link specifies an address that the host doesn't have. Proxmox itself only checks this for a join. */
 export function refuseForeignLinks({ name, addresses }: Pick<JoiningHost, 'name' | 'addresses'>, links: Values): void {
   const hostAddresses = addresses.map(({ address }) => address)
 
@@ -70,13 +75,19 @@ export function refuseForeignLinks({ name, addresses }: Pick<JoiningHost, 'name'
   }
 }
 
-/** @throws UserError `no-quorum`, `join-lowered-votes` */
+/**
+ * Throws if the cluster has no quorum, or would lose it through the join.
+ * @throws UserError `no-quorum`, `join-lowered-votes`
+ */
 export function refuseUnfitCluster({ name, quorate, needsLoweredVotes }: TargetCluster): void {
   if (!quorate) throw new UserError('no-quorum', { cluster: name })
   if (needsLoweredVotes) throw new UserError('join-lowered-votes', { cluster: name })
 }
 
-/** @throws UserError if Proxmox would refuse the host, or if the host would lose data and `lose` does not allow that */
+/**
+ * Throws a `UserError` if Proxmox would reject the host, or if the host would lose users, tokens or storages and the
+ * user hasn't accepted that with `lose`.
+ */
 export function refuseUnfitHost(
   host: JoiningHost,
   cluster: TargetCluster,
@@ -102,7 +113,9 @@ export function refuseUnfitHost(
     throw new UserError('join-would-lose', { ...values, lost: lostIds.join(', ') })
 }
 
-/** Lists the users, tokens and storages of the host that the cluster does not have. A join deletes them. */
+/**
+ * Lists the host's users, tokens and storages that the cluster doesn't have, and that a join would therefore delete.
+ */
 export function listIdsLostOnJoin(host: JoiningHost, cluster: TargetCluster): string[] {
   const clusterIds = new Set(listIds(cluster))
   return listIds(host).filter((id) => !clusterIds.has(id))
@@ -115,14 +128,14 @@ function listIds({ users, storages }: JoiningHost | TargetCluster): string[] {
 
 const listLinkNumbers = ({ links }: TargetCluster): number[] => links.map(({ number }, index) => number ?? index)
 
-/** Gives the addresses of `chooseLinks` the names of the cluster's links. */
+/** Maps the addresses returned by `chooseLinks` to the cluster's link names, as in `{ link0: '10.0.0.4' }`. */
 export function nameLinks(cluster: TargetCluster, addresses: readonly (string | undefined)[]): Links {
   return Object.fromEntries(listLinkNumbers(cluster).map((number, index) => [`link${number}`, addresses[index]]))
 }
 
 /**
- * Compares the typed addresses with the links of the cluster. It needs no facts about the host.
- * @param typedLinks indexed by the number of the link
+ * Validates the link addresses that the user typed against the cluster's links, without needing to contact the host.
+ * @param typedLinks The addresses, indexed by link number.
  * @throws UserError `join-no-such-link`, `join-range`, `join-address-taken`, `same-link-address`
  */
 export function refuseUnfitLinks(
@@ -156,9 +169,9 @@ export function refuseUnfitLinks(
 }
 
 /**
- * Chooses the host's address for each link of the cluster, in their order: the typed one, or else its address in the network
- * of the link.
- * @param typedLinks indexed by the number of the link
+ * Returns the host's address for each of the cluster's links, in the same order. That is the address that the user
+ * typed, or otherwise one of the host's addresses in the link's network.
+ * @param typedLinks The addresses that the user typed, indexed by link number.
  */
 export function chooseLinks(
   host: Pick<JoiningHost, 'name' | 'addresses'>,
@@ -174,7 +187,7 @@ export function chooseLinks(
   return listLinkNumbers(cluster).map((number, index) => {
     const { address: memberAddress, cidr } = cluster.links[index]!
 
-    // Two links can be in one network, but not on one address.
+    // Two links can share a network, but not an address.
     const freeAddresses = hostAddresses.filter((address) => !takenAddresses.includes(address))
     const address = typedLinks[number] ?? freeAddresses.find((free) => cidr !== undefined && isInNetwork(free, cidr))
     if (address === undefined) {
@@ -192,7 +205,7 @@ export function chooseLinks(
   })
 }
 
-/** Messages of a failed join, and the codes of our errors. The first match wins. */
+/** Maps Proxmox's messages about a failed join to our error codes. The first match wins. */
 const joinFailures: [RegExp, SharedErrorCode][] = [
   [/already contains virtual guests/, 'join-guests-found'],
   [/(?:(?<link>link\d): )?cannot use IP '(?<address>[^']+)', not found on local node/, 'join-link-found'],
@@ -209,13 +222,16 @@ const joinFailures: [RegExp, SharedErrorCode][] = [
   [/config(?:uration)? lock|cfs-lock|got lock request timeout/i, 'join-busy'],
 ]
 
-/** The lines of a join's log that say why it failed. The task's own error is only "Cluster join aborted!" or the like. */
+/**
+ * Returns the log lines that explain a failed join, since the task's own error is something like "Cluster join
+ * aborted!". They start with `* `, `! ` or "An error occurred on the cluster node".
+ */
 export function findJoinReasons(log: readonly string[]): string[] {
   const lines = log.flatMap((text) => text.split('\n'))
   return lines.filter((line) => /^(?:[*!] |An error occurred on the cluster node)/.test(line))
 }
 
-/** Finds the error code for a failed join. `messages`: the error of the Proxmox task, and the reasons in its log. */
+/** Returns our error code for a failed join, given the task's error and the reasons from its log. */
 export function explainJoinFailure(messages: readonly string[]): { code: SharedErrorCode; values: Values } {
   for (const [pattern, code] of joinFailures) {
     const match = messages.map((message) => pattern.exec(message)).find((candidate) => candidate !== null)

@@ -1,8 +1,8 @@
 /**
- * Says which storages a node lacks after its join, and the command that repairs each.
+ * Warns about storages that a node can't use after joining a cluster, and suggests a command to fix each one.
  *
- * A join replaces the host's storage definitions with the cluster's. So a host that was installed on ZFS loses
- * `local-zfs`, and gets a `local-lvm` for which it has no volume group. It then has no storage for disks.
+ * Joining replaces the host's storage definitions with the cluster's. For example, a host that was installed on ZFS
+ * loses `local-zfs`, and gains a `local-lvm` for which it has no volume group. It then has nowhere to put guest disks.
  */
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { observe } from '../../../core/observed.ts'
@@ -31,14 +31,14 @@ const texts = defineTexts({
   },
 })
 
-/** A storage that only the host had, with the command that defines it again. */
+/** A storage that only the host had before the join. `line` is the chat command that adds it again. */
 export interface LostStorage {
   storage: string
   line: string
 }
 
 export function describeLostStorage(host: string, { storage, type, content, options }: StorageConfig): LostStorage {
-  // The volume group exists, so its LUN is not needed.
+  // Drop `base`, the LUN on which an LVM volume group is created, because the group already exists.
   const { base: _, ...location } = options
   const args = Object.entries({ ...storageArgs(type, location), content: content.join(','), nodes: host })
   const words = args.flatMap(([name, value]) => (value ? `${name}:${quoteArg(value)}` : []))
@@ -53,10 +53,12 @@ export async function warnOfLackingStorages(
   const text = texts[language]
   const warnings = lostStorages.map((lost) => interpolate(text.lost, { ...lost, host }))
 
-  const reading = await observe(Promise.all([proxmox.storageConfig({ avoid: [host] }), proxmox.storageActivity(host)]))
-  if (!reading.isKnown) return [...warnings, interpolate(text.unread, { host })]
+  const storageState = await observe(
+    Promise.all([proxmox.storageConfig({ avoid: [host] }), proxmox.storageActivity(host)]),
+  )
+  if (!storageState.isKnown) return [...warnings, interpolate(text.unread, { host })]
 
-  const [sections, activity] = reading.value
+  const [sections, activity] = storageState.value
   for (const { storage, shared, nodes } of sections.filter(({ disabled }) => !disabled)) {
     const otherNodes = (nodes ?? members).filter((node) => node !== host)
     const line = `storage update ${storage} nodes:${otherNodes.join(',')}`

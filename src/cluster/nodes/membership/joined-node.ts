@@ -1,13 +1,13 @@
 /**
- * The second half of joining a host to a cluster: waits until the new node has a vote and a certificate, and repairs a
- * missing certificate.
+ * The second half of joining a host to a cluster (after start-join.ts). Waits until the new node has a vote and a
+ * certificate, and creates the certificate if it is missing.
  *
- * The join cannot be followed like other Proxmox tasks. It runs on the host, and replaces that host's logins and
- * certificate and restarts its API while it does. So success is read from the other members, and the task only explains
- * a failure.
+ * We can't simply follow the join task as we do with other Proxmox tasks. It runs on the host, and along the way it
+ * replaces the host's credentials and certificate and restarts its API. So we ask the other members whether the join
+ * succeeded, and only use the task to explain a failure.
  *
- * The waits only read, so a crash repeats them harmlessly. The one write, the restart of pveproxy (the node's API
- * server), is skipped if the node answers by then, or if that restart is running.
+ * The waits don't change the cluster, so they are safe to repeat after a crash. The only change is restarting pveproxy
+ * (the node's API server), which is skipped if the node responds by then or a restart is already running.
  */
 import { UserError } from '../../../core/errors.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
@@ -20,17 +20,21 @@ import { isMember, type NodeMembership, readMembership } from './join-facts.ts'
 import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from './join-rules.ts'
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
-/** On real hardware it takes 8 to 14 s until the members see the vote of a new node. */
+/** How long we wait for the new node's vote. On real hardware, the members see it after 8 to 14 s. */
 const voteTimeoutMs = 180_000
 const pollIntervalMs = 1000
-/** How long a task may take to be listed, and a certificate to be shown by an API that answers. */
+/** How long we wait for a task to be listed, or for a responding API to present its new certificate. */
 const appearTimeoutMs = 60_000
-/** A join reloads pveproxy, whose old workers keep running for 5 s after the new ones start (PVE/Daemon.pm). */
+/**
+ * How long we wait for pveproxy's old workers to exit. A join reloads pveproxy, and they keep running for 5 s after the
+ * new ones start (PVE/Daemon.pm).
+ */
 const oldWorkersMs = 6000
 
 /**
- * Waits until another member sees the vote of the node. The node itself cannot be asked, since the join replaces its tokens.
- * @throws UserError with the reason if the Proxmox task fails, `join-no-vote`
+ * Waits until another member sees the node's vote. We can't ask the node itself, because the join replaces its API
+ * tokens.
+ * @throws UserError with the reason if the Proxmox task fails, or `join-no-vote` on timeout.
  */
 export async function waitForVote(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
   const { payload, proxmox, pollUntil } = context
@@ -41,7 +45,7 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
     const failure = task && (await readFailure(task.client, task.upid))
     if (task) log = await saveLog(context, task, log)
 
-    // The vote is read after the task, since it may arrive just before the task fails.
+    // Check the vote after the task, because the vote may arrive just before the task fails.
     const reading = await observe(readMembership(proxmox, payload.host))
     unreadReason = reading.isKnown ? undefined : describeReason(reading.reason, context.job.language)
     const membership = reading.isKnown ? reading.value : undefined
@@ -57,7 +61,9 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
   throw new UserError('join-no-vote', { ...names, seconds: voteTimeoutMs / 1000 }, { raw: unreadReason })
 }
 
-/** The cluster cannot read the task's log unless the join succeeds, so the job stores it. Returns the latest lines. */
+/**
+ * Saves the task's log with the job and returns the latest lines. The cluster can't read that log if the join fails.
+ */
 async function saveLog(
   { saveTaskLog }: JoinContext,
   { client, upid }: JoinTask,
@@ -83,31 +89,37 @@ function explainFailure(
   const raw = messages.join('; ')
   if (membership?.listed) return new UserError('join-half-done', names, { raw })
 
-  // Which values there are depends on the pattern that matches Proxmox's message.
+  // Use `unchecked`, because the available values depend on which pattern matched Proxmox's message.
   const { code, values } = explainJoinFailure(messages)
   return UserError.unchecked(code, { ...names, place: names.member, ...values }, { raw })
 }
 
-/** What a node with a vote needs to be complete. */
+/** The state of a node that has a vote, but may not be fully usable yet. */
 export interface JoinedNode {
-  /** Certificate fingerprint that the other members know. */
+  /** The certificate fingerprint that the other members have for the node. */
   fingerprint?: string
-  /** Whether its API answers through another member, which checks the certificate. */
+  /** Whether the node's API responds when proxied through another member, which verifies its certificate. */
   answers: boolean
-  /** Whether its own address shows the same certificate. */
+  /** Whether the node presents that same certificate at its own address. */
   shown: boolean
-  /** A task that restarts its API is not known to have ended. */
+  /** Whether a task that restarts the node's API may still be running. */
   isRestarting?: boolean
-  /** The error of the Proxmox task. */
+  /** The error of the Proxmox task, if it failed. */
   failure?: string
 }
 
-/** The task that restarts the node's API: the join itself, or the repair. */
+/** The types of task that restart the node's API: the join itself, and the repair in `createCertificate`. */
 type RestartingTask = 'clusterjoin' | 'srvrestart'
 
 /**
- * Waits until the task has ended and the node's API answers, or until the task has failed. An API that is about to be
- * restarted still answers, and one that starts slowly gets as long as in a boot.
+ * Waits for the node to become usable, and returns its last known state even on timeout:
+ *
+ * 1. Wait until the task has finished and the API responds, or until the task fails. A response alone isn't enough,
+ *    because the API also responds just before it is restarted. A slow start gets as much time as a boot.
+ * 2. After a join, wait for pveproxy's old workers to exit.
+ * 3. Wait until the node presents its new certificate.
+ *
+ * With `wasMember` (the node joined before this job), only the first phase runs.
  */
 export async function waitUntilComplete(
   context: JoinContext,
@@ -118,7 +130,7 @@ export async function waitUntilComplete(
   let node: JoinedNode = { answers: false, shown: false }
 
   const checkComplete = async (): Promise<'ended' | undefined> => {
-    // The node is read after its tasks, so that the answer is that of the restarted API.
+    // Check the node after its tasks, so that a response is known to come from the restarted API.
     const exit = await readTaskStatus(context, type)
     const isRestarting = await mayBeRestarting(context)
     node = { ...(await readJoinedNode(context)), isRestarting }
@@ -128,7 +140,7 @@ export async function waitUntilComplete(
       node = { ...node, failure: exit, isRestarting: false }
       return 'ended'
     }
-    // No task is about to create the certificate of a node that joined earlier.
+    // If the node joined earlier, no task is about to create its certificate, so there is no point in waiting.
     if (wasMember && !node.answers && exit !== 'running') return 'ended'
     return node.answers && !isRestarting && exit !== 'running' ? 'ended' : undefined
   }
@@ -137,8 +149,8 @@ export async function waitUntilComplete(
   const { fingerprint, answers, shown } = node
   if (fingerprint === undefined || !answers || wasMember) return node
 
-  // An old worker shows the former certificate, so the next command would fail on it with 596. No read can prove that
-  // they are gone, since each may reach a new one by chance.
+  // Sleep until the old workers are gone. They still present the previous certificate, which would make the next
+  // command fail with status 596. Polling can't prove they are gone, since any request may happen to hit a new one.
   if (type === 'clusterjoin')
     await pollUntil(async () => undefined, { intervalMs: pollIntervalMs, timeoutMs: oldWorkersMs })
   if (shown) return node
@@ -152,7 +164,10 @@ export async function waitUntilComplete(
 const restartsApi = ({ type, id }: Task): boolean =>
   type === 'clusterjoin' || (type === 'srvrestart' && id === 'pveproxy')
 
-/** Only the node itself lists its tasks without a delay. */
+/**
+ * Returns whether a task that restarts the API is running, or we can't tell. This uses the node's own task list,
+ * because the cluster-wide one lags.
+ */
 async function mayBeRestarting({ payload: { host }, proxmox }: JoinContext): Promise<boolean> {
   const tasks = await observe(proxmox.tasks(host, { source: 'active' }, { avoid: [host] }))
   return !tasks.isKnown || tasks.value.some((task) => restartsApi(task) && task.endtime === undefined)
@@ -171,14 +186,14 @@ async function readJoinedNode({ payload: { host }, proxmox, root }: JoinContext)
   return { fingerprint, answers: version.isKnown, shown: showsCertificate }
 }
 
-/** Reads the exit status of the task, or `running`. Other members list the task only after a delay. */
+/** Returns the task's exit status, `running`, or `undefined` if it isn't found. Other members list it after a delay. */
 async function readTaskStatus(
   { payload: { host }, proxmox, job }: JoinContext,
   type: RestartingTask,
 ): Promise<string | undefined> {
   const tasks = await bestEffort(proxmox.clusterTasks({ avoid: [host] }), 'the vote and the API prove the join')
 
-  // Older tasks belong to earlier jobs.
+  // Ignore tasks that started before this job was requested, because they belong to earlier jobs.
   const earliestStart = job.ordered.at - maxClockDifferenceSeconds
   const task = tasks?.find(
     (listed) =>
@@ -188,8 +203,8 @@ async function readTaskStatus(
 }
 
 /**
- * Restarts pveproxy on the node, which creates its missing certificate, and waits for the end of that task.
- * @throws UserError `join-without-certificate`, with the commands to paste, if that does not help
+ * Restarts pveproxy on the node, which makes it create the missing certificate, and waits for the restart to finish.
+ * @throws UserError `join-without-certificate`, with shell commands for a manual repair, if that doesn't help.
  */
 export async function createCertificate(
   context: JoinContext,
@@ -198,10 +213,10 @@ export async function createCertificate(
 ): Promise<JoinedNode> {
   const { applyOnce, runStep, root } = context
   const { host } = names
-  const refusal = new UserError('join-without-certificate', names, { raw: failure })
+  const missingCertificateError = new UserError('join-without-certificate', names, { raw: failure })
 
   const password = root.password({ host })
-  if (!task && !password) throw refusal
+  if (!task && !password) throw missingCertificateError
 
   async function restartProxy(): Promise<void> {
     const client = task?.client ?? (await logInAsRoot(root, { host }, password!, names))
@@ -209,7 +224,7 @@ export async function createCertificate(
       if (!task) await requireSameCluster(client, context.proxmox, host)
       await client.restartService(host, 'pveproxy')
     } finally {
-      // The client of the join task is closed by the worker.
+      // Only close a client that we opened here. The worker closes the one that belongs to the join task.
       if (!task) await client.close()
     }
   }
@@ -224,10 +239,10 @@ export async function createCertificate(
       appearTimeoutMs,
     })
   } catch (error) {
-    throw error instanceof UserError ? refusal : error
+    throw error instanceof UserError ? missingCertificateError : error
   }
 
   const node = await runStep('repaired', () => waitUntilComplete(context, 'srvrestart'))
-  if (!node.fingerprint) throw refusal
+  if (!node.fingerprint) throw missingCertificateError
   return node
 }
