@@ -1,9 +1,9 @@
 /**
- * Looks at the TLS certificate of a node without sending a request.
+ * Inspects a node's TLS certificate by completing a handshake, without sending a request.
  *
- * By default a Proxmox node has a certificate from its cluster's own authority, which nothing else trusts.
- * `readCertificate` fetches it so that a person can compare the fingerprint, and `inspectCertificate` says whether the
- * configured trust would accept it.
+ * By default, a Proxmox node's certificate is signed by its cluster's own CA, which nothing else trusts.
+ * `readCertificate` fetches the certificate so that a user can compare its fingerprint, and `inspectCertificate` checks
+ * whether the configured trust settings would accept it.
  */
 import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
@@ -17,20 +17,21 @@ export interface Certificate {
   fingerprint: string
   subject: string
   issuer: string
-  /** Milliseconds since the epoch. */
+  /** The expiry time in milliseconds since the epoch. */
   validUntil: number
 }
 
-/** The result of checking the certificate of a node. */
+/** The result of checking a node's certificate. */
 export type CertificateInspection =
   | ({ kind: 'trusted' } & Certificate)
+  /** The certificate isn't one of the pinned ones. `got` is its fingerprint, if the node presented one. */
   | { kind: 'other-certificate'; got: string | undefined }
-  /** Not signed by a trusted authority, for another name, or expired; `code` is Node's. */
+  /** The certificate has an untrusted issuer, is for a different name or has expired. `code` is Node's error code. */
   | { kind: 'untrusted'; code: string }
-  /** `isLate`: the machine has accepted the connection, so its port is open. */
+  /** We couldn't connect. `isLate` means that the port is open, but the handshake didn't finish in time. */
   | { kind: 'silent'; why: string; isLate?: boolean }
 
-/** Connects and verifies the certificate as the client does, and sends nothing. Never rejects. */
+/** Connects and verifies the certificate the same way as the API client, but sends no request. Never rejects. */
 export function inspectCertificate(
   endpoint: string,
   trust: TlsTrust,
@@ -42,20 +43,21 @@ export function inspectCertificate(
   const hostname = hostOf(url)
 
   let trustedCertificate: X509Certificate | undefined
-  let opening: Socket | undefined
+  let pendingSocket: Socket | undefined
   const keepSocket = (socket: Socket): void => {
-    opening = socket
+    pendingSocket = socket
   }
   const connect = trustingConnector(trust, keepSocket, (certificate) => {
     trustedCertificate = certificate
   })
 
   return new Promise((resolve) => {
-    // The connector's socket does not keep the process alive, so without this timer a command would end before the answer.
+    // The deadline's timer also keeps the process alive. The socket is unref'd, so a CLI command would otherwise exit
+    // before the handshake finishes.
     const deadline = startDeadline(timeoutMs, undefined, pace?.stretch('attempt', wholeCluster))
     deadline.signal.addEventListener('abort', () => {
-      resolve({ kind: 'silent', why: 'ETIMEDOUT', isLate: opening?.connecting === false })
-      opening?.destroy()
+      resolve({ kind: 'silent', why: 'ETIMEDOUT', isLate: pendingSocket?.connecting === false })
+      pendingSocket?.destroy()
     })
     connect({ hostname, port: port || '443', protocol, host }, (error, socket) => {
       deadline.end()
@@ -70,9 +72,10 @@ export function inspectCertificate(
 
 const impossibleFingerprint = '00'.repeat(32)
 
-/** The certificate that a node shows, regardless of its issuer, so that a person can compare it. Sends nothing. */
+/** Returns the certificate that a node presents, whoever issued it, or the reason why it couldn't be read. */
 export async function readCertificate(endpoint: string, timeoutMs: number): Promise<Certificate | { why: string }> {
-  // A refused pin names the fingerprint, so there is no need for a connector that accepts every certificate.
+  // Pin a fingerprint that can't match, so that the rejection reveals the real one, and then connect again with that.
+  // This way we don't need a connector that accepts every certificate.
   let inspection = await inspectCertificate(endpoint, { fingerprints: [impossibleFingerprint] }, timeoutMs)
   if (inspection.kind === 'other-certificate' && inspection.got !== undefined) {
     inspection = await inspectCertificate(endpoint, { fingerprints: [inspection.got] }, timeoutMs)
@@ -80,7 +83,7 @@ export async function readCertificate(endpoint: string, timeoutMs: number): Prom
   return inspection.kind === 'trusted' || inspection.kind === 'silent' ? inspection : { why: inspection.kind }
 }
 
-/** Node gives no subject for a certificate that has only alternative names. */
+/** Extracts the fields that we show. Node provides no `subject` if a certificate only has alternative names. */
 const describeCertificate = ({ fingerprint256, subject = '', issuer = '', validTo }: X509Certificate): Certificate => ({
   fingerprint: fingerprint256,
   subject: subject.replaceAll('\n', ', '),

@@ -1,8 +1,9 @@
 /**
- * Opens the connections to the nodes of a cluster, and limits the time for that.
+ * Opens TLS connections to a cluster's nodes, with separate timeouts for the TCP connection and the TLS handshake.
  *
- * The kernel of a running machine accepts a connection at once, however busy it is. The TLS handshake then needs
- * pveproxy. So only the handshake gets more time on a slow cluster, and a node that is off costs the same as ever.
+ * A running machine's kernel accepts a connection immediately, however busy the machine is, but the handshake needs
+ * `pveproxy`, the Proxmox API server. So we only extend the handshake timeout for a slow cluster, and a powered-off
+ * node takes no longer to detect than usual.
  */
 import type { Socket } from 'node:net'
 import type { buildConnector } from 'undici'
@@ -18,49 +19,54 @@ export interface ConnectionOptions {
 
 export interface Connections {
   connect: buildConnector.connector
-  /** The machine has not even accepted a connection that is being opened. */
+  /** Returns whether we are connecting to this endpoint and it hasn't even accepted the TCP connection yet. */
   isIgnoredBy(endpoint: string): boolean
 }
 
+/** Creates the connector for undici. `limitHandshake` starts the handshake deadline for each new socket. */
 export function createConnections(options: ConnectionOptions, limitHandshake: () => Deadline): Connections {
-  const opening = new Map<Socket, string>()
+  /** The sockets that haven't finished their handshake yet, each with its host. */
+  const pendingSockets = new Map<Socket, string>()
 
-  function watch(socket: Socket, host: string): void {
-    const acceptance = startDeadline(options.connectTimeoutMs)
-    const handshake = limitHandshake()
-    opening.set(socket, host)
+  function enforceTimeouts(socket: Socket, host: string): void {
+    const tcpDeadline = startDeadline(options.connectTimeoutMs)
+    const handshakeDeadline = limitHandshake()
+    pendingSockets.set(socket, host)
 
-    for (const { signal, unref } of [acceptance, handshake]) {
+    for (const { signal, unref } of [tcpDeadline, handshakeDeadline]) {
       unref()
       signal.addEventListener('abort', () => socket.destroy(socket.connecting ? notAccepted(host) : signal.reason))
     }
     const end = (): void => {
-      acceptance.end()
-      handshake.end()
-      opening.delete(socket)
+      tcpDeadline.end()
+      handshakeDeadline.end()
+      pendingSockets.delete(socket)
     }
-    socket.once('connect', acceptance.end).once('secureConnect', end).once('close', end)
+    socket.once('connect', tcpDeadline.end).once('secureConnect', end).once('close', end)
   }
 
   return {
-    connect: createConnector(options, watch),
+    connect: createConnector(options, enforceTimeouts),
     isIgnoredBy: (endpoint) =>
-      [...opening].some(([socket, host]) => socket.connecting && host === new URL(endpoint).host),
+      [...pendingSockets].some(([socket, host]) => socket.connecting && host === new URL(endpoint).host),
   }
 }
 
 const notAccepted = (host: string): Error =>
   Object.assign(new Error(`connect ETIMEDOUT ${host}`), { code: 'ETIMEDOUT' })
 
-/** Checks configured endpoints as the configuration says. For others, a trusted node has named the certificate. */
+/**
+ * Creates a connector that verifies configured endpoints with the configured TLS settings. Any other endpoint was
+ * discovered from the cluster, and must present the certificate that a trusted node reported for it.
+ */
 function createConnector({ endpoints, tls }: ConnectionOptions, watch: SocketWatcher): buildConnector.connector {
   const configuredConnector = memberConnector(tls, watch)
   const connectorsByFingerprint = new Map<string, buildConnector.connector>()
   return (options, callback) => {
     const endpoint = `https://${options.host}`
-    const pipe = endpoints.connectInProcess(endpoint)
-    // undici needs only a stream, but expects it after this call has returned.
-    if (pipe) return queueMicrotask(() => callback(null, pipe as Socket))
+    const inProcessStream = endpoints.connectInProcess(endpoint)
+    // undici accepts any stream as a socket, but expects the callback to be asynchronous.
+    if (inProcessStream) return queueMicrotask(() => callback(null, inProcessStream as Socket))
 
     if (endpoints.isConfigured(endpoint)) return configuredConnector(options, callback)
 

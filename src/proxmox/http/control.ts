@@ -1,4 +1,7 @@
-/** Sends the requests by which pace.ts tells a slow cluster from a dead node. */
+/**
+ * Sends a "control": a cheap request for the Proxmox version. When a real request is overdue, `pace.ts` uses the
+ * control's response time to tell whether the whole cluster is slow or a single node is dead.
+ */
 import { Agent } from 'undici'
 import { type ConnectionOptions, createConnections } from './connections.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
@@ -6,18 +9,22 @@ import { exchange } from './exchange.ts'
 import { type Control, wholeCluster } from './pace.ts'
 import { waitLimitsMs } from './time-limits.ts'
 
-/** Enough to find a quick node beside one that hangs and one that is off. */
+/** How many endpoints a cluster-wide control queries. Three finds a fast node even if one hangs and one is off. */
 const maxEndpoints = 3
 
 interface ControlRequest {
+  /** The node to test, or `wholeCluster`. */
   subject: string
-  /** The endpoint that has the overdue request. */
+  /** The endpoint that the overdue request was sent to. */
   endpoint: string
   headers: Record<string, string>
   signal: AbortSignal
 }
 
-/** It opens new connections, because on an old one a node that has lost its power looks like a slow one. */
+/**
+ * Starts a control, which succeeds as soon as any queried endpoint responds. It opens new connections, because on an
+ * existing one a node that has lost power looks the same as a slow node.
+ */
 export function sendControl(
   options: ConnectionOptions,
   { subject, endpoint, headers, signal }: ControlRequest,
@@ -31,7 +38,7 @@ export function sendControl(
   const path = isForCluster ? '/api2/json/version' : `/api2/json/nodes/${encodeURIComponent(subject)}/version`
   const unanswered = new Set(isForCluster ? options.endpoints.order().slice(0, maxEndpoints) : [endpoint])
 
-  async function ask(origin: string): Promise<number> {
+  async function measureResponseTime(origin: string): Promise<number> {
     try {
       const { status } = await exchange(agent, { origin, path, method: 'GET', headers }, deadline.signal)
       if (status !== 200) throw new Error(`HTTP ${status}`)
@@ -43,7 +50,7 @@ export function sendControl(
 
   return {
     isAwaited: () => [...unanswered].some((origin) => !isIgnoredBy(origin)),
-    durationMs: Promise.any([...unanswered].map(ask)).finally(() => {
+    durationMs: Promise.any([...unanswered].map(measureResponseTime)).finally(() => {
       deadline.end()
       void agent.destroy()
     }),

@@ -1,9 +1,9 @@
 /**
- * Authenticates requests to Proxmox, with an API token or with a password.
+ * Authenticates requests to Proxmox, with either an API token or a password.
  *
- * A token is one fixed header. A password is exchanged at `/access/ticket` for a ticket, which is sent as a cookie, and
- * a CSRF token, which every method but GET needs too. A ticket lasts two hours and is renewed by presenting it in place
- * of the password. Calls that need a ticket at the same moment share one login.
+ * A token is just a fixed header. A password is exchanged at `/access/ticket` for a ticket, which we send as a cookie,
+ * and a CSRF token, which all methods except `GET` also require. A ticket is valid for two hours, and we renew it by
+ * sending it in place of the password. Concurrent calls that need a ticket share one login.
  */
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
@@ -11,7 +11,7 @@ import { BadReply, type Method, PveError, TfaRequired } from '../errors/errors.t
 import { Flag, parseReply } from '../replies/parse.ts'
 import type { ApiReply } from '../replies/reply.ts'
 
-/** An API token, or an account and its password for the few calls that Proxmox refuses to tokens. */
+/** An API token, or an account and its password for the few calls that Proxmox doesn't allow for tokens. */
 export type Auth =
   | { token: { id: string; secret: Secret | string } }
   | { root: { password: Secret | string; user?: string | undefined } }
@@ -19,20 +19,20 @@ export type Auth =
 /** Authenticates the requests of one client. */
 export interface Credentials {
   readonly identity: { user: string; tokenid?: string }
-  /** Logs in if necessary. Fails as `Login` does, or with `TfaRequired`. */
+  /** Returns a session, logging in if necessary. Throws the errors of `Login`, or `TfaRequired`. */
   session(): Promise<Session>
-  /** Called when Proxmox has refused the session. True if `session()` can return another one. */
+  /** Call this when Proxmox has rejected the session. Returns whether `session()` can provide a new one. */
   discard(session: Session): boolean
-  /** Removes our secrets from a text of Proxmox. */
+  /** Removes our secrets from a text that came from Proxmox. */
   redact(text: string): string
 }
 
-/** A token, or the ticket of a login. */
+/** Provides the authentication headers for an API token or a login ticket. */
 export interface Session {
   headers(method: Method): Record<string, string>
 }
 
-/** Posts to /access/ticket. */
+/** Sends the login request, `POST /access/ticket`. */
 export type Login = (params: { username: string; password: string }) => Promise<ApiReply>
 
 export function createCredentials(auth: Auth, login: Login, now: () => number): Credentials {
@@ -40,7 +40,7 @@ export function createCredentials(auth: Auth, login: Login, now: () => number): 
 }
 
 function createTokenCredentials(token: { id: string; secret: Secret | string }): Credentials {
-  // The name of a user can be an e-mail address: the realm follows the last @.
+  // Split an ID like `quorum@pve!bot`. The user name may be an email address, so the realm follows the last `@`.
   const [, user, tokenid] = /^([^\s!]+@[^\s!@]+)!([^\s!=]+)$/.exec(token.id) ?? []
   if (user === undefined || tokenid === undefined) {
     throw new TypeError('a token id is user@realm!name, such as quorum@pve!bot')
@@ -57,8 +57,8 @@ function createTokenCredentials(token: { id: string; secret: Secret | string }):
 }
 
 /**
- * Shorter secrets are not redacted. One such as `root` is also a common word, and the gap in a known message would
- * reveal it.
+ * The shortest secret that we redact. A short one such as `root` may also be a common word, and blanking it out of a
+ * well-known message would reveal it.
  */
 const minRedactedLength = 8
 
@@ -67,7 +67,7 @@ export const removeSecrets = (text: string, secrets: readonly string[]): string 
     .filter((secret) => secret.length >= minRedactedLength)
     .reduce((rest, secret) => rest.replaceAll(secret, '[secret]'), text)
 
-/** A ticket is valid for two hours, or until the cluster changes its key. It is renewed after one hour. */
+/** How long a ticket is valid, unless the cluster changes its key first. We renew it halfway through. */
 const ticketValidMs = 2 * 60 * 60_000
 const renewAfterMs = ticketValidMs / 2
 
@@ -93,18 +93,19 @@ function createTicketCredentials(
   let currentTicket: Ticket | undefined
   let pendingLogin: Promise<Ticket> | undefined
 
+  /** Renews the current ticket if it is still valid, and otherwise logs in with the password. */
   async function logIn(): Promise<Ticket> {
     if (currentTicket === undefined || now() - currentTicket.issuedAtMs >= ticketValidMs) return requestTicket(password)
     try {
       return await requestTicket(currentTicket.text)
     } catch (error) {
-      // The cluster may have changed its key.
+      // The ticket was rejected, perhaps because the cluster has changed its key, so fall back to the password.
       if (error instanceof PveError && error.status === 401) return requestTicket(password)
       throw error
     }
   }
 
-  /** @param proof the password, or a ticket that is still valid */
+  /** @param proof The password, or a ticket that is still valid. */
   async function requestTicket(proof: Secret): Promise<Ticket> {
     const issuedAtMs = now()
     const reply = await login({ username: user, password: proof.reveal() })

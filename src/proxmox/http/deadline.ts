@@ -1,43 +1,47 @@
 /**
- * One time limit for everything that a call to Proxmox needs: the login, the connection, the body and any retries.
+ * A single timeout for everything that a Proxmox call involves: login, connecting, reading the body and any retries.
  *
- * It also follows the caller's own abort signal, and keeps the two causes apart: an endpoint that has timed out is
- * asked later the next time, whereas a cancelled call says nothing about the endpoint.
+ * A deadline also follows the caller's abort signal, but keeps the two causes distinguishable. An endpoint that timed
+ * out is tried later next time, while a cancelled call tells us nothing about the endpoint.
  *
- * The time is counted in steps. A step in which this process stalled does not count, since the answer may have arrived.
+ * Time is counted in steps of 250 ms rather than with one timer. A step during which our own event loop was blocked (a
+ * "stall") isn't counted, because the response may already have arrived and just be waiting to be processed.
  */
 import { setMaxListeners } from 'node:events'
 
 export const stepMs = 250
-/** A process that never stops stalling must still reach its limits. */
+/** How many stalled steps we ignore at most, so that a process that keeps stalling still times out eventually. */
 const maxStalledSteps = 20
 
-/** Makes a limit follow the pace of a cluster. Both are asked at every step. */
+/** Lets `pace.ts` extend a deadline for a slow cluster. Both methods are called after every step. */
 export interface Stretch {
+  /** Returns how much time to add to the timeout. */
   extraMs(): number
+  /** Returns `false` to keep the deadline from expiring for another step, even if its time is up. */
   mayEnd(time: { waitedMs: number; remainingMs: number }): boolean
 }
 
-/** A time limit for a whole call with all its attempts. Call `end`, or the timer keeps the process alive. */
+/** A timeout for a whole call, including retries. Always call `end`, or the timer keeps the process alive. */
 export interface Deadline {
   /** Aborts with the caller's reason, or with a `TimeoutError` when time is up. */
   readonly signal: AbortSignal
+  /** Whether the caller's signal has aborted, as opposed to the time running out. */
   readonly isCancelled: boolean
-  /** It follows the pace of a cluster. */
+  /** Whether the deadline is extended when the cluster is slow. */
   readonly isPaced: boolean
-  /** In whole steps, and without stalls. */
+  /** Returns the elapsed time, counted in whole steps and excluding stalls. */
   waitedMs(): number
-  /** What is left of the limit as it was given, without the extra time of a slow cluster. */
+  /** Returns what is left of the original timeout, ignoring any extension for a slow cluster. */
   remainingMs(): number
-  /** Rejects when the signal aborts. `work` itself continues. */
+  /** Waits for `work`, but rejects as soon as the signal aborts. `work` itself isn't cancelled. */
   race<T>(work: Promise<T>): Promise<T>
   end(): void
-  /** Lets the process exit before the limit has ended. */
+  /** Allows the process to exit before the deadline expires. */
   unref(): void
 }
 
-// Not AbortSignal.timeout with AbortSignal.any: their timers cannot be cleared, and Node 20 loses track of signals that
-// only such a chain holds.
+// We don't combine `AbortSignal.timeout` with `AbortSignal.any`, because those timers can't be cleared, and Node 20
+// loses track of signals that are only referenced by such a chain.
 export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal, stretch?: Stretch): Deadline {
   const controller = new AbortController()
   const { signal } = controller
@@ -47,7 +51,7 @@ export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal, str
   const cancel = () => controller.abort(callerSignal?.reason)
   if (callerSignal?.aborted) cancel()
   else if (callerSignal) {
-    // Many calls of one plan listen to it at once.
+    // Lift the listener limit, because a command may run many concurrent calls with the same signal.
     setMaxListeners(0, callerSignal)
     callerSignal.addEventListener('abort', cancel, { once: true })
   }
@@ -68,12 +72,13 @@ export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal, str
   }
 }
 
+/** Counts down in steps, skipping stalled ones, and calls `onEnd` when the time is up. */
 class Countdown {
   waitedMs = 0
   readonly #limitMs: number
   readonly #stretch: Stretch | undefined
   readonly #onEnd: (waitedMs: number) => void
-  /** It never shrinks, because a request that was sent to a slow cluster stays slow when that recovers. */
+  /** The extension so far. It never shrinks, because a request sent to a slow cluster stays slow after it recovers. */
   #extraMs = 0
   #stalledSteps = 0
   #timer: NodeJS.Timeout
@@ -101,12 +106,12 @@ class Countdown {
       const hasStalled = performance.now() - beganAtMs > lengthMs + stepMs
       if (hasStalled && this.#stalledSteps < maxStalledSteps) this.#stalledSteps += 1
       else this.waitedMs += lengthMs
-      this.#judge()
+      this.#continueOrExpire()
     }, lengthMs)
     return this.#keepsProcessAlive ? timer : timer.unref()
   }
 
-  #judge(): void {
+  #continueOrExpire(): void {
     const { waitedMs } = this
     this.#extraMs = Math.max(this.#extraMs, this.#stretch?.extraMs() ?? 0)
     const remainingMs = this.#limitMs + this.#extraMs - waitedMs
@@ -118,7 +123,7 @@ class Countdown {
   }
 }
 
-/** Rejects with the signal's reason when it aborts. `work` itself continues. */
+/** Waits for `work`, but rejects with the signal's reason as soon as it aborts. `work` itself isn't cancelled. */
 export async function race<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   work.catch(() => {}) // Otherwise a failure after the abort would be an unhandled rejection.
   signal.throwIfAborted()

@@ -1,12 +1,13 @@
 /**
- * Decides in which order the nodes of a cluster are asked.
+ * Decides in which order a call tries a cluster's endpoints. An endpoint, also called an origin, is the
+ * `https://HOST:PORT` address of a node's API.
  *
- * Every Proxmox node serves the API for the whole cluster, so any endpoint (the `https://HOST:PORT` of a node) will do
- * while it is healthy. But a dead node costs a timeout, and one that is cut off from the majority, the quorum, answers
- * with old data and refuses most writes. So the endpoints are ranked for each call; `#listDrawbacks` has the rules.
+ * Every Proxmox node serves the API for the whole cluster, so any healthy endpoint will do. But a dead node costs a
+ * timeout, and a node that has lost quorum returns stale data and rejects most writes. We therefore rank the endpoints
+ * for each call, using the rules in `#listDrawbacks`.
  *
- * For example, when pve1 fails and pve2 answers, later calls go to pve2, and stay there after pve1 is back. Unless the
- * call sets `only` or `onlyNode`, a bad endpoint is still tried after the others.
+ * For example, if pve1 fails and pve2 responds, later calls go to pve2, and keep doing so after pve1 is back. A bad
+ * endpoint is still tried as a last resort, unless the call sets `only` or `onlyNode`.
  */
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -16,19 +17,20 @@ import { type KnownNode, KnownNodes } from './known-nodes.ts'
 import { type Pace, wholeCluster } from './pace.ts'
 import type { QdeviceMemory } from './qdevice-memory.ts'
 
-/** Which endpoint to ask first, and which last. */
+/** A call's preferences about which endpoints to try. */
 export interface Preference extends Pick<CallOptions, 'prefer' | 'avoid'> {
-  /** The origin to ask, and no other. */
+  /** Try only this origin. */
   only?: string
-  /** The node to ask, and no other. It has no effect while none of the endpoints is known to be that node's. */
+  /** Try only this node. Ignored as long as we don't know of any endpoint that belongs to it. */
   onlyNode?: string
 }
 
 const defaultPort = '8006'
 
 /**
- * The origin of an endpoint, which may be written as `pve1`, `10.0.0.1:8006` or `https://pve1:8006/`. The default port is 8006.
- * @throws TypeError for plain http, and for an address with a user, a password or a path
+ * Normalizes an address such as `pve1`, `10.0.0.1:8006` or `https://pve1:8006/` to `https://HOST:PORT`. The default
+ * port is 8006.
+ * @throws TypeError if the address uses plain HTTP or contains a user, password or path
  */
 export function endpointOrigin(text: string): string {
   const address = text.includes('://') ? text : `https://${text}`
@@ -37,7 +39,7 @@ export function endpointOrigin(text: string): string {
     throw new TypeError('an endpoint is an address like https://10.0.0.1:8006')
   }
 
-  // `URL` omits port 443, which can be the right one behind a reverse proxy.
+  // Take the port from the text, because `URL` drops an explicit 443, which a reverse proxy may use.
   const port = /^https:\/\/[^/]*:(\d+)\/?$/i.exec(address)?.[1] ?? defaultPort
   return `https://${url.hostname}:${port}`
 }
@@ -48,8 +50,8 @@ function isBareHttpsOrigin(url: URL): boolean {
 }
 
 /**
- * The endpoints of one cluster: those of the configuration, and those of further nodes that the cluster itself has named.
- * Each client remembers here which of them failed and which node answers at each.
+ * One client's view of a cluster's endpoints: the configured ones, plus those "learned" (discovered) from the cluster
+ * itself. Tracks which of them have failed and which node is behind each.
  */
 export class Endpoints {
   readonly #configured: readonly string[]
@@ -60,7 +62,11 @@ export class Endpoints {
   readonly #preferredNode: string | undefined
   #lastAnsweredOrigin: string | undefined
 
-  /** `now` in milliseconds. An endpoint that failed is asked last for `pauseMs`. `prefer`: the node to ask first by default. */
+  /**
+   * @param now Returns the current time in milliseconds.
+   * @param options `pauseMs` is how long a failed endpoint is ranked down, and `prefer` the node to try first by
+   *   default.
+   */
   constructor(
     addresses: readonly string[],
     now: () => number,
@@ -82,7 +88,7 @@ export class Endpoints {
     return this.#nodes.pace
   }
 
-  /** The node on which the time of a call depends, or `wholeCluster` if any node can answer it. */
+  /** Returns the node that determines how long a call takes, or `wholeCluster` if any node can serve it. */
   subjectOf(path: string, { only, onlyNode, prefer }: Preference = {}): string {
     const nodeInPath = /^\/nodes\/(?!localhost\/)([^/]+)\//.exec(path)?.[1]
     const nodeAtOrigin = only && this.#nodes.nameAt(only)
@@ -94,12 +100,12 @@ export class Endpoints {
     return [...this.#configured, ...this.#learnedNodes().map(({ origin }) => origin)]
   }
 
-  /** Configured origins whose node is still unknown. */
+  /** The configured origins for which we don't know the node yet. */
   get unidentified(): readonly string[] {
     return this.#configured.filter((origin) => this.#nodes.nameAt(origin) === undefined)
   }
 
-  /** All origins in the order in which to ask them. Avoided ones are last, then those that failed recently. */
+  /** Returns the origins to try, best first. Avoided ones come last, just after those that failed recently. */
   order(preference: Preference = {}): string[] {
     if (preference.only !== undefined) return [preference.only]
 
@@ -112,7 +118,10 @@ export class Endpoints {
     return ranked.map(({ origin }) => origin)
   }
 
-  /** A learned address may be out of reach, and a new process does not know yet which configured one is the node's. */
+  /**
+   * Returns the origins to try for `onlyNode`. If we only have a learned address for the node, which may be
+   * unreachable, this includes the unidentified origins, since a new process doesn't know yet which one is the node's.
+   */
   #listOriginsOf(node: string): readonly string[] {
     const nodeOrigins = this.origins.filter((origin) => this.#belongsTo(origin, node))
     if (nodeOrigins.length === 0) return this.origins
@@ -121,7 +130,7 @@ export class Endpoints {
     return isConfigured ? nodeOrigins : [...this.unidentified, ...nodeOrigins]
   }
 
-  /** Which reasons to ask another endpoint first apply to this one, the strongest reason first. */
+  /** Returns one flag for each reason to rank this origin lower, starting with the most important reason. */
   #listDrawbacks(origin: string, { prefer = this.#preferredNode, avoid = [] }: Preference, nowMs: number): boolean[] {
     const isAvoided = avoid.some((node) => this.#belongsTo(origin, node))
     const hasFailedRecently = (this.#failedUntil.get(origin) ?? 0) > nowMs
@@ -142,7 +151,9 @@ export class Endpoints {
     return this.#nodes.qdeviceMemory
   }
 
-  /** An origin at which this node answers and no other, if one is known. */
+  /**
+   * Returns an origin that leads to this node only (not a load balancer), if we know one. Prefers configured origins.
+   */
   findOwnOrigin(node: string): string | undefined {
     const isOwn = (origin: string): boolean => this.#belongsTo(origin, node) && !this.#nodes.sharedOrigins.has(origin)
     const configured = this.#configured.filter(isOwn)
@@ -150,26 +161,27 @@ export class Endpoints {
     return configured.find((origin) => !this.isSilent(origin)) ?? configured[0] ?? learned.find(isOwn)
   }
 
-  /** Whether the last request to it has failed. */
+  /** Returns whether the last request to this origin failed. */
   isSilent(origin: string): boolean {
     return this.#nodes.silentOrigins.has(origin)
   }
 
-  /** Whether a slow read of this process holds one of the workers that serve its connections. */
+  /** Returns whether one of our slow reads is blocking a `pveproxy` worker that serves this origin's connections. */
   hasBusyProxy(origin: string): boolean {
     return this.heavyReads.hasBusyProxy(this.#nodeAt(origin))
   }
 
-  /** The origins of all nodes but these. */
+  /** Returns the origins of all nodes except the given ones. */
   except(nodes: readonly string[]): string[] {
     return this.origins.filter((origin) => !nodes.some((node) => this.#belongsTo(origin, node)))
   }
 
-  /** The endpoint works, but does not become the first choice. */
+  /** Records that an endpoint works, without making it the first choice. */
   recordReachable(origin: string): void {
     this.#nodes.silentOrigins.delete(origin)
   }
 
+  /** Records that an endpoint responded, so that later calls stick to it. */
   recordAnswer(origin: string): void {
     this.recordReachable(origin)
     this.#lastAnsweredOrigin = origin
@@ -182,7 +194,7 @@ export class Endpoints {
     this.#failedUntil.set(origin, this.#now() + this.#pauseMs)
   }
 
-  /** Makes all clients of this cluster leave these nodes, also those that never ask for the quorum themselves. */
+  /** Ranks these nodes down for a while in all clients of the cluster, even those that never check the quorum. */
   noteOutsideQuorum(names: readonly string[]): void {
     this.#nodes.outsideQuorum = { names, untilMs: this.#now() + this.#pauseMs }
   }
@@ -192,7 +204,7 @@ export class Endpoints {
     return nowMs < untilMs && names.some((node) => this.#belongsTo(origin, node))
   }
 
-  /** Remembers which node answered at an endpoint, and finds other configured endpoints by the addresses of the members. */
+  /** Records which node responded at `origin`, and identifies other configured origins by the members' IP addresses. */
   identify(origin: string, members: readonly { name: string; ip?: string; local: boolean }[]): void {
     const local = members.find((member) => member.local)
     if (local) this.#nodes.identify(origin, local.name)
@@ -202,7 +214,7 @@ export class Endpoints {
     }
   }
 
-  /** Remembers the nodes as a trusted member describes them, except those without a valid address or certificate. */
+  /** Stores the nodes that a trusted member reported, skipping any without a valid IP address or a fingerprint. */
   learn(members: readonly { name: string; address?: string; fingerprint?: string }[]): void {
     const validNodes = members.flatMap(({ name, address, fingerprint }) =>
       address && isIP(address) && fingerprint ? [{ name, origin: addressToOrigin(address), fingerprint }] : [],
@@ -210,22 +222,24 @@ export class Endpoints {
     this.#nodes.learn(validNodes)
   }
 
-  /** Whether the endpoint is in the configuration, which then also says how to verify its certificate. */
+  /** Returns whether the endpoint is in the configuration, which then determines how its certificate is verified. */
   isConfigured(origin: string): boolean {
     return this.#configured.some((configured) => new URL(configured).origin === new URL(origin).origin)
   }
 
-  /** The fingerprint that a learned endpoint must show. Undefined if no current member has that address. */
+  /** Returns the fingerprint that a learned endpoint must present, or `undefined` if no member has that address. */
   fingerprintAt(origin: string): string | undefined {
     return this.#nodes.fingerprintAt(origin)
   }
 
-  /** Undefined for every node that is reached over the network. */
+  /**
+   * Returns an in-memory connection to a simulated node, or `undefined` for a node that is reached over the network.
+   */
   connectInProcess(origin: string): Duplex | undefined {
     return this.#nodes.connectInProcess(origin)
   }
 
-  /** Nodes that the cluster has named and that have no configured endpoint. */
+  /** Returns the nodes that the cluster has reported and that have no configured endpoint. */
   #learnedNodes(): readonly KnownNode[] {
     const configuredNames = this.#configured.map((origin) => this.#nodeAt(origin))
     return this.#nodes.members.filter(({ name }) => !configuredNames.includes(name))
@@ -235,13 +249,13 @@ export class Endpoints {
     return this.#nodeAt(origin) === node
   }
 
-  /** Until the node has answered, its name is guessed from the address. */
+  /** Returns the name of the node at an origin. Until we know it, we guess from the first part of the host name. */
   #nodeAt(origin: string): string {
     return this.#nodes.nameAt(origin) ?? new URL(origin).hostname.split('.')[0]!
   }
 }
 
-/** The first drawback that only one of two endpoints has puts that one behind the other. */
+/** Orders two origins by the first drawback in which they differ. The one that has it comes last. */
 function compareDrawbacks(a: readonly boolean[], b: readonly boolean[]): number {
   const index = a.findIndex((applies, i) => applies !== b[i])
   if (index === -1) return 0

@@ -1,24 +1,24 @@
 /**
- * One HTTP request and its response, on undici's low-level dispatcher.
+ * Sends one HTTP request and reads its response, using undici's low-level dispatcher API.
  *
- * The Proxmox client must know whether a failed request can have reached the server: a write that was never sent may go
- * to another node, and one that was sent must not. So this file has a handler of its own, which notes the moment at
- * which undici starts to write and reports it as `ExchangeFailed.sent`.
+ * The Proxmox client needs to know whether a failed request could have reached the server. A write that was never sent
+ * can be retried on another node, but one that was sent must not be. So we use a custom handler, which notes when
+ * undici starts writing and reports that as `ExchangeFailed.sent`.
  */
 import type { Dispatcher } from 'undici'
 
 /** An HTTP response with any status. */
 export interface HttpResponse {
-  /** The origin that answered. */
+  /** The origin that responded. */
   endpoint: string
   status: number
-  /** The reason phrase, in which Proxmox puts the first line of its refusal. */
+  /** The HTTP reason phrase, in which Proxmox puts the first line of its error message. */
   reason: string
   contentType: string
   body: string
 }
 
-/** There was no complete response. `sent`: the server may have received the request, or a part of it. */
+/** Thrown if there was no complete response. `sent` means that the server may have received some of the request. */
 export class ExchangeFailed extends Error {
   readonly sent: boolean
 
@@ -28,13 +28,13 @@ export class ExchangeFailed extends Error {
   }
 }
 
-/** Much more than any response of Proxmox, but a faulty server must not exhaust the memory. */
+/** Far more than any real Proxmox response, but it keeps a faulty server from exhausting our memory. */
 const maxBodyBytes = 64 * 1024 * 1024
 
 /**
- * Sends one request and reads the whole response. Rejects with `ExchangeFailed`, at once when `signal` aborts, even while the connection is
- * still being made; a request that was given up before it was connected is never written.
- * @param check called right before the request is written; it stops it by throwing
+ * Sends a request and reads the whole response, or rejects with `ExchangeFailed`. Aborting `signal` rejects
+ * immediately, even while still connecting, and in that case the request is never written.
+ * @param check Called right before the request is written. It can throw to stop the request.
  */
 export function exchange(
   dispatcher: Dispatcher,
@@ -43,20 +43,21 @@ export function exchange(
   check: () => void = () => {},
 ): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
-    const handler = new AnswerHandler(options.origin, { signal, check }, resolve, reject)
+    const handler = new ResponseHandler(options.origin, { signal, check }, resolve, reject)
     if (!signal.aborted) dispatcher.dispatch(options, handler)
   })
 }
 
-/** undici's own `request` does not say whether a request got onto the wire, and does not give up while connecting. */
-class AnswerHandler implements Dispatcher.DispatchHandler {
-  readonly #answer: HttpResponse
+/** Collects the response. undici's `request` doesn't report whether anything was sent, or abort while connecting. */
+class ResponseHandler implements Dispatcher.DispatchHandler {
+  readonly #response: HttpResponse
   readonly #signal: AbortSignal
   readonly #check: () => void
   readonly #resolve: (answer: HttpResponse) => void
   readonly #reject: (error: ExchangeFailed) => void
   readonly #chunks: Buffer[] = []
   #receivedBytes = 0
+  /** Set just before the request is written, so it also tells us whether anything may have been sent. */
   #controller: Dispatcher.DispatchController | undefined
 
   constructor(
@@ -65,7 +66,7 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
     resolve: (answer: HttpResponse) => void,
     reject: (error: ExchangeFailed) => void,
   ) {
-    this.#answer = { endpoint, status: 0, reason: '', contentType: '', body: '' }
+    this.#response = { endpoint, status: 0, reason: '', contentType: '', body: '' }
     this.#signal = signal
     this.#check = check
     this.#resolve = resolve
@@ -74,7 +75,7 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
     else signal.addEventListener('abort', this.#onAbort, { once: true })
   }
 
-  /** undici calls it with the connection ready, right before it writes. */
+  /** Called by undici once the connection is ready, right before it writes the request. */
   onRequestStart(controller: Dispatcher.DispatchController): void {
     try {
       if (this.#signal.aborted) throw this.#signal.reason
@@ -91,9 +92,9 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
     headers: Record<string, string | string[] | undefined>,
     reason = '',
   ): void {
-    this.#answer.status = status
-    this.#answer.reason = reason
-    this.#answer.contentType = String(headers['content-type'] ?? '')
+    this.#response.status = status
+    this.#response.reason = reason
+    this.#response.contentType = String(headers['content-type'] ?? '')
   }
 
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
@@ -104,7 +105,7 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
 
   onResponseEnd(): void {
     this.#signal.removeEventListener('abort', this.#onAbort)
-    this.#resolve({ ...this.#answer, body: Buffer.concat(this.#chunks).toString('utf8') })
+    this.#resolve({ ...this.#response, body: Buffer.concat(this.#chunks).toString('utf8') })
   }
 
   onResponseError(_controller: Dispatcher.DispatchController, error: Error): void {

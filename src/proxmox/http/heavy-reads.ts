@@ -1,18 +1,19 @@
 /**
- * Keeps slow reads from piling up on a node.
+ * Keeps slow ("heavy") reads from piling up on a node.
  *
- * A node has three API workers, and one that lists services or tries a dead NAS goes on after its client has left. Three
- * such reads make the node seem dead. So they wait for their turn here, and callers who want the same read share it. A
- * read that was sent keeps its place until it ends, even if nobody waits for it any more.
+ * A node has three API workers. A worker that is listing services or probing a dead NAS keeps going even after its
+ * client has disconnected, so three such reads make the node appear dead. We therefore queue these reads per node, and
+ * callers that want the same data share one request. A read that has been sent occupies its slot until it finishes,
+ * even if no caller is waiting for it any more.
  */
 import type { ApiReply } from '../replies/reply.ts'
 import { race } from './deadline.ts'
 
-/** It leaves one worker for everything else. Each process counts only its own reads. */
+/** Leaves one of the node's workers free for everything else. Each process only counts its own reads. */
 const maxSentPerNode = 2
 
 interface HeavyRead {
-  /** Proxmox shows each token something else, so only reads of the same client are shared. */
+  /** Identifies the client. Different API tokens see different data, so only reads by the same client are shared. */
   client: object
   url: string
   send(): Promise<ApiReply>
@@ -23,24 +24,34 @@ interface QueuedRead extends HeavyRead {
   callers: Set<(reply: Promise<ApiReply>) => void>
 }
 
-/** With `next`, a caller gets no answer that was requested before it asked. With `running`, it may. */
+/**
+ * Which identical request a caller may share:
+ * - `running`: even one that has already been sent, so the response may predate the call.
+ * - `next`: only one that hasn't been sent yet.
+ */
 export type Sharing = 'running' | 'next'
 
 const isSameRead = (a: HeavyRead, b: HeavyRead): boolean => a.client === b.client && a.url === b.url
 
-/** Unlike the other slow reads it runs in pveproxy itself, whose worker then serves none of its open connections. */
+/**
+ * Returns whether a read is blocking a `pveproxy` worker. Unlike the other slow reads, `apt/versions` runs in
+ * `pveproxy` itself, and that worker serves none of its open connections in the meantime.
+ */
 const blocksProxy = ({ url, isSent }: QueuedRead): boolean => isSent && url.endsWith('/apt/versions?')
 
-/** All clients of a cluster in one process use the same instance. */
+/** The queue of heavy reads for each node. All clients of a cluster within a process share one instance. */
 export class HeavyReads {
   readonly #queues = new Map<string, Set<QueuedRead>>()
 
-  /** Whether a quick read on an open connection to this node could wait for a slow one. */
+  /** Returns whether a fast read on an existing connection to this node could get stuck behind a slow one. */
   hasBusyProxy(node: string): boolean {
     return [...(this.#queues.get(node) ?? [])].some(blocksProxy)
   }
 
-  /** `signal` ends only this caller's wait. A read that all callers have left before its turn is never sent. */
+  /**
+   * Queues a read, or joins an identical one, and returns its response. `signal` only cancels this caller's wait. If
+   * all callers give up before a read's turn, it is never sent.
+   */
   async request(node: string, read: HeavyRead, sharing: Sharing, signal?: AbortSignal): Promise<ApiReply> {
     signal?.throwIfAborted()
     const queue = this.#queues.get(node) ?? new Set()
@@ -65,6 +76,7 @@ export class HeavyReads {
   }
 }
 
+/** Sends queued reads while the node has free slots, skipping any for which an identical read is in flight. */
 function sendWaitingReads(queue: Set<QueuedRead>): void {
   for (const read of queue) {
     const sent = [...queue].filter(({ isSent }) => isSent)

@@ -1,9 +1,11 @@
 /**
- * Remembers which nodes a cluster has, at which address each answers, and which certificate it must show.
+ * Remembers a cluster's nodes: their names, their API addresses and the certificate that each must present.
  *
- * The configuration may name a single node, and the others are learned from it. They are also saved in a file, so that
- * a process which starts while that node is down can still reach the cluster. `KnownNodes` additionally lets the
- * clients of one process share which endpoints have just failed, and which slow reads each node is working on.
+ * The configuration may list just one node, from which we discover the others. We also save them to a file, so that a
+ * process that starts while that node is down can still reach the cluster.
+ *
+ * `KnownNodes` also holds the state that a process's clients for the cluster share, such as which endpoints have just
+ * failed and which slow reads each node is working on.
  */
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -13,12 +15,12 @@ import { HeavyReads } from './heavy-reads.ts'
 import { Pace } from './pace.ts'
 import { QdeviceMemory } from './qdevice-memory.ts'
 
-/** A node as another, trusted member of the cluster has described it. */
+/** A node as reported by a trusted member of the cluster. */
 const KnownNode = z.object({
   name: z.string(),
-  /** Where its API answers, `https://10.0.0.2:8006`. */
+  /** The address of its API, such as `https://10.0.0.2:8006`. */
   origin: z.string(),
-  /** SHA-256 of its certificate, `AB:CD:…`. */
+  /** The SHA-256 fingerprint of its certificate, as `AB:CD:…`. */
   fingerprint: z.string(),
 })
 export type KnownNode = z.output<typeof KnownNode>
@@ -27,28 +29,28 @@ const FileContents = z.object({ trust: z.string(), nodes: z.array(KnownNode), na
 
 interface StoredNodes {
   nodes: readonly KnownNode[]
-  /** Also the nodes without a known address, such as a host that is in no cluster. */
+  /** The names of all nodes, including any without a known address, such as a standalone host. */
   names: readonly string[]
 }
 
 const noNodes: StoredNodes = { nodes: [], names: [] }
 
 /**
- * Stores the nodes of one cluster in a file next to the key, which only Quorum can write: anybody who could add a fingerprint
- * there would receive a token.
+ * Stores one cluster's nodes in a file next to Quorum's key. The file must be writable only by Quorum, because anyone
+ * who could add an address and fingerprint would be sent our API token.
  */
 export class KnownNodesFile {
   readonly #path: string
   #unwrittenQdeviceConfig: string | undefined
   readonly #trust: string
 
-  /** @param trust identifies the settings of the cluster: nodes that were stored under other settings are ignored */
+  /** @param trust Identifies the cluster's settings. Nodes that were stored under different settings are ignored. */
   constructor(path: string, trust: string) {
     this.#path = path
     this.#trust = trust
   }
 
-  /** Empty if the file is missing or unreadable: the cluster names its nodes again. */
+  /** Returns the stored nodes, or none if the file is missing or invalid, since we can discover them again. */
   read(): StoredNodes {
     try {
       const {
@@ -66,7 +68,10 @@ export class KnownNodesFile {
     replaceFile(this.#path, JSON.stringify({ trust: this.#trust, ...stored }))
   }
 
-  /** It has a file of its own, so that a process that has not seen the QDevice does not erase it. */
+  /**
+   * Reads the value that `QdeviceMemory` stored. It has a separate file, so that a process that hasn't seen the QDevice
+   * doesn't erase it.
+   */
   readQdeviceConfig(): string | undefined {
     try {
       return this.#unwrittenQdeviceConfig ?? readFileSync(`${this.#path}.qdevice`, 'utf8')
@@ -80,13 +85,13 @@ export class KnownNodesFile {
       replaceFile(`${this.#path}.qdevice`, config)
       this.#unwrittenQdeviceConfig = undefined
     } catch {
-      // A full disk must not make the votes unreadable, nor leave the older text in force.
+      // Keep the value in memory instead. A full disk must not break reading the votes or leave the old value in use.
       this.#unwrittenQdeviceConfig = config
     }
   }
 }
 
-/** Replaces the whole file at once, since several processes use it. */
+/** Replaces a file atomically, since several processes use it. */
 function replaceFile(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   const temporaryPath = `${path}.${process.pid}`
@@ -97,27 +102,27 @@ function replaceFile(path: string, text: string): void {
 
 /** The names, addresses and certificates of the nodes of one cluster, shared by all its clients in a process. */
 export class KnownNodes {
-  /** The nodes that a node with quorum has last called offline. One that still answers cannot reach the others. */
+  /** The nodes that a quorate node last listed as offline. If one still responds, it is cut off from the others. */
   outsideQuorum: { names: readonly string[]; untilMs: number } = { names: [], untilMs: 0 }
-  /** The members according to the last node with quorum. A lone or cut-off host cannot say who has been removed. */
+  /** The members according to the last quorate node. A standalone or cut-off host can't know which were removed. */
   confirmedNames: readonly string[] | 'unknown' = 'unknown'
-  /** Is called when `members` has changed. */
+  /** Called when `members` changes. */
   onChange: (() => void) | undefined
-  /** Origins whose last request failed, by whichever client. A client that has been idle then does not wait for them. */
+  /** The origins whose last request failed, from any client. This keeps an idle client from waiting on them too. */
   readonly silentOrigins = new Set<string>()
   readonly heavyReads = new HeavyReads()
   readonly pace = new Pace()
   readonly qdeviceMemory: QdeviceMemory
-  /** Origins at which several nodes have answered, as at a load balancer. */
+  /** The origins at which more than one node has responded, as happens with a load balancer. */
   readonly sharedOrigins = new Set<string>()
   readonly #file: KnownNodesFile | undefined
-  /** Origin → name of the node that answers there. */
+  /** Maps each origin to the name of the node that responds there. */
   readonly #namesByOrigin = new Map<string, string>()
   #members: readonly KnownNode[]
   #listedNames: readonly string[]
   #stored: StoredNodes
 
-  /** @param file stores the nodes for the next start */
+  /** @param file Where to persist the nodes across restarts. */
   constructor(file?: KnownNodesFile) {
     this.#file = file
     this.qdeviceMemory = new QdeviceMemory(file)
@@ -126,7 +131,7 @@ export class KnownNodes {
     this.#listedNames = this.#stored.names
   }
 
-  /** The names of all nodes as the cluster has last listed them, also before this process started. */
+  /** The names of all nodes as last listed by the cluster, possibly before this process started. */
   get names(): readonly string[] | 'unknown' {
     return this.#listedNames.length > 0 ? this.#listedNames : 'unknown'
   }
@@ -139,29 +144,29 @@ export class KnownNodes {
     return this.#members
   }
 
-  /** The name of the node at an endpoint. What the node itself has answered counts more than what a member says. */
+  /** Returns the name of the node at an origin. Its own response takes precedence over what other members report. */
   nameAt(origin: string): string | undefined {
     return this.#namesByOrigin.get(origin) ?? this.#members.find((member) => member.origin === origin)?.name
   }
 
-  /** The certificate that a member must show at an endpoint that the configuration does not name. */
+  /** Returns the fingerprint that a member must present at an endpoint that isn't in the configuration. */
   fingerprintAt(origin: string): string | undefined {
     return this.#members.find((member) => member.origin === origin)?.fingerprint
   }
 
-  /** A connection that stays within this process. Only the simulated nodes of a student have one. */
+  /** Returns an in-memory connection instead of a socket. Only overridden for a student's simulated nodes. */
   connectInProcess(_origin: string): Duplex | undefined {
     return undefined
   }
 
-  /** Remembers which node answers at an endpoint. */
+  /** Records which node responded at an origin, and marks the origin as shared if that was a different node before. */
   identify(origin: string, node: string): void {
     const earlierNode = this.#namesByOrigin.get(origin)
     if (earlierNode !== undefined && earlierNode !== node) this.sharedOrigins.add(origin)
     this.#namesByOrigin.set(origin, node)
   }
 
-  /** Replaces the list by the one of a trusted member. */
+  /** Replaces the member list with the one that a trusted member reported. */
   learn(members: readonly KnownNode[]): void {
     if (JSON.stringify(members) === JSON.stringify(this.#members)) return
     this.#members = members
@@ -169,7 +174,7 @@ export class KnownNodes {
     this.save()
   }
 
-  /** Writes the file if something has changed. */
+  /** Writes the file if anything has changed. */
   save(): void {
     const current = { nodes: this.#members, names: this.#listedNames }
     if (JSON.stringify(current) === JSON.stringify(this.#stored)) return

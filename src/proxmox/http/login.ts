@@ -1,9 +1,10 @@
 /**
- * Logs a person in to one node, including the second factor, which the regular client cannot ask anybody for.
+ * Logs a user in to one node interactively, including two-factor authentication, which the regular client can't prompt
+ * for.
  *
- * With two-factor authentication, Proxmox answers the password with an incomplete ticket (`PVE:!tfa!…`). A second
- * request sends that ticket as the challenge and the code as the password, for example `totp:123456`, and gets the
- * complete ticket.
+ * With two-factor authentication, Proxmox responds to the password with a partial ticket (`PVE:!tfa!…`). A second
+ * request sends that ticket as the challenge and the code as the password, such as `totp:123456`, and receives the full
+ * ticket.
  */
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
@@ -19,13 +20,16 @@ import { encodeParams } from './params.ts'
 import type { TlsTrust } from './tls.ts'
 import { createTransport, type OutgoingRequest } from './transport.ts'
 
-/** One node, and how its certificate is verified. */
+/** A node's address and how to verify its certificate. */
 export interface TrustedNode {
   endpoint: string
   tls: TlsTrust
 }
 
-/** A complete ticket can stand in for the password for two hours. An incomplete one is the challenge for the second factor. */
+/**
+ * The result of a login. If `needsSecondFactor` is set, `ticket` is the challenge for `sendSecondFactor`. Otherwise it
+ * can be used in place of the password for two hours.
+ */
 export interface LoginResult {
   ticket: Secret
   needsSecondFactor: boolean
@@ -33,11 +37,11 @@ export interface LoginResult {
 
 const loginTimeoutMs = 15_000
 
-/** The login of a person, who can be asked for a second factor. @throws PveError with status 401 for a wrong password */
+/** Sends the first step of the login. Throws a `PveError` with status 401 if the password is wrong. */
 export const sendPassword = (node: TrustedNode, username: string, password: string): Promise<LoginResult> =>
   requestTicket(node, { username, password })
 
-/** Accepts a TOTP code, a recovery key or a Yubico OTP. @throws PveError with status 401 for a wrong one */
+/** Sends a TOTP code, recovery key or Yubico OTP. Throws a `PveError` with status 401 if it is wrong. */
 export function sendSecondFactor(
   node: TrustedNode,
   username: string,
@@ -55,7 +59,8 @@ export function sendSecondFactor(
 const RealmTypes = z.array(z.object({ type: z.string() }))
 
 /**
- * Asks for the realms, as the login page does, without any credentials. Only Proxmox VE has one of the type `pve`.
+ * Returns whether the server is Proxmox VE. Like the login page, it lists the authentication realms without
+ * credentials. Only Proxmox VE has a realm of type `pve`.
  * @throws CertificateMismatch, Unreachable
  */
 export async function isProxmoxVe(node: TrustedNode): Promise<boolean> {
@@ -84,7 +89,7 @@ async function requestTicket(
   const answer = await sendWithoutSession(node, {
     ...call,
     headers: { 'content-type': 'application/x-www-form-urlencoded' },
-    // Version 7 uses challenges only with new-format, which later versions ignore.
+    // Proxmox VE 7 only uses challenges if `new-format` is set. Later versions ignore the parameter.
     body: encodeParams({ ...params, 'new-format': true }),
     repeatable: false,
   })

@@ -1,55 +1,64 @@
 /**
- * Follows how fast a cluster answers, and stretches the limits of time-limits.ts for one that is slow.
+ * Measures how fast a cluster responds (its "pace"), and extends the timeouts in `time-limits.ts` if it is slow.
  *
- * A late answer can mean that one node is dead, which must delay nothing, or that the whole cluster has just become
- * slow. So shortly before a limit ends, a few endpoints are asked for their version, as a control. If one answers at
- * once, or none accepts a connection, the limit stands. Otherwise it waits for the control, whose time is the new pace.
+ * When a response is late, either one node is dead and we should give up on time, or the whole cluster has just become
+ * slow and we should wait longer. To find out which, we send a "control" shortly before a timeout expires: a cheap
+ * version request to a few endpoints.
+ * - If one responds promptly, or none accepts the connection, the timeout expires as usual.
+ * - Otherwise the timeout is held open until the control responds, and its response time becomes the new pace.
  *
- * A lone host has no other to compare with, so it gets its control earlier, and less benefit of the doubt.
+ * With only one endpoint there is nothing to compare with, so the control is sent earlier and holds the timeout open
+ * for less time.
  *
- * Each node also has a pace of its own, which stretches only the limits that wait for that node.
+ * We also track each node's own pace, which only extends the timeouts of requests that depend on that node. A "subject"
+ * is what is being measured: a node's name or `wholeCluster`.
  */
 import { bestEffort } from '../../core/observed.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type Deadline, type Stretch, startDeadline } from './deadline.ts'
 import { type SeriesWait, seriesLimitsMs, waitLimitsMs } from './time-limits.ts'
 
-/** No node can have this name. */
+/** The subject that stands for the whole cluster. It can't collide with a node name. */
 export const wholeCluster = '*'
 
-/** The limits already allow for this much in each answer. */
+/** The longest response time that counts as fast. The base timeouts already allow this much per response. */
 const quickAnswerMs = 250
+/** How long a request to a fast cluster may be open before it can trigger a control. */
 const overdueAfterMs = 500
-/** A control is sent `leadMs` before a limit ends, and holds the limit open until `doubtMs` at most. */
+/**
+ * A control is sent `leadMs` before a timeout expires. While it is pending, the timeout is held open, but only until we
+ * have waited `doubtMs` in total.
+ */
 const controlTimes = {
-  // A quick node answers within the lead, so the control delays no limit.
+  // A fast node responds within the lead time, so the control doesn't delay the timeout.
   severalEndpoints: { leadMs: 500, doubtMs: waitLimitsMs.usual },
-  // No poll waits longer for a host that hangs. A slow one has answered its control before a second poll fails.
+  // `doubtMs` equals a poll's timeout, so a hung host doesn't delay polls. A host that is merely slow responds to the
+  // control before a second poll fails.
   oneEndpoint: { leadMs: 3500, doubtMs: waitLimitsMs.routine },
 } as const
-/** What has not answered a control gets no other for this long. */
+/** How long to wait before sending another control to a subject that didn't respond to the last one. */
 const controlPauseMs = 30_000
 const rememberedAnswers = 5
 const forgetAfterMs = 120_000
 
 /**
- * How many slow answers a limit allows for. An attempt may have to wait for a free connection. A call outlasts an attempt,
- * so that a second endpoint has its chance.
+ * How many slow responses a timeout is extended for. One attempt may have to wait for a free connection. A whole call
+ * gets more than an attempt, so that there is time to try a second endpoint.
  */
 const answersPer = { attempt: 3, call: 5 } as const
 
-/** A request for the version, which costs a node next to nothing. */
+/** A control that is in flight. It requests the version, which costs a node almost nothing. */
 export interface Control {
-  /** A running machine has accepted the connection, and has not answered yet. */
+  /** Returns whether a machine has accepted the connection, and so is running, but hasn't responded yet. */
   isAwaited(): boolean
-  /** Rejects if no answer comes. */
+  /** Resolves to the response time, or rejects if there is no response. */
   durationMs: Promise<number>
 }
 
 export interface OpenRequest {
-  /** The node that has to answer, or `wholeCluster`. */
+  /** The node that has to respond, or `wholeCluster`. */
   subject: string
-  /** False for a call that is known to be slow, a login, and one with a fixed limit. */
+  /** Whether its duration reflects the pace. `false` for known slow calls, logins and calls with a fixed timeout. */
   isMeasured: boolean
   endpointCount: number
   sentAtMs: number
@@ -58,44 +67,47 @@ export interface OpenRequest {
 }
 
 interface History {
-  /** The newest is last. */
+  /** The most recent response times, oldest first. */
   durationsMs: number[]
   lastSentAtMs: number
-  /** When a control went unanswered, if nothing has answered since. */
+  /** When a control failed, if the subject hasn't responded to anything since. */
   silentAtMs?: number
 }
 
-/** All clients of a cluster in one process use the same instance. */
+/** Tracks a cluster's response times and creates deadlines from them. Shared by a process's clients of the cluster. */
 export class Pace {
   readonly #histories = new Map<string, History>()
   readonly #controls = new Map<string, Control>()
   readonly #openRequests = new Set<OpenRequest>()
   #endpointCount = 0
 
-  /** How much longer than a quick cluster this one takes for an answer. */
+  /** How much longer the cluster currently takes to respond than a fast one would, or 0 if it is fast. */
   get lagMs(): number {
     return this.#lagOf(wholeCluster)
   }
 
-  /** Some request has been open for longer than a quick answer takes. */
+  /** Whether any request has been open for longer than a fast response takes. */
   get isAwaited(): boolean {
     return [...this.#openRequests].some((request) => request.waitedMs() >= quickAnswerMs)
   }
 
-  /** Whether the node has answered a request that was sent after this `steadyNow`. A control counts. */
+  /** Returns whether the node has responded to a request or control sent after `sinceMs` (a `steadyNow` time). */
   hasAnsweredSince(node: string, sinceMs: number): boolean {
-    const history = this.#recall(node)
+    const history = this.#getHistory(node)
     return history !== undefined && history.silentAtMs === undefined && history.lastSentAtMs > sinceMs
   }
 
-  /** A limit over several reads. It runs to its end without keeping the process alive, so frequent work uses `within`. */
+  /**
+   * Returns a timeout signal for several reads. Its timer doesn't keep the process alive but can't be cancelled, so use
+   * `within` for frequent work.
+   */
   signal(wait: SeriesWait): AbortSignal {
     const deadline = this.startSeries(wait)
     deadline.unref()
     return deadline.signal
   }
 
-  /** Rejects with a `TimeoutError` if the reads take longer. */
+  /** Runs several reads under one timeout, and rejects with a `TimeoutError` if they take too long. */
   async within<T>(wait: SeriesWait, read: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const deadline = this.startSeries(wait)
     try {
@@ -105,23 +117,27 @@ export class Pace {
     }
   }
 
-  /** Gives undefined if the reads fail or take longer. */
+  /** Like `within`, but returns `undefined` if the reads fail or time out. */
   tryWithin<T>(wait: SeriesWait, read: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
     return bestEffort(this.within(wait, read), 'the caller treats it like a timeout')
   }
 
-  /** A longer limit covers more reads in a row, so it allows for one more slow answer for each of its seconds. */
+  /**
+   * Starts a deadline for a series of reads. A longer timeout covers more reads, so it is extended for one additional
+   * slow response per second of its length.
+   */
   startSeries(wait: SeriesWait, signal?: AbortSignal): Deadline {
     const limitMs = seriesLimitsMs[wait]
     const listSubjects = (): string[] => [...new Set([...this.#openRequests].map(({ subject }) => subject))]
     return startDeadline(limitMs, signal, this.#stretchBy(answersPer.call + limitMs / 1000, listSubjects))
   }
 
+  /** Returns the extension rule for the deadline of one attempt or one whole call. */
   stretch(scope: keyof typeof answersPer, subject: string): Stretch {
     return this.#stretchBy(answersPer[scope], () => [subject])
   }
 
-  /** Sends controls for the request if it is overdue when a limit is about to end. */
+  /** Tracks a request until it settles, so that it can trigger a control if it is overdue when a timeout nears. */
   follow<T>(request: OpenRequest, answer: Promise<T>): Promise<T> {
     this.#endpointCount = request.endpointCount
     this.#openRequests.add(request)
@@ -130,14 +146,14 @@ export class Pace {
 
   recordAnswer(subject: string, sentAtMs: number, durationMs: number): void {
     const wasSlow = this.lagMs > 0
-    const { durationsMs = [], lastSentAtMs = sentAtMs } = this.#recall(subject) ?? {}
+    const { durationsMs = [], lastSentAtMs = sentAtMs } = this.#getHistory(subject) ?? {}
     const history: History = {
       durationsMs: [...durationsMs, Math.min(durationMs, waitLimitsMs.usual)].slice(-rememberedAnswers),
       lastSentAtMs: Math.max(sentAtMs, lastSentAtMs),
     }
     this.#histories.set(subject, history)
 
-    // The nodes were slow because the cluster was.
+    // The cluster has recovered. Forget the other histories, since the nodes were only slow because it was.
     if (wasSlow && this.lagMs === 0) {
       this.#histories.clear()
       this.#histories.set(subject, history)
@@ -150,30 +166,37 @@ export class Pace {
       mayEnd: ({ waitedMs, remainingMs }) => {
         const { leadMs, doubtMs } = controlTimes[this.#endpointCount === 1 ? 'oneEndpoint' : 'severalEndpoints']
         if (remainingMs <= leadMs) this.#checkOverdueRequests()
-        return waitedMs >= doubtMs || !this.#isInDoubt()
+        return waitedMs >= doubtMs || !this.#shouldWaitForControl()
       },
     }
   }
 
-  /** One slow answer counts at once, whereas it takes a majority of quick ones to end a slow spell. */
+  /**
+   * Returns a subject's lag, using the median or the latest response time, whichever is higher. One slow response
+   * therefore takes effect immediately, but it takes a majority of fast ones to get back to 0.
+   */
   #lagOf(subject: string): number {
     const hasSlowAnswer = this.#histories.get(subject)?.durationsMs.some((ms) => ms > quickAnswerMs)
     if (!hasSlowAnswer) return 0
 
-    const durationsMs = this.#recall(subject)?.durationsMs ?? []
+    const durationsMs = this.#getHistory(subject)?.durationsMs ?? []
     const medianMs = [...durationsMs].sort((a, b) => b - a)[Math.floor(durationsMs.length / 2)] ?? 0
     return Math.max(quickAnswerMs, medianMs, durationsMs.at(-1) ?? 0) - quickAnswerMs
   }
 
-  #recall(subject: string): History | undefined {
+  /** Returns a subject's history, unless it has expired. */
+  #getHistory(subject: string): History | undefined {
     const history = this.#histories.get(subject)
     if (history && steadyNow() - history.lastSentAtMs > forgetAfterMs) this.#histories.delete(subject)
     return this.#histories.get(subject)
   }
 
-  /** A cluster that hangs gets the benefit of the doubt only once. */
-  #isInDoubt(): boolean {
-    const isSilent = this.#recall(wholeCluster)?.silentAtMs !== undefined
+  /**
+   * Returns whether to hold timeouts open for a pending cluster-wide control. We don't if the previous control went
+   * unanswered, so that a hung cluster only delays us once.
+   */
+  #shouldWaitForControl(): boolean {
+    const isSilent = this.#getHistory(wholeCluster)?.silentAtMs !== undefined
     return !isSilent && (this.#controls.get(wholeCluster)?.isAwaited() ?? false)
   }
 
@@ -188,11 +211,11 @@ export class Pace {
     }
   }
 
-  /** The answer to a later request says as much as a control. */
+  /** Returns whether to send a control. None is needed if a request sent after this one has already had a response. */
   #needsControl(subject: string, { sentAtMs }: OpenRequest): boolean {
     if (this.#controls.has(subject)) return false
 
-    const history = this.#recall(subject)
+    const history = this.#getHistory(subject)
     if (history?.silentAtMs !== undefined) return steadyNow() - history.silentAtMs > controlPauseMs
     return !history || history.lastSentAtMs <= sentAtMs
   }
@@ -204,7 +227,8 @@ export class Pace {
     try {
       this.recordAnswer(subject, sentAtMs, await control.durationMs)
     } catch {
-      if ((this.#recall(subject)?.lastSentAtMs ?? 0) > sentAtMs) return
+      // Mark the subject as unresponsive, unless it has responded to a later request in the meantime.
+      if ((this.#getHistory(subject)?.lastSentAtMs ?? 0) > sentAtMs) return
       this.#histories.set(subject, { durationsMs: [], lastSentAtMs: sentAtMs, silentAtMs: steadyNow() })
     } finally {
       this.#controls.delete(subject)
@@ -212,9 +236,12 @@ export class Pace {
   }
 }
 
-/** Other reads of a node can wait for a storage or a guest, while the node itself is quick. */
+/**
+ * Matches reads that only depend on the server's own speed, such as `/cluster/status` or `/nodes/pve1/time`. A node's
+ * other reads can be waiting on a storage or a guest while the node itself is fast.
+ */
 const plainRead = /^\/(?!nodes\/)|^\/nodes\/[^/]+\/(?:version|time|status|network|config)$/
 
-/** Whether the time of a successful read says how fast its subject answers. */
+/** Returns whether the duration of a successful read is a valid measure of its subject's pace. */
 export const showsPace = (path: string, durationMs: number): boolean =>
   durationMs <= quickAnswerMs || plainRead.test(path)

@@ -1,7 +1,7 @@
 /**
- * Encodes parameters as a form, which every version of Proxmox accepts. Booleans become 0 and 1, arrays repeat their key, and
- * `undefined` is omitted.
- * @throws TypeError for other values, such as objects, null and NaN
+ * Encodes parameters as `application/x-www-form-urlencoded`, which every Proxmox version accepts. Booleans become 0 and
+ * 1, arrays repeat their key, and `undefined` values are omitted.
+ * @throws TypeError for unsupported values, such as objects, `null` and `NaN`
  */
 export function encodeParams(params: Readonly<Record<string, unknown>> | undefined): string {
   const form = new URLSearchParams()
@@ -21,5 +21,5 @@ function encodeValue(name: string, value: unknown): string {
   throw new TypeError(`parameter ${name}: cannot send ${kind}`)
 }
 
-/** Parameters as Proxmox names them. `undefined` is omitted, booleans are sent as 0 and 1. */
+/** Request parameters under their Proxmox names. `undefined` is omitted, and booleans are sent as 0 and 1. */
 export type Params = Record<string, string | number | boolean | undefined>

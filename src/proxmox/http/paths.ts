@@ -1,21 +1,21 @@
 /**
- * Keeps the names in the path of a call from changing which path is requested.
+ * Prevents names that are inserted into an API path from changing which path is requested.
  *
- * Names of nodes, storages and snapshots come from chat messages and from Proxmox's answers. Unchecked, a snapshot
- * called `..` could turn the path of a snapshot into that of its guest. So each argument is validated and then
- * percent-encoded.
+ * The names of nodes, storages and snapshots come from chat messages and from Proxmox's responses. Without a check, a
+ * snapshot called `..` could turn a request about the snapshot into one about its guest. So we validate each argument
+ * and then percent-encode it.
  */
 import { InvalidName } from '../errors/errors.ts'
 
-/** A volume, such as `local:iso/debian.iso`, is the only argument that may have a slash. */
+/** Matches the path of a volume. A volume ID such as `local:iso/debian.iso` is the only argument allowed a slash. */
 const volumePath = /\/storage\/\*\/content\/\*$/
 
 /**
- * Escapes the arguments in the path of a call.
- * @param path as proxmox-api builds it: in the arguments only `/` is escaped
- * @param template the same path with `*` for each argument
- * @throws InvalidName for an argument that is empty, `.` or `..`, or contains a slash, a control character or half of a
- * character, escaped or not: no node, guest, storage or UPID does
+ * Validates and percent-encodes the arguments in an API path.
+ * @param path The path as built by `proxmox-api`, which only escapes `/` in arguments.
+ * @param template The same path with `*` in place of each argument.
+ * @throws InvalidName if an argument is empty, `.` or `..`, or contains a slash, a control character or a lone
+ *   surrogate, even in percent-encoded form. No valid node, guest, storage or UPID does.
  */
 export function escapePath(path: string, template: string): string {
   const segments = path.split('/')
@@ -47,7 +47,7 @@ function isUnusable(value: string): boolean {
   return value === '' || value === '.' || value === '..' || /[/\p{Cc}\p{Cs}]/u.test(value)
 }
 
-// Not `decodeURIComponent`, which throws for a text in which only some of the escapes are valid.
+// We can't use `decodeURIComponent` here, because it throws if only some of a text's escapes are valid.
 function decodeEscapes(value: string): string {
   return value.replace(/%([\dA-F]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }

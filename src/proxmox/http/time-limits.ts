@@ -1,73 +1,74 @@
 /**
- * How long Quorum waits for a cluster that answers quickly. pace.ts adds time for one that does not.
+ * The base timeouts for Proxmox requests, which assume a fast cluster. `pace.ts` extends them for a slow one.
  *
- * A caller names a kind of wait, never milliseconds. Without one, a call gets the usual limit, or that of `slowCalls`.
+ * Callers choose a timeout by name, as in `{ wait: 'urgent' }`, rather than passing milliseconds. A call without one
+ * gets the `usual` timeout, or its entry in `slowCalls` if it has one.
  */
 import type { Method } from '../errors/errors.ts'
 import type { Sharing } from './heavy-reads.ts'
 
 export const waitLimitsMs = {
-  /** For a detail that the card can do without. */
+  /** For an optional detail that the chat message can do without. */
   glance: 800,
-  /** For a read that an alert or an answer waits for, from a node that may just have failed. */
+  /** For a read that an alert or a reply is waiting for, from a node that may have just failed. */
   urgent: 1500,
-  /** For finding out whether a node answers at all. */
+  /** For checking whether a node responds at all. */
   probe: 3000,
-  /** For polls and jobs. It outlasts the 3 s after which Proxmox gives up on a token, a guest agent or another node. */
+  /** For polls and jobs. Longer than the 3 s after which Proxmox gives up on a token, guest agent or another node. */
   routine: 5000,
-  /** For a read without which there is no answer. It gets past two endpoints that are off. */
+  /** For a read that we can't reply without. Long enough to fail over past two endpoints that are down. */
   usual: 10_000,
-  /** For a call in which Proxmox itself waits: 10 s for a lock or a dead NFS server, 5 s for the monitors of Ceph. */
+  /** For calls in which Proxmox itself waits: 10 s for a lock or a dead NFS server, or 5 s for Ceph's monitors. */
   long: 15_000,
 } as const
 
 export type Wait = keyof typeof waitLimitsMs
 
-/** Several reads can share any kind of wait, or one of these. */
+/** The timeouts for a series of reads: all of the above, plus a few more. */
 export const seriesLimitsMs = {
   ...waitLimitsMs,
-  /** For the reads of a worker whose result the bot awaits with `probe`. */
+  /** For a worker's reads when the bot is waiting for the result with the `probe` timeout. */
   survey: 2200,
-  /** For all reads of one line that a person has typed. */
+  /** For all reads made for one command that a user has typed. */
   plan: 20_000,
-  /** For all reads of a run that nobody waits for. */
+  /** For all reads of a background run that no user is waiting for. */
   background: 30_000,
 } as const
 
 export type SeriesWait = keyof typeof seriesLimitsMs
 
-/** What even a healthy node answers slowly. Its endpoint still counts as good, and no other is asked meanwhile. */
+/** A call that is slow even on a healthy node. Its slowness neither marks the endpoint as bad nor causes a failover. */
 interface SlowCall {
   method: Method
-  /** Below `/api2/json`, with `*` for each argument. */
+  /** Matches the path relative to `/api2/json`, with `*` in place of each argument. */
   path: RegExp
   limitMs: number
-  /** Makes it a heavy read, which heavy-reads.ts queues. It is `next` where a job must see the effect of its own write. */
+  /** If set, the call is queued by `heavy-reads.ts`. Use `next` if a job must see the effect of its own write. */
   sharing?: Sharing
 }
 
 const slowCalls: readonly SlowCall[] = [
-  // Reads the package lists of apt: 7 to 25 s on a small node.
+  // Reads apt's package lists, which takes 7 to 25 s on a small node.
   { method: 'GET', path: /^\/nodes\/\*\/apt\/(?:update|versions)$/, limitMs: 60_000, sharing: 'next' },
-  // Ask disks, which may sleep, or their health.
+  // Queries disks, which may be spun down, or their health.
   { method: 'GET', path: /^\/nodes\/\*\/disks\//, limitMs: 30_000, sharing: 'next' },
-  // Runs systemctl for each of 23 units: 2 to 10 s on a small node.
+  // Runs `systemctl` for each of 23 units, which takes 2 to 10 s on a small node.
   { method: 'GET', path: /^\/nodes\/\*\/services$/, limitMs: 30_000, sharing: 'running' },
   { method: 'GET', path: /^\/nodes\/\*\/services\/\*\/state$/, limitMs: 30_000, sharing: 'next' },
-  // Runs journalctl over the whole time window to count its lines, however few are asked for.
+  // Runs `journalctl` over the whole time window to count its lines, no matter how few we request.
   { method: 'GET', path: /^\/nodes\/\*\/syslog$/, limitMs: 30_000, sharing: 'next' },
-  // Waits for a program inside a VM. Proxmox gives up on an agent that does not run after 3 s.
+  // Waits for the guest agent inside a VM. If the agent isn't running, Proxmox gives up after 3 s.
   { method: 'GET', path: /^\/nodes\/\*\/qemu\/\*\/agent\/(?:get-fsinfo|info)$/, limitMs: 4500 },
-  // Without quorum of Ceph's monitors, every node waits 5 s for them before it says so.
+  // If Ceph's monitors have no quorum, a node waits 5 s for them before reporting that.
   { method: 'GET', path: /^\/(?:cluster|nodes\/\*)\/ceph\//, limitMs: 15_000 },
-  // Both try every storage of the node, and wait 10 s for each dead NFS share. pveproxy gives up after 30 s.
+  // These two probe all of the node's storages, waiting 10 s per dead NFS share. `pveproxy` gives up after 30 s.
   { method: 'GET', path: /^\/nodes\/\*\/storage$/, limitMs: 35_000, sharing: 'running' },
   { method: 'GET', path: /^\/nodes\/\*\/storage\/\*\/status$/, limitMs: 45_000, sharing: 'running' },
-  // Cross the network to a server, and list what may be thousands of files or unpack the start of a backup.
+  // These contact a remote server, and may list thousands of files or unpack the beginning of a backup.
   { method: 'GET', path: /^\/nodes\/\*\/storage\/\*\/content$/, limitMs: 45_000, sharing: 'next' },
   { method: 'GET', path: /^\/nodes\/\*\/vzdump\/extractconfig$/, limitMs: 45_000, sharing: 'running' },
   { method: 'GET', path: /^\/nodes\/\*\/(?:scan\/\w+|query-url-metadata)$/, limitMs: 45_000, sharing: 'next' },
-  // Proxmox tries the server before it answers.
+  // Proxmox tests the storage or directory server before it responds.
   { method: 'POST', path: /^\/(?:storage|access\/domains)$/, limitMs: 45_000 },
   { method: 'PUT', path: /^\/storage\/\*$/, limitMs: 45_000 },
 ]

@@ -1,9 +1,9 @@
 /**
- * Verifies the certificate of a Proxmox node before any credentials are sent to it.
+ * Verifies a Proxmox node's certificate before any credentials are sent to it.
  *
- * Nodes usually have certificates from their cluster's own authority, so there are three kinds of trust: the system's
- * authorities, a given authority (`ca`), and pinned SHA-256 fingerprints. No setting turns verification off. With pins
- * alone Node's own check is disabled, and the fingerprint is compared here before undici gets the socket.
+ * Nodes usually have certificates from their cluster's own CA, so we support three ways to trust them: the system's
+ * CAs, a specific CA (`ca`), and pinned SHA-256 fingerprints. No setting turns verification off. If only pins are
+ * configured, we disable Node's own check and instead compare the fingerprint here, before undici gets the socket.
  */
 import type { X509Certificate } from 'node:crypto'
 import { Socket } from 'node:net'
@@ -12,35 +12,35 @@ import { buildConnector } from 'undici'
 import { bestEffort } from '../../core/observed.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../errors/errors.ts'
 
-/** How the certificates of a cluster are verified. Without settings: by the authorities of the system, as for web sites. */
+/** How to verify a cluster's certificates. If nothing is set, the system's CAs are used, as for any website. */
 export interface TlsTrust {
-  /** PEM of the authority that has signed the certificates, `/etc/pve/pve-root-ca.pem`. Names are checked too. */
+  /** The signing CA in PEM format, such as the contents of `/etc/pve/pve-root-ca.pem`. Host names are checked too. */
   ca?: string | undefined
-  /** SHA-256 fingerprints, `AB:CD:…`, of which a node must show one. With `ca`, both must hold. */
+  /** SHA-256 fingerprints (`AB:CD:…`), one of which the node must present. If `ca` is also set, both must match. */
   fingerprints?: readonly string[] | undefined
   /**
-   * Asked when these settings refuse a certificate: the fingerprints that a trusted member of a cluster reports for the host.
-   * A join replaces the certificate that the configuration names.
+   * Called if the settings above reject a certificate. Returns the fingerprints that a trusted cluster member reports
+   * for the host. We need this because joining a cluster replaces the host's configured certificate.
    */
   readMemberFingerprints?: (() => Promise<string[]>) | undefined
 }
 
-/** No connection was made, so nothing was sent. `cause` says why. */
+/** Thrown if no connection was established, which means that nothing was sent. `cause` has the reason. */
 export class NotConnected extends Error {
   constructor(cause: unknown) {
     super(cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }
 
-/** Gets each new socket, and destroys it if it takes too long to connect. */
+/** Called with each new socket. It must destroy the socket if connecting takes too long. */
 export type SocketWatcher = (socket: Socket, host: string) => void
 
-/** Milliseconds, or a function that keeps the time itself. */
+/** A connection timeout in milliseconds, or a function that enforces the timeout itself. */
 type ConnectLimit = number | SocketWatcher
 
 /**
- * A connector for undici that verifies the server before undici gets the socket. `onTrusted` is called with each certificate that
- * is trusted.
+ * Creates an undici connector that verifies the server before handing over the socket. `onTrusted` is called with each
+ * certificate that passes.
  */
 export function trustingConnector(
   trust: TlsTrust,
@@ -58,7 +58,7 @@ export function trustingConnector(
       const endpoint = `https://${options.host}`
       if (error) return callback(new NotConnected(asUntrusted(endpoint, error) ?? error), null)
 
-      // It is asked for only once: Node 20 takes it off the chain, and a second call gives the next one, the authority's.
+      // Only get the certificate once. Node 20 removes it from the chain, so a second call would return the CA's.
       const certificate = isPinned || onTrusted ? (socket as TLSSocket).getPeerX509Certificate() : undefined
       const mismatch = isPinned ? findMismatch(endpoint, pins, certificate) : undefined
       if (mismatch) {
@@ -71,13 +71,13 @@ export function trustingConnector(
     })
 
     if (!(connecting instanceof Socket)) return
-    // While a call waits, its deadline keeps the process alive. A connection alone must not.
+    // Don't let a connection keep the process alive. While a call is waiting, its deadline does that.
     connecting.unref()
     if (typeof limit === 'function') limit(connecting, options.host ?? options.hostname)
   }
 }
 
-/** Like `trustingConnector`, but after a refused certificate it connects again with `readMemberFingerprints`. */
+/** Like `trustingConnector`, but retries a rejected certificate with the pins from `readMemberFingerprints`. */
 export function memberConnector(trust: TlsTrust, limit: ConnectLimit): buildConnector.connector {
   const { readMemberFingerprints } = trust
   let connector = trustingConnector(trust, limit)
@@ -93,6 +93,7 @@ export function memberConnector(trust: TlsTrust, limit: ConnectLimit): buildConn
 
       const memberPinnedConnector = trustingConnector({ fingerprints: pins }, limit)
       memberPinnedConnector(options, (...secondResult) => {
+        // If that worked, keep using the new pins for later connections.
         if (secondResult[0] === null) connector = memberPinnedConnector
         callback(...secondResult)
       })
@@ -104,21 +105,24 @@ const isFingerprint = (text: string): boolean => /^(?:[\dA-F]{2}:){31}[\dA-F]{2}
 
 const secureContexts = new Map<TlsTrust['ca'], SecureContext>()
 
-/** Created once for each authority, because Node would otherwise read it again for every connection. */
+/** Returns the TLS context for a CA. It is cached, because Node would otherwise parse the CA for every connection. */
 function loadSecureContext({ ca }: TlsTrust): SecureContext {
   const context = secureContexts.get(ca) ?? createSecureContext({ ca })
   secureContexts.set(ca, context)
   return context
 }
 
-// With pins alone there is no authority by which Node could verify the certificate, so it must not reject it. Instead `findMismatch`
-// checks every socket before undici gets it and writes the first byte. A resumed TLS session has no certificate to compare,
-// hence no session cache.
+// With pins but no CA, Node has nothing to verify the certificate against, so it must not reject it. Instead,
+// `findMismatch` checks every socket before undici gets it and writes the first byte. The session cache is disabled
+// because a resumed TLS session has no certificate to compare.
 function pinningSettings(trust: TlsTrust): { rejectUnauthorized: boolean; maxCachedSessions: number } {
   return { rejectUnauthorized: trust.ca !== undefined, maxCachedSessions: 0 }
 }
 
-/** The names of all errors with which Node refuses a certificate: https://nodejs.org/api/tls.html#x509-certificate-error-codes */
+/**
+ * Matches the codes of all errors with which Node rejects a certificate. See
+ * https://nodejs.org/api/tls.html#x509-certificate-error-codes
+ */
 const certificateErrors = /CERT|SIGNATURE|ISSUER|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH/
 
 function asUntrusted(endpoint: string, error: Error): CertificateUntrusted | undefined {
@@ -133,7 +137,10 @@ function findMismatch(endpoint: string, pins: readonly string[], certificate: X5
     : new CertificateMismatch(endpoint, pins, actualFingerprint)
 }
 
-/** In upper case with colons, as Node and Proxmox write it. @throws TypeError for anything but 32 bytes in hex */
+/**
+ * Formats a fingerprint the way Node and Proxmox do, in upper case with colons. Accepts a `sha256:` prefix.
+ * @throws TypeError unless it is 32 bytes in hex
+ */
 function normalizeFingerprint(text: string): string {
   const hex = text
     .trim()
