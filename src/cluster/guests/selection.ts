@@ -1,10 +1,10 @@
 /**
- * Lets a command work on many guests, selected by filters: `vm stop tag:lab node:pve1` stops the guests that match
- * both.
+ * Lets a command act on many guests, selected by filters. For example, `vm stop tag:lab node:pve1` stops the guests
+ * that match both filters.
  *
- * The selection is resolved to a list when the command is planned, so that people confirm the very guests that will be
- * touched. The result is one job of the worker `guest-bulk`, which runs the single-guest worker for each of them, a few
- * at a time.
+ * We resolve the filters to a list of guests while planning the command, so the user confirms exactly the guests that
+ * will be changed. The result is a single job for the `guest-bulk` worker, which runs the single-guest worker for each
+ * guest, a few at a time.
  */
 
 import { z } from 'zod'
@@ -38,7 +38,7 @@ export const selectionArgs = {
   pool: arg.pool().optional(),
   vmids: arg.text().optional(),
   parallel: arg.integer({ min: 1, max: 50 }).optional(),
-  // This alias is an argument of its own, so that Discord offers both names.
+  // An alias of `parallel`. It is declared as a separate argument so that Discord offers both names.
   limit: arg.integer({ min: 1, max: 50 }).optional(),
 }
 export type SelectionArgs = z.output<z.ZodObject<typeof selectionArgs>>
@@ -47,21 +47,27 @@ const defaultParallelCount = 5
 
 const filters = ['tag', 'node', 'pool', 'vmids'] as const
 
-/** The filters as they are typed: `tag:lab node:pve1`. Empty if there is none. */
+/** Formats the filters as a user would type them, such as `tag:lab node:pve1`. Returns `''` if there are none. */
 export const filterText = (values: { [Name in (typeof filters)[number]]?: string | undefined }): string =>
   filters.flatMap((name) => (values[name] === undefined ? [] : `${name}:${values[name]}`)).join(' ')
 
-/** What such commands have in common. A role that is limited to pools must name a guest or a pool. */
+/**
+ * Defaults for the commands that accept filters. A user whose role is limited to pools must specify a guest or a pool.
+ */
 export const bulkCommandDefaults = {
   ...guestCommandDefaults,
   pools: ['guest', 'pool'],
+  // `guest` is required unless there is a filter, in which case it doesn't apply.
   dependentArguments: (values: Readonly<Record<string, string>>): DependentArguments<keyof SelectionArgs> =>
     filterText(values) === ''
       ? { required: ['guest'], hidden: [...filters, 'parallel', 'limit'] }
       : { required: [], hidden: ['guest', 'limit'] },
 } as const
 
-/** The guest that was named; undefined if filters select the guests. @throws UserError `guest-and-filter` */
+/**
+ * Returns the guest that the user named, or `undefined` if they used filters. Throws `guest-and-filter` if they gave
+ * both.
+ */
 export function singleGuest(args: SelectionArgs): string | undefined {
   const filter = filterText(args)
   if (args.guest !== undefined && filter !== '') throw new UserError('guest-and-filter', { guest: args.guest, filter })
@@ -69,8 +75,10 @@ export function singleGuest(args: SelectionArgs): string | undefined {
 }
 
 /**
- * The guests that match all filters, in one request. `vm` commands select containers too, `ct` commands only those. Power
- * states are not looked at, since this list is up to 10 s old: the job skips the guests for which there is nothing to do.
+ * Returns the cluster's resources with only the guests that match all filters. `vm` commands also select containers,
+ * while `ct` commands select only containers.
+ *
+ * We don't filter by power state, because the list is up to 10 s old. The job skips guests that need no action.
  * @throws UserError `nothing-selected`, `unknown-node`, `unknown-vmids`, `template-in-vmids`
  */
 export async function selectGuests({
@@ -86,7 +94,7 @@ export async function selectGuests({
   const group = path.startsWith('ct ') ? 'ct' : 'vm'
 
   const candidates = resources.guests.filter(({ kind }) => kind === 'lxc' || group === 'vm')
-  // For somebody who is limited to pools, guests outside of them do not exist.
+  // If the user is limited to pools, treat VMIDs outside those pools as nonexistent.
   const visible = candidates.filter(({ pool = '' }) => caller.pools?.includes(pool) ?? true)
   refuseUnselectable(parseList(args.vmids), visible, group)
   await refuseHiddenPool({ proxmox, signal }, resources.guests, args.pool)
@@ -96,7 +104,10 @@ export async function selectGuests({
   return { ...resources, guests }
 }
 
-/** Without `Pool.Audit`, Proxmox lists the members of a pool as if they were in none. @throws UserError `list-hidden` */
+/**
+ * Throws `list-hidden` if the pool looks empty and our token is missing `Pool.Audit`. Without that privilege, Proxmox
+ * lists a pool's members as if they were in no pool.
+ */
 export async function refuseHiddenPool(
   { proxmox, signal }: Pick<CommonPlanContext, 'proxmox' | 'signal'>,
   guests: readonly Guest[],
@@ -106,7 +117,9 @@ export async function refuseHiddenPool(
   if (looksEmpty) await requireWholeLists(proxmox, ['pools'], signal)
 }
 
-/** A mistyped VMID must not be skipped silently: the card would say that everything was done. */
+/**
+ * Throws if a VMID is unknown or is a template. If we silently skipped a typo, we'd report that everything was done.
+ */
 function refuseUnselectable(vmids: readonly string[], guests: readonly Guest[], group: 'vm' | 'ct'): void {
   const byVmid = new Map(guests.map((guest) => [String(guest.vmid), guest]))
   const unknownVmids = vmids.filter((vmid) => !byVmid.has(vmid))
@@ -124,18 +137,22 @@ export const matchesFilters = (
   (pool === undefined || guest.pool === pool) &&
   (tag === undefined || guest.tags.some((guestTag) => guestTag.toLowerCase() === tag.toLowerCase()))
 
-/** The payload of the worker `guest-bulk`. */
+/** The job payload of the `guest-bulk` worker. */
 export const BulkPayload = z.object({
-  /** The worker for each guest. Its payload is the guest together with `options`. */
+  /** The worker to run for each guest. Its payload is the guest merged with `options`. */
   worker: z.enum(['guest-power', 'guest-keep', 'snapshot-create', 'snapshot-delete', 'backup-run']),
   options: z.record(z.string(), z.unknown()),
   guests: z.array(GuestId).min(1),
+  /** How many guests to process at a time. */
   limit: z.int().min(1),
   title: z.string(),
 })
 export type BulkPayload = z.output<typeof BulkPayload>
 
-/** The plan of the same job on each selected guest. @param bulk the worker `guest-bulk` */
+/**
+ * Plans a bulk job that runs the same worker on each selected guest.
+ * @param bulk the `guest-bulk` worker
+ */
 export function planBulkJob<Name extends string = never>(
   { args, translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>, SelectionArgs>,
   selected: Resources,
@@ -147,6 +164,7 @@ export function planBulkJob<Name extends string = never>(
   const strings = services.strings[caller.language]
 
   const node = args.node && spellNodeName(selected.nodes, args.node)
+  // Truncate the filters to 60 characters for the title.
   const shortFilter = filterText({ ...args, node }).replace(/^(.{60}).+/, '$1…')
   const selectionTitle = interpolate(strings.guests.selected, { count: guests.length, filter: shortFilter })
   const subject = guests.length === 1 ? guestTitle(guests[0]!) : selectionTitle
@@ -177,7 +195,7 @@ export function planBulkJob<Name extends string = never>(
 
 const maxNamedGuests = 30
 
-/** `web1, web2 and 12 more` */
+/** Joins the guests' names, and ends a long list with a count such as `and 12 more`. */
 export function joinGuestNames(guests: readonly { name: string }[], strings: Strings): string {
   const names = guests.map(({ name }) => name)
   return joinFirstNames(names, getLanguage(strings), maxNamedGuests)

@@ -1,12 +1,12 @@
 /**
- * Turns the arguments of `vm set` into changes of a guest's configuration.
+ * Converts the arguments of `vm set` into changes to a guest's configuration.
  *
- * What people type differs from what Proxmox stores: `memory:4G` becomes `memory: 4096`, and `boot:scsi0,net0` becomes
- * `boot: order=scsi0;net0`. The table in `createFormats` has, for each argument, its key, that conversion and the way
- * back for display.
+ * What the user types differs from what Proxmox stores: `memory:4G` becomes `memory: 4096`, and `boot:scsi0,net0`
+ * becomes `boot: order=scsi0;net0`. For each argument, the table in `createFormats` defines the configuration key, that
+ * conversion, and how to display the stored value.
  *
- * Some values that Proxmox would store keep the guest from starting later, such as more cores than its node has. They
- * are refused here. "Ballooning" lets the node take memory back from a running VM, down to the size in `balloon`.
+ * Proxmox accepts some values that would later prevent the guest from starting, such as more cores than its node has,
+ * so we reject those here.
  */
 
 import { unescape as decodeUrlText } from 'node:querystring'
@@ -30,6 +30,7 @@ import { formatTags } from './tags.ts'
 export const settingArgs = {
   cores: arg.integer({ min: 1, max: 512 }).optional(),
   memory: arg.size({ bare: 'M' }).optional(),
+  // The minimum memory: the node may reclaim a running VM's memory down to this size ("ballooning").
   balloon: arg.word().optional(),
   name: arg.name().optional(),
   tags: arg.tags().optional(),
@@ -45,6 +46,7 @@ export const settingArgs = {
 export type Settings = z.output<z.ZodObject<typeof settingArgs>>
 type SettingChange = Omit<ConfigChange, 'label'> & { setting: keyof Settings }
 
+/** Every configuration key that `vm set` can change. The command's required privileges are derived from these. */
 export const settingKeys = [
   'cores',
   'memory',
@@ -93,11 +95,11 @@ export const settingErrors = defineTexts({
 })
 const settingError = createErrorFactory(settingErrors.en)
 
-/** How a setting is stored in the configuration, and how a card shows it. */
+/** How a setting is stored in the configuration and shown to the user. */
 interface SettingFormat<Typed> {
   key: (typeof settingKeys)[number]
   toStored(typed: Typed): string | number | undefined
-  /** By default the card shows the stored value. */
+  /** Formats the stored value for display. If omitted, the value is shown as it is stored. */
   describe?(stored: string | undefined): string | undefined
 }
 type SettingFormats = { [Name in keyof Required<Settings>]: SettingFormat<NonNullable<Settings[Name]>> }
@@ -108,15 +110,17 @@ const vmOnlySettings = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as con
 const parseBootDevices = (list: string) => [...new Set(parseList(list.toLowerCase()))]
 
 /**
- * The change of the configuration for each setting that was given. Other options in the same key stay, such as CPU flags.
- * @throws UserError if the guest cannot have a setting, or could not start with it
+ * Validates the given settings and returns a configuration change for each. Other options in the same key, such as CPU
+ * flags, are kept.
+ * @throws UserError if the guest doesn't support a setting, or couldn't start with it
  */
 export async function planSettingChanges(
   { proxmox, signal, services, caller }: CommonPlanContext,
   facts: GuestFacts,
   settings: Settings,
 ): Promise<SettingChange[]> {
-  // The start order and its pauses delay other people's guests, which is why Proxmox guards it too.
+  // The start order and its delays affect other users' guests, so a role limited to pools may not set it. Proxmox
+  // restricts it for the same reason.
   if (settings.startup !== undefined && caller.pools !== undefined) throw settingError('startup-outside-pools')
 
   refuseUnsupportedSettings(facts, settings)
@@ -138,13 +142,13 @@ export async function planSettingChanges(
   return changes
 }
 
-/** @throws UserError if a value is malformed that its schema takes as plain text */
+/** Throws a `UserError` if `startup` or `balloon` is malformed. Their schemas accept them as plain text. */
 export function checkSettingFormats({ startup, balloon }: Settings): void {
   if (startup !== undefined) changeStartup(undefined, startup)
   if (balloon !== undefined) parseBalloonMiB(balloon)
 }
 
-/** The card lists the changes in this order. */
+/** Returns the format of each setting. Changes are shown to the user in this order. */
 function createFormats(
   { config, guest }: GuestFacts,
   storedTags: string | undefined,
@@ -152,6 +156,7 @@ function createFormats(
   language: Language,
 ): SettingFormats {
   const describeSwitch = (stored: string | undefined) => (isOn(stored) ? common.yes : common.no)
+  // Replaces one option and keeps the others, such as the `cputype` in `host,flags=+aes`.
   const replaceMainOption = (key: string, mainKey: string, value: string | number) =>
     printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
 
@@ -159,7 +164,7 @@ function createFormats(
     cores: {
       key: 'cores',
       toStored: String,
-      // By default a VM has one core, and a container may use all.
+      // If `cores` isn't set, a VM has one core and a container may use all of the node's.
       describe: (cores) => cores ?? (guest.kind === 'qemu' ? '1' : undefined),
     },
     memory: {
@@ -206,7 +211,7 @@ function describeBalloon(storedMiB: string | undefined): string {
   return storedMiB === '0' ? 'off' : formatSize(Number(storedMiB) * MiB)
 }
 
-/** A value of 0 switches ballooning off. @throws UserError `bad-argument` */
+/** Parses a size, or `off`, into MiB. A result of 0 turns ballooning off. Throws `bad-argument` if it is invalid. */
 function parseBalloonMiB(typed: string): number {
   const bytes = parseBoolean(typed) === false ? 0 : parseSize(typed, 'M')
   if (bytes === undefined) throw new UserError('bad-argument', { arg: 'balloon', given: typed, kind: 'size' })

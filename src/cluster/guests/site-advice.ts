@@ -1,9 +1,12 @@
 /**
- * Chooses advice on high availability (HA) that the site can follow.
+ * Adapts our advice about high availability (HA) to what the user's installation (the `Site`) can actually do.
  *
- * HA restarts a guest on another node, which needs its disks there: on a shared storage, or as a replica on ZFS. A lone
- * host has no other node, and a small cluster often has ZFS and nothing shared. A refusal keeps its code on every site,
- * since programs read it, and only its `textCode` differs.
+ * HA restarts a guest on another node, which needs the guest's disks: either on shared storage or as a ZFS replica. A
+ * standalone host has no other node, and a small cluster often has ZFS but no shared storage. So "move the disk to
+ * shared storage" is useless advice there, and we suggest a replication job instead where that is possible.
+ *
+ * The `word…` functions return values to add to a `UserError`. Their `textCode` selects a different message, while the
+ * error's code stays the same everywhere, because scripts rely on it.
  */
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
 import { interpolate } from '../../core/language.ts'
@@ -19,18 +22,28 @@ interface Site {
   storages: readonly StorageOnNode[]
 }
 
-/** What keeps `ha add` from protecting a guest. */
+/**
+ * Why `ha add` wouldn't protect a guest:
+ *
+ * - `only-node`: there is no other node.
+ * - `no-replica`: its local disks only need to be replicated.
+ * - `tied`: something that replication can't fix, such as a passed-through device, ties it to its node.
+ * - `unknown`: we couldn't read the facts needed to tell.
+ */
 export type HaObstacle = 'only-node' | 'no-replica' | 'tied' | 'unknown'
 
+/** Summarizes a guest's start blockers, ignoring temporary storage outages. Returns `undefined` if there are none. */
 export function findHaObstacle(nodes: readonly unknown[], blockers: readonly StartBlocker[]): HaObstacle | undefined {
   if (!hasSecondNode(nodes)) return 'only-node'
 
-  const lasting = blockers.filter(({ isOutage }) => !isOutage)
-  if (lasting.length === 0) return undefined
+  const permanentBlockers = blockers.filter(({ isOutage }) => !isOutage)
+  if (permanentBlockers.length === 0) return undefined
 
-  const certain = lasting.filter(({ code }) => code !== 'ha-start-unknown')
-  if (certain.length === 0) return 'unknown'
-  return certain.every(({ code, isReplicable }) => isReplicable || code === 'ha-no-replica') ? 'no-replica' : 'tied'
+  const confirmedBlockers = permanentBlockers.filter(({ code }) => code !== 'ha-start-unknown')
+  if (confirmedBlockers.length === 0) return 'unknown'
+  return confirmedBlockers.every(({ code, isReplicable }) => isReplicable || code === 'ha-no-replica')
+    ? 'no-replica'
+    : 'tied'
 }
 
 const holdsDisks = ({ content }: StorageOnNode): boolean => content.includes('images') || content.includes('rootdir')
@@ -38,7 +51,7 @@ const holdsDisks = ({ content }: StorageOnNode): boolean => content.includes('im
 export const hasSharedDisks = ({ storages }: Site): boolean =>
   storages.some((storage) => storage.shared && holdsDisks(storage))
 
-/** The ZFS storage that several nodes have, if replication is this site's way to HA. */
+/** Returns a ZFS storage that several nodes have, if there is no shared storage and so HA must rely on replication. */
 export function findReplicationPool(site: Site): string | undefined {
   if (hasSharedDisks(site)) return undefined
 
@@ -47,15 +60,20 @@ export function findReplicationPool(site: Site): string | undefined {
     ?.storage
 }
 
-/** The values for a refusal whose usual text and next step assume a second node. */
+/** Returns error values that switch to the single-node message, for errors whose usual advice assumes a second node. */
 export const wordForNodes = (nodes: readonly unknown[]): Values =>
   hasSecondNode(nodes) ? {} : { textCode: 'only-node' }
 
-/** The values for the refusal of a guest that HA does not manage, whose usual next step is `ha add`. */
+/**
+ * Returns error values for a guest that HA doesn't manage, for sites where the usual advice (`ha add`) isn't enough.
+ */
 export const wordUnmanaged = (site: Site): Values =>
   findReplicationPool(site) === undefined ? wordForNodes(site.nodes) : { textCode: 'ha-needs-replica' }
 
-/** The values for a refusal by `ha add`, whose usual next step for a local disk is a shared storage. */
+/**
+ * Returns error values for `ha add` rejecting a local disk. The usual advice, moving it to shared storage, is replaced
+ * if there is no shared storage.
+ */
 export function wordBlocker({ code, isReplicable, values }: StartBlocker, site: Site): Values {
   if (code !== 'ha-local-disk') return {}
 
@@ -66,7 +84,7 @@ export function wordBlocker({ code, isReplicable, values }: StartBlocker, site: 
   return { textCode: values.storage === pool ? 'ha-disk-skipped' : 'ha-disk-outside-pool', pool }
 }
 
-/** Says what the storage of a new guest means for HA. */
+/** Warns that a new guest on local storage can't fail over, and suggests replication if the site can use it. */
 export function warnOfLocalStorage(chosen: StorageOnNode, site: Site, { guests }: Strings): string[] {
   if (chosen.shared || !hasSecondNode(site.nodes)) return []
 
@@ -76,10 +94,14 @@ export function warnOfLocalStorage(chosen: StorageOnNode, site: Site, { guests }
   return [interpolate(supportsReplication(chosen) ? guests.needsReplica : guests.outsidePool, { storage, pool })]
 }
 
-/** For a card that reads nothing else from Proxmox, and so must come at once also while that does not answer. */
+/**
+ * Reads the cluster's resources with a very short timeout, and returns `undefined` on failure. This is for replies that
+ * need nothing else from Proxmox, and so should be instant even while it isn't responding.
+ */
 export const glanceAtSite = (proxmox: ProxmoxPort, signal: AbortSignal): Promise<Resources | undefined> =>
   bestEffort(proxmox.resources({ signal, wait: 'glance' }), 'the card gives its usual advice')
 
+/** Returns the resources if there is only one node, and `undefined` if there are more or Proxmox doesn't respond. */
 export async function findLoneHost(proxmox: ProxmoxPort, signal: AbortSignal): Promise<Resources | undefined> {
   const resources = await glanceAtSite(proxmox, signal)
   return resources && !hasSecondNode(resources.nodes) ? resources : undefined

@@ -1,9 +1,10 @@
 /**
- * Reads what decides on which nodes a guest can start, for start-blockers.ts: the storages, the replicas of local ZFS
- * disks, the network bridges of each node, and the resource mappings, which give one name to a device that several
- * nodes have.
+ * Reads the facts that start-blockers.ts needs to decide which nodes a guest can start on: the storages, the replicas
+ * of local ZFS disks, each node's network bridges, and the resource mappings (cluster-wide names for devices that
+ * several nodes have).
  *
- * This is often needed while a node is down. So replicas, bridges and mappings that cannot be read count as unknown.
+ * We often need these while a node is down. So if replicas, bridges or mappings can't be read, we treat them as unknown
+ * instead of failing.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../core/observed.ts'
@@ -18,28 +19,30 @@ import { parseConfig } from './config/parse.ts'
 export interface Replica {
   vmid: number
   node: string
-  /** Its job fails, is late or is disabled, so the copy can be of any age. */
+  /** Whether the replication job is failing, late or disabled, so that the copy could be of any age. */
   isStale: boolean
   isSyncing?: true
 }
 
-/** What decides where guests can start, apart from their own configurations. */
+/** The facts, other than their own configurations, that decide where guests can start. */
 export interface StartFacts {
   storages: StorageConfig[]
-  /** What nodes cannot use now. Without it only the configuration is judged, as for a lasting setting. */
+  /**
+   * The storages that nodes can't use right now. Omit it to check only the configuration, as for a permanent setting.
+   */
   storageFaults?: StorageFaults
   replicas: readonly Replica[] | 'unknown'
-  /** The resource mappings that could be read. Proxmox leaves out a mapping that the token may not see, without an error. */
+  /** The resource mappings that we could read. Proxmox silently omits those that our token isn't allowed to see. */
   mappings: readonly (ResourceMapping & { type: MappedDevice['mappingType'] })[]
   /** The bridges and SDN networks of each node that is up. */
   bridges: ReadonlyMap<string, readonly string[] | 'unknown'>
-  /** What is unknown because it did not arrive in time, and not because it is hidden. */
+  /** Which facts are unknown because Proxmox didn't respond in time, as opposed to being hidden from our token. */
   lateReads?: ReadonlySet<StartRead>
 }
 
 export type StartRead = 'bridges' | 'mappings' | 'replicas'
 
-/** Replication, mappings and bridges are read only if one of the configurations can depend on them. */
+/** Reads the facts for these guests. Skips replicas, mappings and bridges if none of the configurations need them. */
 export async function readStartFacts(
   proxmox: Proxmox,
   configs: readonly GuestConfig[],
@@ -50,17 +53,17 @@ export async function readStartFacts(
   const isUsedZfs = (section: StorageConfig): boolean =>
     supportsReplication(section) && usedStorages.has(section.storage)
 
-  const storageReading = proxmox.storageConfig({ signal })
+  const storagesPromise = proxmox.storageConfig({ signal })
   const [storages, replicas, mappings, bridges] = await Promise.all([
-    storageReading,
-    storageReading.then((sections) => (sections.some(isUsedZfs) ? readReplicas(proxmox, signal, lateReads) : [])),
+    storagesPromise,
+    storagesPromise.then((sections) => (sections.some(isUsedZfs) ? readReplicas(proxmox, signal, lateReads) : [])),
     readMappings(proxmox, configs, signal, lateReads),
     readBridges(proxmox, configs, signal, lateReads),
   ])
   return { storages, mappings, bridges, lateReads, replicas }
 }
 
-/** Begins the reads of `readStartFacts` that need no configuration. */
+/** Prefetches the data for `readStartFacts` that doesn't depend on any guest's configuration. */
 export function readStartFactsAhead(proxmox: Proxmox, { storages }: Resources, signal: AbortSignal): void {
   proxmox.memo?.readAhead(proxmox.storageConfig({ signal }), proxmox.clusterStatus({ signal }))
   if (storages.some(supportsReplication)) proxmox.memo?.readAhead(proxmox.replicationPlans({ signal }))
@@ -68,7 +71,7 @@ export function readStartFactsAhead(proxmox: Proxmox, { storages }: Resources, s
 
 export const supportsReplication = ({ type }: Pick<StorageConfig, 'type'>): boolean => type === 'zfspool'
 
-const isLate = (reading: Observed<unknown>): boolean => !reading.isKnown && reading.reason.kind === 'no-answer'
+const hasTimedOut = (reading: Observed<unknown>): boolean => !reading.isKnown && reading.reason.kind === 'no-answer'
 
 async function readMappings(
   proxmox: Proxmox,
@@ -79,7 +82,7 @@ async function readMappings(
   const devices = configs.flatMap((config) => parseConfig(config).devices).filter((device) => device.kind === 'mapped')
   const mappingRequests = [...new Set(devices.map(({ mappingType }) => mappingType))].map(async (type) => {
     const mappings = await observe(proxmox.resourceMappings(type, { signal }))
-    if (isLate(mappings)) lateReads.add('mappings')
+    if (hasTimedOut(mappings)) lateReads.add('mappings')
     return mappings.isKnown ? mappings.value.map((mapping) => ({ ...mapping, type })) : []
   })
   return (await Promise.all(mappingRequests)).flat()
@@ -98,24 +101,29 @@ async function readBridges(
   await requestEach(members.filter(isUp), async ({ name }) => {
     const beganAtMs = steadyNow()
     let names = await observe(proxmox.bridges(name, { signal, wait: 'urgent' }))
-    // The first limit is for a node that has just failed. One that has answered something else meanwhile gets the usual one.
-    if (isLate(names) && proxmox.pace.hasAnsweredSince(name, beganAtMs)) {
+    // The first attempt has a short timeout in case the node has just failed. If the node has responded to another
+    // request in the meantime, it is alive, so retry with the normal timeout.
+    if (hasTimedOut(names) && proxmox.pace.hasAnsweredSince(name, beganAtMs)) {
       names = await observe(proxmox.bridges(name, { signal }))
     }
 
-    if (isLate(names)) lateReads.add('bridges')
+    if (hasTimedOut(names)) lateReads.add('bridges')
     bridges.set(name, names.isKnown ? names.value : 'unknown')
   })
   return bridges
 }
 
+/**
+ * Lists the replicas from the replication jobs, except those that are being removed or are known to have never synced.
+ * If a source node doesn't respond, its replicas are still listed, but we can't tell whether they are behind.
+ */
 async function readReplicas(
   proxmox: Proxmox,
   signal: AbortSignal,
   lateReads: Set<StartRead>,
 ): Promise<StartFacts['replicas']> {
   const plans = await observe(proxmox.replicationPlans({ signal }))
-  if (isLate(plans)) lateReads.add('replicas')
+  if (hasTimedOut(plans)) lateReads.add('replicas')
   if (!plans.isKnown) return 'unknown'
 
   const sourceNodes = [...new Set(plans.value.flatMap(({ source }) => source ?? []))]
@@ -133,6 +141,7 @@ async function readReplicas(
       0,
     ),
   )
+  // Use the nodes' own time to decide whether a job is late. It is 0 if no clock could be read.
   const nowSeconds = Math.max(0, ...(await Promise.all(clockRequests)))
   const statesById = new Map((await Promise.all(stateRequests)).flat().map((state) => [state.id, state]))
 
@@ -148,10 +157,13 @@ async function readReplicas(
   })
 }
 
-/** A node runs its jobs one after the other, so a job can be a little late. */
+/** How late a replication job may be. A node runs its jobs one at a time, so some delay is normal. */
 const toleratedDelaySeconds = 3600
 
-/** Proxmox computes the next run from the last attempt, so it lies in the past when the job no longer runs. */
+/**
+ * Returns whether a replication job is more than an hour overdue. Proxmox computes the next run from the last attempt,
+ * so that time falls into the past once the job stops running.
+ */
 export function isReplicationLate(
   { lastSyncSeconds = 0, nextSyncSeconds = 0 }: { lastSyncSeconds?: number; nextSyncSeconds?: number },
   nowSeconds: number,

@@ -1,11 +1,11 @@
 /**
- * Finds the guests that use a storage or a volume, so that neither is taken away from under them.
+ * Finds the guests that use a storage or volume, so that we don't remove it while they still need it.
  *
  * Proxmox lets an admin remove or restrict a storage that holds disks, or delete an ISO image that is in a drive. The
- * damage shows only when a guest next fails to start. No call lists the users, so the configuration of every guest is
- * read.
+ * damage only shows when a guest next fails to start. No API call lists a storage's "users" (here, the guests that use
+ * it), so we read every guest's configuration.
  *
- * That is impossible for the guests of an offline node. If one of them could be affected, the change is refused too.
+ * That is impossible for guests on an offline node. If any of those could be affected, we reject the change too.
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
@@ -25,12 +25,12 @@ import { storageOfVolume } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
 import { guestTitle } from './guest.ts'
 
-/** A drive of a guest that uses a storage. `disk`: its disk is there; `cdrom`: an image from there is in it. */
+/** A guest's drive that uses a storage: either a `disk` that is stored there, or a `cdrom` with an image from there. */
 export interface StorageUser {
   vmid: number
   name: string
   node: string
-  /** Such as `scsi0` or `ide2`. */
+  /** The drive's configuration key, such as `scsi0` or `ide2`. */
   drive: string
   kind: 'disk' | 'cdrom'
 }
@@ -40,16 +40,16 @@ interface ConfiguredGuest {
   config: GuestConfig
 }
 
-/** The configurations of these guests, a few requests at a time. Guests on a node that does not answer are left out. */
+/** Reads the guests' configurations, a few at a time. Omits guests whose node doesn't respond. */
 export async function readConfigs(
   proxmox: Proxmox,
   guests: readonly Guest[],
   signal?: AbortSignal,
 ): Promise<ConfiguredGuest[]> {
   const options = signal === undefined ? {} : { signal }
-  // Each call to such a node takes seconds to fail, so its other guests are not tried.
+  // Once a node has proved unreachable, skip its other guests, because each request would take seconds to fail.
   const unreachableNodes = new Set<string>()
-  const answers = await requestEach(guests, async (guest) => {
+  const results = await requestEach(guests, async (guest) => {
     if (unreachableNodes.has(guest.node)) return []
     try {
       return [{ guest, config: await proxmox.guestConfig(guest, options) }]
@@ -59,10 +59,12 @@ export async function readConfigs(
       return []
     }
   })
-  return answers.flat()
+  return results.flat()
 }
 
-/** A call about a guest on an offline node can take longer to fail than a plan may take. */
+/**
+ * Removes the guests on offline nodes. A request for one can take longer to fail than planning a command is allowed.
+ */
 export function withoutOfflineNodes(guests: readonly Guest[], nodes: readonly Node[]): Guest[] {
   const offline = new Set(listAbsentNodes(nodes))
   return guests.filter(({ node }) => !offline.has(node))
@@ -71,14 +73,17 @@ export function withoutOfflineNodes(guests: readonly Guest[], nodes: readonly No
 interface AllConfigs {
   guests: Guest[]
   configs: ConfiguredGuest[]
-  /** The guests that cannot be read now. */
+  /** The guests whose configuration can't be read right now. */
   unread: Guest[]
 }
 
 const maxReadAttempts = 3
 const retryDelayMs = 1000
 
-/** Starts again if a guest was deleted or migrated after it was listed, since only a new list says which of the two. */
+/**
+ * Reads every guest's configuration. Starts over if a guest was deleted or migrated after we listed it, since only a
+ * fresh list shows which of the two happened.
+ */
 export async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Promise<AllConfigs> {
   for (let attemptCount = 1; ; attemptCount++) {
     try {
@@ -87,6 +92,7 @@ export async function readAllConfigs(proxmox: Proxmox, signal?: AbortSignal): Pr
       const hasLeftNode = error instanceof PveError && /^Configuration file .* does not exist/.test(error.text)
       if (!hasLeftNode || attemptCount === maxReadAttempts) throw error
       await delay(retryDelayMs)
+      // Clear the cached responses, so that the next attempt gets a fresh list.
       proxmox.memo?.forget()
     }
   }
@@ -99,7 +105,10 @@ async function readListedConfigs(proxmox: Proxmox, signal?: AbortSignal): Promis
   return { guests, configs, unread: guests.filter(({ vmid }) => !readVmids.has(vmid)) }
 }
 
-/** The drives on a storage, also of stopped guests. `unread`: the guests that may use it too, on nodes that do not answer. */
+/**
+ * Finds the drives on a storage, including those of stopped guests. `unread` lists the guests that might also use it
+ * but are on nodes that don't respond.
+ */
 export async function readUsers(
   proxmox: Proxmox,
   section: StorageConfig,
@@ -114,7 +123,7 @@ export async function readUsers(
 
 const isAllowedOn = ({ nodes }: StorageConfig, node: string): boolean => nodes?.includes(node) ?? true
 
-/** `pve3: VM 103, CT 107 (dns)` */
+/** Formats guests grouped by node, such as `pve3: VM 103, CT 107 (dns)`. */
 export function listByNode(guests: readonly Guest[]): string {
   const listTitlesOn = (name: string): string =>
     guests
@@ -124,7 +133,7 @@ export function listByNode(guests: readonly Guest[]): string {
   return [...new Set(guests.map(({ node }) => node))].map((node) => `${node}: ${listTitlesOn(node)}`).join('; ')
 }
 
-/** @throws UserError `guests-unread`, because nothing proves that these guests can do without `subject` */
+/** Throws `guests-unread` if there are unread guests, since we can't prove that they don't need `subject`. */
 function refuseUnread(unread: readonly Guest[], subject: string): void {
   const [first] = unread
   if (first) throw new UserError('guests-unread', { what: subject, guests: listByNode(unread), node: first.node })
@@ -132,7 +141,7 @@ function refuseUnread(unread: readonly Guest[], subject: string): void {
 
 function listUsers(configs: readonly ConfiguredGuest[], isWanted: (drive: Drive) => boolean): StorageUser[] {
   return configs.flatMap(({ guest, config }) => {
-    // The guest list lags behind the configuration, so it calls a new guest "VM 100".
+    // Prefer the name in the configuration. The guest list lags behind, and calls a new guest "VM 100".
     const name = String(config.name ?? config.hostname ?? guest.name)
     const drives = parseConfig(config).drives.filter(isWanted)
     return drives.map(
@@ -147,16 +156,16 @@ function listUsers(configs: readonly ConfiguredGuest[], isWanted: (drive: Drive)
   })
 }
 
-/** The content types without which a guest with such a drive cannot start. */
+/** The storage content types that each kind of drive needs in order for its guest to start. */
 const requiredContent: Readonly<Record<StorageUser['kind'], readonly string[]>> = {
   cdrom: ['iso'],
   disk: ['images', 'rootdir'],
 }
 
 /**
- * Refuses to take a storage away from guests that use it, since they could not start any more. Proxmox does not check this.
- * Guests on a LUN of it count too.
- * @param changes the new settings; by default the storage is lost entirely, as when it is removed
+ * Throws if a change would take a storage away from guests that use it, which could then no longer start. Proxmox
+ * doesn't check this. Also covers guests on storages that are built on one of this storage's LUNs.
+ * @param changes the new settings. The default treats the storage as entirely lost, as when it is removed.
  * @throws UserError `storage-used`, `guests-unread`, `list-hidden`
  */
 export async function refuseUsedStorage(
@@ -190,36 +199,45 @@ async function refuseAffectedGuests(
     throw new UserError('storage-used', { storage: section.storage, guests: describeUsers(affected) })
   }
 
-  // A guest that cannot be read may have any kind of drive that the storage supports.
+  // Assume that a guest that we couldn't read has every kind of drive that the storage supports.
   const supportedKinds = (['disk', 'cdrom'] as const).filter((kind) =>
     requiredContent[kind].some((type) => section.content.includes(type)),
   )
   const possiblyAffected = unread.filter(({ node }) => supportedKinds.some((kind) => isAffected(kind, node)))
   refuseUnread(possiblyAffected, section.storage)
 
+  // Finding no affected guests only proves something if our token can see all guests and storages.
   const takesSomethingAway = disabled || nodes !== undefined || lostContent.length > 0
   if (takesSomethingAway) await requireWholeLists(proxmox, ['guests', 'storages'], signal)
 }
 
-/** The ids of a volume on all storages that have the same data, including its own. */
+/** Returns the volume's ID on every storage that points to the same data, including its own. */
 export function listVolumeAliases(sections: readonly StorageConfig[], volid: string): string[] {
   const colon = volid.indexOf(':')
   return listNamesWithSameData(sections, volid.slice(0, colon)).map((storage) => storage + volid.slice(colon))
 }
 
-/** The name of a volume can have any number, but Proxmox answers only about those that a guest can have. */
+/**
+ * The range of valid VMIDs. A volume's name can contain any number, but Proxmox only answers queries within this range.
+ */
 const vmidRange = { min: 100, max: 999_999_999 }
 
-/** Whether a guest has this VMID. Unlike the list of guests, the answer does not depend on what the token may see. */
+/**
+ * Returns whether a guest has this VMID. Unlike the guest list, this also works for guests that our token can't see.
+ */
 export async function hasGuest(proxmox: Proxmox, vmid: number, options: CallOptions): Promise<boolean> {
   if (vmid < vmidRange.min || vmid > vmidRange.max) return false
   return !(await proxmox.nextId(vmid, options)).free
 }
 
 /**
- * Refuses to delete a disk of an existing guest, even if it is detached, because a snapshot may need it. Also refuses
- * an image in a CD-ROM drive, because the guest could not start without it. Other storages with the same data are
- * checked too.
+ * Throws if a volume isn't safe to delete. The checks, which also cover other storages with the same data, are:
+ *
+ * 1. It is a disk of an existing guest. That includes detached disks, because a snapshot may need them.
+ * 2. It belongs to a guest that our token can't see.
+ * 3. It is an image in a CD-ROM drive, without which the guest couldn't start.
+ * 4. A guest that we couldn't read may be using it.
+ *
  * @throws UserError `volume-of-guest`, `volume-of-hidden-guest`, `volume-used`, `guests-unread`, `list-hidden`
  */
 export async function refuseUsedVolume(
@@ -249,7 +267,7 @@ export async function refuseUsedVolume(
   const [firstUser] = users
   if (firstUser) throw new UserError('volume-used', { volid, guests: describeUsers(users), ...firstUser })
 
-  // No drive can hold a backup or a container template.
+  // Backups and container templates can't be in a drive, so unread guests don't matter for them.
   if (/:(?:backup|vztmpl)\//.test(volid)) return
 
   const storageNames = volids.map(storageOfVolume)

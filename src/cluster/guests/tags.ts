@@ -1,7 +1,11 @@
+/** Converts the tags that a user typed into the form in which Proxmox stores them. */
 import type { Proxmox } from '../../proxmox/port.ts'
 import { isOn, parseList, parseOptions } from './config/grammar.ts'
 
-/** Typed tags as Proxmox stores them: in lower case, unless the tag style of the cluster is case-sensitive. `none` has no value. */
+/**
+ * Returns the tags sorted, deduplicated and in lower case (`Web,lab` becomes `lab;web`). Keeps the case if the
+ * cluster's tag style is case-sensitive. Returns `undefined` for `none` or no input.
+ */
 export async function formatTags(
   proxmox: Pick<Proxmox, 'tagStyle'>,
   typed: string | undefined,

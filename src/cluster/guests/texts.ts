@@ -1,7 +1,10 @@
+/**
+ * English and Spanish messages and errors shared by the commands and jobs for VMs, containers and backups. In an error,
+ * `says` is the message, `hint` suggests what to try next, and `button` labels the button for that hint.
+ */
 import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
-/** Texts that the commands and jobs for VMs, containers and backups share. */
 export const guestsEn = {
   unreadDiskUsers: 'Guests that cannot be read: {count}. One of them may use {disks} too.',
   clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',

@@ -1,7 +1,9 @@
 /**
- * Finds the guests that Proxmox may call running although they do not work, in the same way for every card. For
- * example, a VM on a full storage has a process, and only the state that QEMU reports for it, `io-error`, shows that it
- * is frozen.
+ * Identifies guests that don't work although Proxmox may list them as running, so that all commands report them
+ * consistently.
+ *
+ * For example, a VM whose storage is full still has a process. Only its QEMU state, `io-error`, shows that it is
+ * frozen.
  */
 import { type ConditionFacts, type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import type { Guest } from '../../proxmox/port.ts'
@@ -10,15 +12,19 @@ const brokenConditions: readonly GuestCondition[] = ['frozen', 'halted', 'start-
 
 export const isGuestBroken = (condition: GuestCondition): boolean => brokenConditions.includes(condition)
 
-/** Whether somebody should look at it. A lock alone excuses no pause, because its task may have died without resuming the VM. */
+/**
+ * Returns whether the guest needs attention. A paused guest does even if it has a lock, because the task that holds the
+ * lock may have died without resuming it.
+ */
 export function isTroubled(guest: ConditionFacts): boolean {
   const condition = judgeGuest(guest)
   return isGuestBroken(condition) || condition === 'paused' || condition === 'unfamiliar'
 }
 
 /**
- * Joins a row of the cluster's list with that of its node's list, which is missing if the node did not answer. The node's list is
- * newer, but calls every process `running`; only the cluster's list has QEMU's own state, such as `paused`.
+ * Merges a guest from the cluster-wide list with its entry in the node's own list (`live`), which is undefined if the
+ * node didn't respond. The node's list is more recent, but shows every process as `running`. Only the cluster-wide list
+ * has QEMU's state, such as `paused`, so we keep that if both lists agree that a process exists.
  */
 export function withLiveStatus(guest: Guest, live: Pick<Guest, 'status'> | undefined): Guest {
   const hasQemuState = guest.status !== 'stopped' && guest.status !== 'unknown'
