@@ -1,11 +1,11 @@
 /**
- * Plans a VM that is made from a template, a guest that cannot run and serves only to be cloned.
+ * Plans the creation of a VM from a template, as in `vm create web1 template:debian cores:4`. Nothing is changed here:
+ * the plan is shown to the user, and the `vm-from-template` worker then carries it out.
  *
- * Proxmox's clone call takes no hardware settings. So the plan is a clone followed by changes: cores and memory, the
- * network card, a larger system disk, and the user, SSH key and address that cloud-init applies at the first start. The
- * job's payload has all of these; whatever it does not name stays as in the template.
- *
- * Nothing is changed here. The worker `vm-from-template` runs the steps.
+ * Proxmox's clone request accepts no hardware settings, so the job first clones the template and then changes the
+ * clone: its cores and memory, its first network interface (NIC), the size of its system disk, and the user, SSH key
+ * and address that cloud-init applies on first boot. Anything that the job's payload doesn't specify stays as it is in
+ * the template.
  */
 
 import { z } from 'zod'
@@ -37,18 +37,18 @@ import type { NewGuestArgs } from './new-guest.ts'
 import { createNetworkTest, warnOfUnfitCards } from './node-networks.ts'
 import { readCurrentWork } from './placement.ts'
 
-/** The payload of the worker `vm-from-template`. What it does not name stays as in the template. */
+/** The payload of the `vm-from-template` worker: the clone to create, plus the changes to make to it. */
 export const TemplatePayload = ClonePayload.extend({
-  /** Keys of the configuration with their new values. */
+  /** The configuration keys to change, with their new values. */
   settings: z.record(z.string(), z.string()),
   nic: z.object({ key: z.string(), bridge: z.string(), vlan: z.int().optional() }).optional(),
   resize: z.object({ disk: z.string(), bytes: z.number() }).optional(),
   start: z.boolean(),
-  /** Only a guest agent can report an address from DHCP. */
+  /** Whether the VM has a guest agent. Without one, we can't find out which address it got from DHCP. */
   hasAgent: z.boolean(),
-  /** Its fixed IP address. */
+  /** The VM's static IP address, without the prefix length. */
   address: z.string().optional(),
-  /** Who can log in with an SSH key. */
+  /** The user who can log in with an SSH key. */
   user: z.string().optional(),
 })
 export type TemplatePayload = z.output<typeof TemplatePayload>
@@ -60,7 +60,7 @@ interface TemplateArgs extends NewGuestArgs {
   user?: string | undefined
 }
 
-/** A command that calls `planFromTemplate` has these among its errors. */
+/** The errors that `planFromTemplate` can throw. A command that calls it must include them in its own errors. */
 export const templateErrors = defineTexts({
   en: {
     'not-a-vm-template': {
@@ -95,9 +95,9 @@ const minMemoryMiB = 16
 type Settings = TemplatePayload['settings']
 
 /**
- * The plan of a VM that is a clone of a template, with its own sizes, network and cloud-init settings.
- * @param worker `vm-from-template`
- * @throws UserError `not-a-vm-template`, `smaller-than-template`, `no-cloud-init`, and as `planClone`
+ * Validates the user's arguments against the template, chooses a node, and returns the plan for the new VM.
+ * @param worker the `vm-from-template` worker
+ * @throws UserError `not-a-vm-template`, `smaller-than-template`, `no-cloud-init`, or any error of `planClone`
  */
 export async function planFromTemplate(
   context: Context,
@@ -116,17 +116,18 @@ export async function planFromTemplate(
 
   const storage = args.disk?.storage ?? args.storage
   const [closed, work] = await Promise.all([readClosedNodes(context, template.nodes), readCurrentWork(context)])
-  // For a node that a person has named, `planClone` says why it cannot take the clone.
+  // Choose the node. Don't rule out a node that the user specified, so that `planClone` can explain why it won't work.
   const eligible = args.node === undefined ? nodesForClone(template, storage) : template.nodes
-  const limits = { given: args.node, eligible, cluster, closed, work }
-  const otherCards = listOtherCards(template)
-  const hasNetworks = createNetworkTest(context, (offered) => [chooseFirstCard(args, template, offered), ...otherCards])
+  const placementOptions = { given: args.node, eligible, cluster, closed, work }
+  const otherNics = listOtherNics(template)
+  const hasNetworks = createNetworkTest(context, (networks) => [chooseFirstNic(args, template, networks), ...otherNics])
   const required = { ...calculateSizes(template, settings), hasNetworks }
-  const { placement } = await chooseNode(proxmox, template, required, limits)
+  const { placement } = await chooseNode(proxmox, template, required, placementOptions)
   const node = placement.nodes[0]!
   const clone = await planClone(context, template, { ...args, node, storage }, { closed, placement })
 
   const config = { ...template.config, ...settings }
+  // A custom cloud-init file for `user` overrides `ciuser` and `sshkeys`, so we then don't know who can log in.
   const hasUserSnippet = parseConfig(config).snippets.some(({ part }) => part === 'user')
   const order: TemplatePayload = {
     ...clone.order,
@@ -148,12 +149,13 @@ export async function planFromTemplate(
     ...clone.plan.fields,
     ...describeOrder(order, template, strings),
     ...warnOfInheritedAddresses(inherited, strings),
-    ...(await warnOfUnfitCards(context, node, otherCards)),
+    ...(await warnOfUnfitCards(context, node, otherNics)),
   ]
   const change = { addresses, isRunningAfter: order.start, before: template.config }
 
   const values = { name: args.name, node, source: template.guest.name }
   return planJob(worker.job(order), {
+    // `checkAddresses` adds a warning to the plan if a static IP address is already in use.
     ...(await checkAddresses(context, { ...clone.plan, fields }, change)),
     title: translate('title', values),
     running: translate('running', values),
@@ -169,7 +171,7 @@ function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFact
   const settings: Settings = {}
   if (cores !== undefined) {
     settings.cores = String(cores)
-    // Proxmox counts cores for each socket.
+    // Proxmox multiplies `cores` by `sockets`, so use one socket to get exactly the requested number.
     settings.sockets = '1'
     if (config.vcpus !== undefined) settings.vcpus = String(cores)
   }
@@ -179,14 +181,16 @@ function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFact
   if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
 
   settings.memory = String(memoryMiB)
+  // `balloon` is the VM's minimum memory, which must not exceed the new maximum.
   if (Number(config.balloon) > memoryMiB) settings.balloon = settings.memory
   return settings
 }
 
 const findFirstNicKey = ({ config }: GuestFacts): string => parseConfig(config).nics[0]?.key ?? 'net0'
-const listOtherCards = ({ config }: GuestFacts): Nic[] => parseConfig(config).nics.slice(1)
+const listOtherNics = ({ config }: GuestFacts): Nic[] => parseConfig(config).nics.slice(1)
 const findAddressKey = (template: GuestFacts): string => findFirstNicKey(template).replace('net', 'ipconfig')
 
+/** Returns the cloud-init keys to set. Throws if the user gave a setting that wouldn't reach the VM. */
 function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settings {
   const { user, key, ip, gateway, dns } = args
   if (user !== undefined || key !== undefined) requireCloudInit(template, 'user')
@@ -195,7 +199,7 @@ function planCloudInitSettings(args: TemplateArgs, template: GuestFacts): Settin
 
   const addressKey = findAddressKey(template)
   const inherited = parseOptions(template.config[addressKey])
-  // A fixed address of the template is not inherited, because all its clones would have the same one.
+  // Default to DHCP instead of the template's static address, which all of its clones would otherwise share.
   const address = addressOptions({ ip: ip ?? 'dhcp', gateway }, inherited)
 
   const settings: Settings = { [addressKey]: printOptions({ ...inherited, ...address }) }
@@ -210,33 +214,37 @@ function calculateSizes({ config }: GuestFacts, settings: Settings): { cores: nu
   return { cores: Number(cores) * sockets, memoryBytes: memoryMiB * MiB }
 }
 
-type Card = NonNullable<TemplatePayload['nic']>
+type NicSettings = NonNullable<TemplatePayload['nic']>
 
-/** The first card of the new VM on a node with these networks. */
-function chooseFirstCard({ bridge, vlan }: TemplateArgs, template: GuestFacts, networks: GuestNetwork[]): Card {
+/** Returns the bridge and VLAN for the VM's first NIC, given the node's networks. Defaults to the template's. */
+function chooseFirstNic({ bridge, vlan }: TemplateArgs, template: GuestFacts, networks: GuestNetwork[]): NicSettings {
   const key = findFirstNicKey(template)
   const inherited = parseOptions(template.config[key])
 
-  // The template's tag does not follow the card to a network that takes none, such as a vnet that has its own VLAN.
+  // Drop the template's VLAN tag if the user chose a network that accepts no tags, such as a vnet with its own VLAN.
   const dropsTag = networks.some(({ name, takesVlans }) => name === bridge && !takesVlans)
   const inheritedVlan = dropsTag ? undefined : Number(inherited.tag)
   return { key, ...chooseConnection(networks, { bridge: bridge ?? inherited.bridge, vlan: vlan ?? inheritedVlan }) }
 }
 
-/** @throws UserError `unknown-bridge`, `vlan-not-allowed`, also for the cards of the template */
+/**
+ * Checks that the node has the networks that the VM needs, including those inherited from the template. Returns the new
+ * settings of the first NIC, or `undefined` if it stays as it is.
+ * @throws UserError `unknown-bridge`, `vlan-not-allowed`
+ */
 async function planNic(
   { args, proxmox, signal }: Context,
   template: GuestFacts,
   node: string,
-): Promise<Card | undefined> {
+): Promise<NicSettings | undefined> {
   const networks = await proxmox.guestNetworks(node, { signal })
-  const firstCard = chooseFirstCard(args, template, networks)
-  const neededCards = args.start === false ? [firstCard] : [firstCard, ...listOtherCards(template)]
-  // Proxmox lists no bridge to a token without SDN.Audit.
-  if (networks.length > 0) for (const card of neededCards) refuseUnfitBridge(networks, node, card)
+  const firstNic = chooseFirstNic(args, template, networks)
+  const neededNics = args.start === false ? [firstNic] : [firstNic, ...listOtherNics(template)]
+  // Skip the check if the list is empty, because Proxmox hides all bridges from a token without `SDN.Audit`.
+  if (networks.length > 0) for (const nic of neededNics) refuseUnfitBridge(networks, node, nic)
 
-  const keepsCardOfTemplate = [args.bridge, args.vlan, args.ip].every((value) => value === undefined)
-  return keepsCardOfTemplate ? undefined : firstCard
+  const keepsTemplateNic = [args.bridge, args.vlan, args.ip].every((value) => value === undefined)
+  return keepsTemplateNic ? undefined : firstNic
 }
 
 function planResize(
@@ -251,7 +259,7 @@ function planResize(
   const { key, bytes = 0 } = systemDisk
   if (disk.bytes < bytes) throw templateError('smaller-than-template', { source: called, size: formatSize(bytes) })
 
-  // This refuses a storage without room for the larger disk.
+  // Called only for its validation: it throws if the storage has no room for the larger disk.
   chooseStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })
   return { disk: key, bytes: disk.bytes }
 }
@@ -280,6 +288,7 @@ function describeOrder(
   ]
 }
 
+/** Returns the `qm` commands that are equivalent to the job's steps after the clone, for `--explain`. */
 function listShellLinesAfterClone(order: TemplatePayload, { config }: GuestFacts): string[] {
   const { nic, resize, vmid = 'VMID' } = order
   const settings = { ...order.settings }

@@ -1,9 +1,11 @@
 /**
- * Says what a failed or cancelled job has left of its new guest, and advises deleting only what is provably the job's.
+ * Describes what a failed or cancelled job left behind of the guest that it was creating, so that the user can clean
+ * up. For example, an interrupted clone can leave a locked, half-built VM 105, or just its disks.
  *
- * Another client may have the chosen VMID by now, and its unfinished guest looks like the job's: a lock and nothing else.
- * So the proof is the job's id in the description or, since Proxmox writes that late, a task of the job that has taken the
- * VMID and not given it back.
+ * We only suggest deleting a guest if we can prove that this job created it. Another client may have taken the VMID in
+ * the meantime, and its unfinished guest would look just like ours: a lock and nothing else. The usual proof is the
+ * job's ID in the guest's description. Proxmox writes that late, so we also accept one of the job's tasks that took the
+ * VMID and never released it.
  */
 import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -20,35 +22,40 @@ import { findChosenGuest, isLostRace } from './create-guest.ts'
 import { describeMissingStart } from './first-start.ts'
 import { hasMarker, isEmpty, readConfig } from './own-guest.ts'
 
-interface FailedOrder {
+interface FailedJobPayload {
   name: string
-  /** Default: qemu. */
+  /** Whether the guest is a VM (`qemu`, the default) or a container (`lxc`). */
   kind?: GuestRef['kind'] | undefined
   storage?: string | undefined
-  /** The volumes of a restored container that go to other storages. */
+  /** For a restored container, the volumes that go to a storage other than `storage`. */
   mounts?: object | undefined
 }
 
-type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & {
+type FailedJob = Pick<RunContext<FailedJobPayload, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & {
   results: StoredSteps
   upids: readonly string[]
 }
 
-/** The steps that write only to the new guest, so that nothing but its disks can remain of them without it. */
+/**
+ * The job steps that only modify the new guest. If the guest is gone, nothing remains of them except maybe its disks.
+ */
 const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'start', 'stop', 'delete']
 
-/** The `leftovers` of a job that creates a guest and may then start it. */
+/** The `leftovers` hook for a job that creates a guest and may then start it. */
 export async function describeCreationLeftovers(context: FailedJob): Promise<Leftover[]> {
   return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.strings)]
 }
 
-/** The `leftovers` of a job that creates a guest: the guest, or the disks that have remained without it. */
+/**
+ * The `leftovers` hook for a job that creates a guest. Returns notes for the user about the guest and any orphaned
+ * disks, and an `{ undone }` entry for each step that is known to have left nothing behind.
+ */
 export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]> {
   const { payload, proxmox, job, results, strings } = context
   const chosen = findChosenGuest(results)
   if (!chosen) return []
 
-  // The list lags behind, so it only says where to look for a guest that is not on the chosen node.
+  // The cluster's guest list lags behind, so only use it to find out which node to ask.
   const { vmid } = chosen
   const listed = (await proxmox.resources()).guests.find((guest) => guest.vmid === vmid)
   const { node, kind } = listed ?? { node: chosen.node, kind: payload.kind ?? 'qemu' }
@@ -56,10 +63,11 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
   const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
   const upids = context.upids.filter((upid) => mayCreate(upid, vmid))
 
+  // A guest with this VMID exists, but without our job's ID in its description. Work out whether it is ours.
   if (config && !hasMarker(config, firstJobOf(job.id))) {
     const tasks = await requestEach(upids, (upid) => proxmox.task(upid))
-    const hasNeverHadVmid = tasks.every(({ type, exit = '' }) => !type.endsWith('restore') && isLostRace(exit, vmid))
-    if (hasNeverHadVmid) return [{ undone: 'create' }, { undone: 'clone' }]
+    const lostEveryRace = tasks.every(({ type, exit = '' }) => !type.endsWith('restore') && isLostRace(exit, vmid))
+    if (lostEveryRace) return [{ undone: 'create' }, { undone: 'clone' }]
     if (isComplete) return []
 
     const proofs = await requestEach(upids, (upid) => isLeftByTask(proxmox, { node, kind, vmid }, upid))
@@ -72,6 +80,7 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
     : newGuestSteps.map((undone) => ({ undone }))
   if (isComplete) return guestLines
 
+  // The guest is missing or unfinished, so look for stray disks, unless the VMID is in use somewhere we didn't look.
   const isTakenElsewhere = !config && !(await proxmox.nextId(vmid)).free
   if (isTakenElsewhere)
     return [interpolate(strings.common.leftUnknown, { reason: interpolate(strings.common.vmidInUse, { vmid }) })]
@@ -81,31 +90,35 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
   return [...guestLines, ...(await describeLeftDisks(proxmox, search, job.language))]
 }
 
-/** A clone is filed under its source. */
+/** Returns whether the task may have created this VMID. Any clone may have, as its task ID is the source's VMID. */
 function mayCreate(upid: string, vmid: number): boolean {
   const { type, id } = parseUpid(upid)
   return type.endsWith('clone') || (/create$|restore$/.test(type) && Number(id) === vmid)
 }
 
-/** After any other error a task removes its new guest, except for the restore of a VM. */
-const abruptEnd = /^(?:unexpected status|received interrupt|interrupted by signal)/
+/**
+ * Matches the exit status of a killed task. After any other error, a task (except a VM restore) removes its new guest.
+ */
+const abruptExitPattern = /^(?:unexpected status|received interrupt|interrupted by signal)/
 
-/** Whether an unfinished guest is the one that this task has begun. */
+/** Returns whether the unfinished guest with this VMID is the one that the given task started to create. */
 export async function isLeftByTask(proxmox: Proxmox, { node, vmid }: GuestRef, upid: string): Promise<boolean> {
   const { type, id, starttime, node: taskNode } = parseUpid(upid)
   if (taskNode !== node) return false
 
   if (type !== 'qmrestore') {
     const { exit } = await proxmox.task(upid)
-    if (exit !== undefined && !abruptEnd.test(exit)) return false
+    if (exit !== undefined && !abruptExitPattern.test(exit)) return false
   }
 
+  // Find the latest task that created, restored or destroyed this VMID.
   const tasks = await proxmox.tasks(node, { source: 'all', vmid })
   const lastChange = tasks.find(
     (task) => /create$|restore$/.test(task.type) || (task.type.endsWith('destroy') && hasSucceeded(task)),
   )
   if (!type.endsWith('clone')) return lastChange?.upid === upid
 
+  // Clone tasks are listed under their source, so check the log for the VMID and that nothing replaced the guest since.
   const isReplaced = lastChange !== undefined && lastChange.starttime > starttime
   return !isReplaced && (await readNewVmidFromLog(proxmox, upid, Number(id))) === vmid
 }

@@ -1,8 +1,9 @@
 /**
- * Keeps a name from being given twice unnoticed. Proxmox allows two guests with one name, but it is rarely intended.
+ * Warns when a guest is about to get a name that another guest already has. Proxmox allows duplicate names, but they
+ * are rarely intended.
  *
- * A job that gives a name holds a lock on it. So of two at once, the second is planned again when the first guest exists,
- * and then asks.
+ * A job that assigns a name holds a lock on that name. If two users create `web1` at the same time, the second job
+ * therefore waits, is planned again once the first `web1` exists, and then asks for confirmation.
  */
 import type { RunPlan } from '../../../core/command.ts'
 import { findVmidsByName } from '../../../core/guests/find.ts'
@@ -11,6 +12,7 @@ import type { Strings } from '../../../core/ports.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import { listGuestLocks } from '../guest-job.ts'
 
+/** Returns the locks for a job that names a guest: one on the name, and one on the VMID if that is known. */
 export const listNamingLocks = (guest: { vmid?: number | undefined; name: string }): string[] => [
   ...listGuestLocks(guest),
   `guest:${guest.name.toLowerCase()}`,
@@ -18,7 +20,11 @@ export const listNamingLocks = (guest: { vmid?: number | undefined; name: string
 
 type NamingPlan = Pick<RunPlan, 'fields' | 'warnings' | 'risk'> & Partial<Pick<RunPlan, 'state' | 'essentials'>>
 
-/** If one of the guests has the name, the plan needs a confirmation, and one that was given without knowing that does not count. */
+/**
+ * Returns the plan with a warning and a required confirmation if another guest has this name, and unchanged otherwise.
+ * Adding `hasNamesake` to the plan's state invalidates any confirmation that the user gave before the duplicate
+ * existed.
+ */
 export function warnOfNamesakes<T extends NamingPlan>(
   plan: T,
   { name, guests }: { name: string; guests: readonly Guest[] },
@@ -29,7 +35,7 @@ export function warnOfNamesakes<T extends NamingPlan>(
 
   return {
     ...plan,
-    // The card of the result drops the warnings, and keeps the fields.
+    // Add a field as well as the warning, because the job's result message keeps the fields but drops the warnings.
     fields: [...plan.fields, { name: newGuest.sameName, value: `VMID ${vmids}` }],
     warnings: [interpolate(common.nameInUse, { name, vmids }), ...plan.warnings],
     risk: 'endangers',

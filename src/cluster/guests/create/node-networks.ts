@@ -1,6 +1,6 @@
 /**
- * Judges a node's bridges and SDN vnets for the network cards of a new guest. Proxmox creates the guest whatever they
- * are, and only its start fails.
+ * Checks whether a node has the bridges and SDN vnets that a new guest's network interfaces ("cards" here) need.
+ * Proxmox doesn't check this when it creates the guest, so the problem would only show when the guest fails to start.
  */
 import type { CommonPlanContext } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -11,11 +11,13 @@ import { printOptions } from '../config/grammar.ts'
 import type { Nic } from '../config/nics.ts'
 import { type Connection, canConnect, describeNic } from '../network.ts'
 
-/** Empty if they are unknown. Proxmox also lists none to a token without `SDN.Audit`. */
+/**
+ * Returns the node's networks, or `[]` if the request fails. Proxmox also returns none to a token without `SDN.Audit`.
+ */
 const readNetworks = ({ proxmox, signal }: CommonPlanContext, node: string): Promise<GuestNetwork[]> =>
   bestEffort(proxmox.guestNetworks(node, { signal, wait: 'probe' }), 'no card says that the guest can start', [])
 
-/** Whether a node is known to take the cards that the guest would get there. */
+/** Returns a function that tests whether a node is known to have a network for each interface from `listCards`. */
 export const createNetworkTest =
   (context: CommonPlanContext, listCards: (networks: GuestNetwork[]) => readonly Connection[]) =>
   async (node: string): Promise<boolean> => {
@@ -23,7 +25,10 @@ export const createNetworkTest =
     return listCards(networks).every((card) => canConnect(networks, card))
   }
 
-/** For a copy that stays stopped, whose cards can still be changed. */
+/**
+ * Returns a warning field listing the interfaces that can't connect on this node, or nothing if the networks are
+ * unknown. A warning is enough for a copy that stays stopped, because the user can still change its interfaces.
+ */
 export async function warnOfUnfitCards(
   context: CommonPlanContext,
   node: string,

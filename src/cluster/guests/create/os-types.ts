@@ -1,4 +1,4 @@
-/** The `ostype` values of VMs. Those of containers, such as `debian`, need no explanation. */
+/** Display names for the `ostype` codes of VMs. Container types, such as `debian`, are readable as they are. */
 const osNames: Record<string, string> = {
   l24: 'Linux 2.4',
   l26: 'Linux',

@@ -1,8 +1,10 @@
 /**
- * Recognizes the guest that a job has created, so that neither a crash nor `job retry` creates a second one.
+ * Recognizes the guest that a job has already created, so that the job doesn't create a second one when it resumes
+ * after a crash or when the user runs `job retry`.
  *
- * Names are not unique, and another client may take a VMID, so a job writes a marker into its guest's description. Proxmox
- * writes the description last: a guest that is still being created has only a lock and a running task.
+ * Names aren't unique, and another client may have taken the VMID, so neither identifies the guest. Instead, the job
+ * writes a marker (`Quorum job <job ID>`) into the guest's description. Proxmox writes the description last, so a guest
+ * that is still being created has no marker yet and can only be recognized by its lock and its running task.
  */
 import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -17,20 +19,20 @@ import type { WithSteps } from '../guest-job.ts'
 export interface NewGuestPayload {
   name: string
   node: string
-  /** By default the guest gets the next free VMID. */
+  /** If omitted, the guest gets the next free VMID. */
   vmid?: number | undefined
   lifetime?: number | undefined
 }
 
 type Context = Pick<WithSteps<never, NewGuestPayload>, 'payload' | 'proxmox' | 'job'>
 
-/** Iteration 0 comes before the attempts to create a guest, which count from 1. */
+/** The step that stores the guest of an earlier run. It uses iteration 0, because attempts to create one start at 1. */
 const findEarlierGuest = defineStep('choose', 0).returning<GuestRef | null>()
 const maxListedTasks = 500
 
 export const jobMarker = (job: string): string => `Quorum job ${job}`
 
-/** Removes the markers of all jobs from a description, wherever an edit has moved them. */
+/** Removes the markers of all jobs from a description, wherever in the text they are. */
 export const withoutMarkers = (description: string): string =>
   description.replace(new RegExp(`${jobMarker('j-\\S+')}\\n?`, 'g'), '')
 
@@ -40,27 +42,33 @@ export const hasMarker = (config: GuestConfig | undefined, job: string): boolean
 export const isCreatedBy = async (proxmox: Proxmox, guest: GuestRef, job: string): Promise<boolean> =>
   hasMarker(await readConfig(proxmox, guest), job)
 
-/** @throws UserError `vmid-taken` if the new guest is somebody else's. The job then tries another VMID, unless it was typed. */
+/**
+ * Checks that the guest was created by this job.
+ * @throws UserError `vmid-taken` if it is someone else's. The job then tries another VMID, unless the user specified
+ *   it.
+ */
 export async function verifyOwnGuest({ payload, proxmox, job }: Context, guest: GuestRef): Promise<void> {
   const config = await proxmox.guestConfig(guest)
   if (hasMarker(config, job.id)) return
 
-  // Somebody may have edited the description already, so the right name is enough unless another job has marked the guest.
+  // A user may already have edited the marker out, so accept a matching name unless another job's marker is there.
   const hasOtherMarker = hasMarker(config, '')
   const hasOtherName = config[nameKey(guest.kind)] !== payload.name
   if (hasOtherMarker || hasOtherName) throw new UserError('vmid-taken', { vmid: guest.vmid })
 }
 
 /**
- * Whether a job that resumes after a crash waits for this task instead of sending its request again. A task that still
- * runs, or has failed and left an empty guest, has written no marker, so it counts as the job's.
+ * Returns whether a job that resumes after a crash should wait for this task instead of resending its request. A task
+ * that is still running, or that failed and left an empty guest, has written no marker, so we assume that it is ours.
  */
 export async function mayBeOwnTask({ proxmox, job }: Context, guest: GuestRef, task: { running: boolean }) {
   const config = await readConfig(proxmox, guest)
   return config?.description === undefined ? task.running || isEmpty(config) : hasMarker(config, job.id)
 }
 
-/** The guest with this job's marker, or else one that a task of this type and of our token is still creating. */
+/**
+ * Finds the guest with this job's marker, or else one that Quorum's API token is still creating in a `taskType` task.
+ */
 export async function findCreatedGuest(context: WithSteps<never, NewGuestPayload>, taskType: string) {
   const { payload, proxmox, job, claim } = context
   const candidates = await readCandidates(context)
@@ -72,21 +80,27 @@ export async function findCreatedGuest(context: WithSteps<never, NewGuestPayload
     const isWantedVmid = payload.vmid === undefined || payload.vmid === vmid
     if (!isUnfinished || !isWantedVmid) continue
     const tasks = await listOwnTasks(proxmox, node, { vmid, typefilter: taskType, source: 'active' })
-    // If another job has claimed the VMID, the task is that job's.
+    // Try to reserve the VMID. If another job has already reserved it, the task belongs to that job.
     if (tasks.length > 0 && (await claim(`vmid:${vmid}`))) return { vmid, node }
   }
   return undefined
 }
 
-/** Asked after Redis has lost a job's steps. True keeps its plan, since a new one would take the guest for a namesake. */
+/**
+ * Returns whether this job has already created its guest. Called when Redis has lost the job's stored steps. If so, the
+ * job keeps its plan, because a new plan would mistake that guest for another one with the same name.
+ */
 export const hasCreatedGuest = async (context: Context): Promise<boolean> =>
   (await readCandidates(context)).some(({ config }) => hasMarker(config, context.job.id))
 
-/** Asked on `job retry`. True keeps the failed job's plan, so that `resumeOrCreate` can finish its guest. */
+/**
+ * Returns whether the failed run left a guest. If so, `job retry` keeps the plan, and `resumeOrCreate` reuses the
+ * guest.
+ */
 export const hasGuestOfEarlierRun = async (context: Context): Promise<boolean> =>
   (await findGuestOfEarlierRun(context)) !== null
 
-/** `job retry` continues with the guest that the failed job has left. `create` is called only if there is none. */
+/** On `job retry`, returns the guest that the failed run left behind, if any. Otherwise calls `create`. */
 export async function resumeOrCreate(context: WithSteps<'choose', NewGuestPayload>, create: () => Promise<GuestRef>) {
   const { job, runStep } = context
   const isRetry = job.id !== firstJobOf(job.id)
@@ -94,7 +108,9 @@ export async function resumeOrCreate(context: WithSteps<'choose', NewGuestPayloa
   return (await runStep(findEarlierGuest, () => findGuestOfEarlierRun(context))) ?? create()
 }
 
-/** The id of a retry begins with that of the first job, so the first job's marker matches every run of the order. */
+/**
+ * Finds the guest of any earlier run. Retry IDs extend the first ID (`j-1`, `j-1-r2`), so its marker matches them all.
+ */
 async function findGuestOfEarlierRun(context: Context): Promise<GuestRef | null> {
   const firstJob = firstJobOf(context.job.id)
   const candidates = await readCandidates(context)
@@ -102,28 +118,33 @@ async function findGuestOfEarlierRun(context: Context): Promise<GuestRef | null>
   return guest ? { node: guest.node, kind: guest.kind, vmid: guest.vmid } : null
 }
 
-/** The guests on any node that have the ordered name, or no name yet, with their configuration. */
+/** Returns the guests on any node that have the requested name or no name yet, along with their configurations. */
 async function readCandidates({ payload, proxmox, job }: Context) {
-  // Without a crash, a retry or a loss in Redis, the job cannot have a guest yet. This only saves the requests.
+  // Save the requests on a normal first run, when the job can't have created a guest yet.
   if (!job.mayHaveActed) return []
   const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
   const found = await requestEach(guests, async (guest) => ({ ...guest, config: await readConfig(proxmox, guest) }))
-  // Somebody else's clone of the job's guest inherits the marker, and is listed without a name at first.
+  // Check the name again: someone else's clone of our guest inherits the marker and is listed without a name at first.
   return found.filter(({ kind, config }) => (config?.[nameKey(kind)] ?? payload.name) === payload.name)
 }
 
-/** Running and ended tasks that were started with our own token. */
+/**
+ * Returns the tasks that were started with Quorum's own API token. Includes both running and finished ones by default.
+ */
 export async function listOwnTasks(proxmox: Proxmox, node: string, filter: TaskFilter): Promise<Task[]> {
   const { user, tokenid } = proxmox.identity
   const tasks = await proxmox.tasks(node, { source: 'all', limit: maxListedTasks, ...filter })
   return tasks.filter((task) => task.user === user && (tokenid === undefined || task.tokenid === tokenid))
 }
 
-/** A failed restore leaves a configuration without any setting. */
+/** Returns whether the configuration exists but has no settings, which is what a failed restore leaves behind. */
 export const isEmpty = (config: GuestConfig | undefined): boolean =>
   config !== undefined && Object.keys(config).every((key) => key === 'digest' || key === 'lock')
 
-/** Undefined if the node has no such guest: lists may still have one that was deleted a second ago. */
+/**
+ * Returns the guest's configuration, or `undefined` if the node has no such guest. Lists can include a just-deleted
+ * one.
+ */
 export async function readConfig(proxmox: Proxmox, guest: GuestRef): Promise<GuestConfig | undefined> {
   try {
     return await proxmox.guestConfig(guest)

@@ -1,12 +1,14 @@
 /**
- * Chooses among the nodes that could take a guest, by what they will hold once Quorum's current jobs have ended.
+ * Chooses a node for a guest, based on how much memory each node will have free once Quorum's current jobs are done.
  *
- * Proxmox's statistics are up to 10 s old, and a guest takes its memory only while it boots. By them alone, three VMs
- * that are ordered at once all go to the same node. So a guest that is being created, moved or started, or was within the
- * last minute, counts with all of its memory. A node that a job drains, reboots or shuts down is the last choice.
+ * Proxmox's statistics are up to 10 s old, and a guest only allocates its memory as it boots. Going by the statistics
+ * alone, three VMs that are requested at the same time would all land on the same node. So we count the full memory of
+ * every guest that is being created, moved or started, or was within the last minute. A node that a job is draining,
+ * rebooting or shutting down is the last choice.
  *
- * Lines of the same moment cannot see each other, but their jobs are planned again. Each then works out what the
- * earlier ones choose, by the rule that they follow themselves, so the jobs spread without waiting for each other.
+ * Commands that arrive at the same moment can't see each other, but their jobs are planned again. Each job then repeats
+ * the choices of the earlier jobs, using the same rule as they do, so the guests spread out without any job having to
+ * wait.
  */
 import type { CommonPlanContext } from '../../../core/command.ts'
 import type { GuestPlacement } from '../../../core/order.ts'
@@ -15,12 +17,15 @@ import type { OwnJob } from '../../../core/work/own-work.ts'
 import type { Guest, Node, Resources, StorageOnNode } from '../../../proxmox/port.ts'
 import { freeMemoryOf } from '../free-memory.ts'
 
-/** Smaller differences change from one reading to the next, and must not make two plans disagree. */
+/**
+ * Smaller differences in free memory are ignored. They fluctuate between requests and would make two plans disagree.
+ */
 const noiseBytes = 256 * MiB
+/** How long after its start we assume that a guest is still allocating its memory. */
 const bootSeconds = 60
 
 export interface CurrentWork extends Pick<CommonPlanContext, 'plannedNodes'> {
-  /** Oldest first. */
+  /** The unfinished and recently finished jobs, oldest first, without those that failed or were cancelled. */
   jobs: readonly OwnJob[]
 }
 
@@ -33,34 +38,39 @@ export async function readCurrentWork({
   return { jobs: jobs.filter(({ state }) => state !== 'failed' && state !== 'cancelled'), plannedNodes }
 }
 
-/** Each node has its own lock for a storage that is not shared. */
+/** Returns the name of the storage's lock: `nas` if it is shared, or a per-node name such as `pve1/local-lvm`. */
 export const toStorageLock = ({ node, storage, shared }: StorageOnNode): string =>
   shared ? storage : `${node}/${storage}`
 
 type Choice = Omit<GuestPlacement, 'name'>
 type Cluster = Pick<Resources, 'nodes' | 'guests'>
 
-/** Returns the choice with the chosen node first, and without the nodes that are ruled out. It needs at least one node. */
+/**
+ * Picks one of `choice.nodes`, which must not be empty. Returns `choice` with that node first and without the nodes
+ * that were ruled out.
+ */
 export function placeGuest<T extends Choice>(choice: T, cluster: Cluster, { jobs, plannedNodes = [] }: CurrentWork): T {
   if (choice.nodes.length === 1) return choice
 
-  const room = predictRoom(cluster, jobs)
-  const hasRoomNow = (node: string): boolean => room.hasNow(node, choice.memoryBytes)
+  const forecast = forecastMemory(cluster, jobs)
+  const hasRoomNow = (node: string): boolean => forecast.hasNow(node, choice.memoryBytes)
 
+  // Stick to the nodes from this request's earlier plan, unless none of them has room any more and another node does.
   const planned = plannedNodes.filter((node) => choice.nodes.includes(node))
-  const isOutgrown = !planned.some(hasRoomNow) && choice.nodes.some(hasRoomNow)
-  const allowed = planned.length === 0 || isOutgrown ? choice.nodes : planned
+  const arePlannedNodesFull = !planned.some(hasRoomNow) && choice.nodes.some(hasRoomNow)
+  const allowed = planned.length === 0 || arePlannedNodesFull ? choice.nodes : planned
 
-  const isChanged = (subject: string): boolean =>
+  // Avoid nodes that an unfinished job is draining, rebooting or shutting down, unless there are no others.
+  const isBeingChanged = (subject: string): boolean =>
     jobs.some(({ endedAt, subjects }) => endedAt === undefined && subjects.changes.includes(subject))
-  const undisturbed = allowed.filter((node) => !isChanged(`guests-on:${node.toLowerCase()}`))
+  const undisturbed = allowed.filter((node) => !isBeingChanged(`guests-on:${node.toLowerCase()}`))
   const nodes = undisturbed.length > 0 ? undisturbed : allowed
 
-  return { ...choice, nodes: [...new Set([room.choose({ ...choice, nodes }), ...nodes])] }
+  return { ...choice, nodes: [...new Set([forecast.choose({ ...choice, nodes }), ...nodes])] }
 }
 
-/** The free memory of the nodes: as Proxmox shows it, and as it will be. */
-class Room {
+/** Tracks each node's free memory, both as Proxmox reports it now and as we expect it to be after the current jobs. */
+class MemoryForecast {
   readonly #bytesNow: Map<string, number>
   readonly #bytesLater: Map<string, number>
 
@@ -73,15 +83,16 @@ class Room {
     return (this.#bytesNow.get(node) ?? 0) >= bytes
   }
 
-  /** What a listed guest already uses on that node is not counted twice. */
+  /** Subtracts `bytes` from the node's future free memory, less whatever `guest` already uses on that node. */
   reserve(node: string, bytes: number, guest: Guest | undefined): void {
     const shownBytes = guest?.node === node ? (guest.hostMemory ?? guest.memory ?? 0) : 0
     this.#bytesLater.set(node, this.#getBytesLater(node) - Math.max(0, bytes - shownBytes))
   }
 
+  /** Returns the first node that will have enough free memory (`usual`) or about the most (`emptiest`). */
   choose({ nodes, memoryBytes, prefers }: Choice): string {
     const first = nodes[0]!
-    // Proxmox allows overcommitting memory, and where people do that, the usual node is still the one that they expect.
+    // If the usual node is already too full, the admin presumably overcommits memory and still expects that node.
     if (prefers === 'usual' && !this.hasNow(first, memoryBytes)) return first
 
     const enoughBytes = prefers === 'usual' ? memoryBytes : Math.max(...nodes.map(this.#getBytesLater)) - noiseBytes
@@ -91,38 +102,41 @@ class Room {
   #getBytesLater = (node: string): number => this.#bytesLater.get(node) ?? 0
 }
 
-function predictRoom({ nodes, guests }: Cluster, jobs: readonly OwnJob[]): Room {
-  const room = new Room(nodes)
+function forecastMemory({ nodes, guests }: Cluster, jobs: readonly OwnJob[]): MemoryForecast {
+  const forecast = new MemoryForecast(nodes)
+  // Collect the guests that the jobs place on a node (by name), move (by HA ID, such as `vm:100`) or start (by VMID).
   const placedNames = new Set<string>()
   const targetsBySid = new Map<string, string>()
-  const started = new Set<number>()
+  const startedVmids = new Set<number>()
   for (const job of jobs) {
     if (job.placement) placedNames.add(job.placement.name)
     for (const { sid, target } of listMoves(job)) targetsBySid.set(sid, target)
-    for (const { vmid } of listStarts(job)) started.add(vmid)
+    for (const { vmid } of listStarts(job)) startedVmids.add(vmid)
   }
 
+  // Reserve memory for the guests that are moving or booting. Those that a job places are handled in the next loop.
   const placedGuests = new Map<string, Guest>()
   for (const guest of guests) {
     const { vmid, name, kind, status, uptime } = guest
     const isRunning = status === 'running'
     const target = isRunning ? targetsBySid.get(`${kind === 'qemu' ? 'vm' : 'ct'}:${vmid}`) : undefined
-    const isBooting = isRunning ? uptime < bootSeconds : started.has(vmid)
+    const isBooting = isRunning ? uptime < bootSeconds : startedVmids.has(vmid)
 
     if (placedNames.has(name)) placedGuests.set(name, guest)
-    else if (target !== undefined || isBooting) room.reserve(target ?? guest.node, guest.maxMemory, guest)
+    else if (target !== undefined || isBooting) forecast.reserve(target ?? guest.node, guest.maxMemory, guest)
   }
 
+  // Repeat each job's choice of node, oldest job first, and reserve memory there.
   for (const { placement, endedAt } of jobs) {
     if (!placement) continue
 
     const guest = placedGuests.get(placement.name)
-    const node = room.choose(placement)
-    // The list of guests may be from just before the job's end, so only a listed guest proves that it has moved on.
-    const hasMovedOn = endedAt !== undefined && guest !== undefined && guest.node !== node
-    if (!hasMovedOn) room.reserve(node, placement.memoryBytes, guest)
+    const node = forecast.choose(placement)
+    // The guest list may predate the end of the job, so a missing guest proves nothing. Only skip one listed elsewhere.
+    const isOnOtherNode = endedAt !== undefined && guest !== undefined && guest.node !== node
+    if (!isOnOtherNode) forecast.reserve(node, placement.memoryBytes, guest)
   }
-  return room
+  return forecast
 }
 
 function listStarts({ path, payload }: OwnJob): readonly { vmid: number }[] {
@@ -137,7 +151,7 @@ interface Move {
   target: string
 }
 
-/** These jobs move guests to nodes that HA or a person has chosen. */
+/** Returns the guests that the job moves to nodes that HA or the user has already chosen. */
 function listMoves({ worker, payload }: OwnJob): Move[] {
   if (worker === 'ha-move') return [payload as Move]
   return worker === 'node-drain' ? ((payload as { moves?: Move[] }).moves ?? []) : []

@@ -1,11 +1,11 @@
 /**
- * The virtual hardware of a new VM for each guest system, as parameters of Proxmox's create call.
+ * Defines the virtual hardware of a new VM for each operating system, as parameters for Proxmox's create request.
  *
- * Linux gets the fast VirtIO disk and network card. Windows gets them too, with a second CD-ROM drive for their
- * drivers, and Windows 11 also needs UEFI and a TPM. A value such as `local-lvm:32` tells Proxmox to allocate a new
- * volume of 32 GiB.
+ * Linux gets the fast VirtIO disk and network card. Windows gets them too, plus a second CD-ROM drive for the VirtIO
+ * drivers, and Windows 11 also needs UEFI and a TPM. In these parameters, a value such as `local-lvm:32` tells Proxmox
+ * to allocate a new 32 GiB volume.
  *
- * The presets named `thesis` reproduce the VMs of the thesis on Proxmox clusters on which this project is based.
+ * The `thesis` presets reproduce the VMs from the thesis on Proxmox clusters that this project is based on.
  */
 
 import { interpolate } from '../../../core/language.ts'
@@ -18,8 +18,8 @@ import { printOptions } from '../config/grammar.ts'
 import { shellNextVmid } from './create-guest.ts'
 
 /**
- * Hardware for a guest system. `thesis`: a Windows VM with emulated disk and network card, which needs no drivers.
- * `thesis-windows-11`: the example of the thesis, with its sizes and its ISO image.
+ * The names of the hardware presets. `thesis` is a Windows VM with an emulated disk and network card, so it needs no
+ * extra drivers. `thesis-windows-11` is the example VM from the thesis, with the same sizes and ISO image.
  */
 export const presets = ['linux', 'windows-10', 'windows-11', 'thesis', 'thesis-windows-11'] as const
 export type Preset = (typeof presets)[number]
@@ -29,7 +29,7 @@ export interface VmSpec {
   preset?: Preset | undefined
   storage: string
   storageType: string
-  /** The version of Proxmox VE decides the CPU type and the format of the TPM state. */
+  /** The Proxmox VE version, which determines the CPU type and the format of the TPM state. */
   version: Version
   diskGiB: number
   cores: number
@@ -43,7 +43,7 @@ export interface VmSpec {
   vlan?: number | undefined
 }
 
-/** The sizes of `windows-11` are the minimum that its installer accepts. */
+/** The default sizes of each preset. Those of `windows-11` are the minimum that its installer accepts. */
 export const presetDefaults: Record<Preset, { cores: number; memoryMiB: number; diskGiB: number; iso?: string }> = {
   linux: { cores: 1, memoryMiB: 2048, diskGiB: 32 },
   'windows-10': { cores: 2, memoryMiB: 4096, diskGiB: 64 },
@@ -54,10 +54,13 @@ export const presetDefaults: Record<Preset, { cores: number; memoryMiB: number; 
 
 export const isWindows11 = (preset: Preset | undefined): boolean => preset?.endsWith('windows-11') === true
 
-/** The Windows installer finds VirtIO disks and network cards only with extra drivers. */
+/** Returns whether the preset needs the drivers ISO, without which the Windows installer can't see VirtIO devices. */
 export const wantsDrivers = (preset: Preset | undefined): boolean => preset === 'windows-10' || isWindows11(preset)
 
-/** A file's name proves nothing, so the hardware stays as it was ordered. */
+/**
+ * Returns a warning if the ISO's file name suggests a Windows version that can't be installed on this preset. The name
+ * is only a hint, so we don't change the preset.
+ */
 export function warnOfWindowsImage(
   { iso = '', preset = 'linux' }: Pick<VmSpec, 'iso' | 'preset'>,
   { newGuest }: Strings,
@@ -68,15 +71,16 @@ export function warnOfWindowsImage(
   return suggested && isUnfit ? [interpolate(newGuest.windowsHardware, { iso: fileName, preset: suggested })] : []
 }
 
-/** The latest stable drivers. */
+/** Where to download the latest stable VirtIO drivers for Windows. */
 export const driversUrl =
   'https://fedorapeople.org/groups/virt/virtio-win/direct-downloads/stable-virtio/virtio-win.iso'
 
 type Options = Record<string, string | number | undefined>
 
 /**
- * The options of the call that creates the VM, the same as in `qm create`. They follow the "Create VM" wizard, because the API's
- * defaults for CPU type, boot order and disk format make VMs that cannot boot or take snapshots.
+ * Returns the parameters for the request that creates the VM, which are the same as the options of `qm create`. They
+ * follow Proxmox's "Create VM" wizard, because the API's defaults for CPU type, boot order and disk format produce VMs
+ * that can't boot or take snapshots.
  */
 export function vmOptions(spec: VmSpec): Options {
   return {
@@ -85,7 +89,7 @@ export function vmOptions(spec: VmSpec): Options {
     memory: spec.memoryMiB,
     cpu: defaultCpuType(spec.version),
     ...hardwareByPreset[spec.preset ?? 'linux'](spec),
-    // An empty drive lets people insert a disc later, even while the VM is running.
+    // Add a CD-ROM drive even without an ISO, so that users can insert a disc later while the VM is running.
     ide2: cdromWith(spec.iso),
     pool: spec.pool,
     tags: spec.tags,
@@ -93,14 +97,16 @@ export function vmOptions(spec: VmSpec): Options {
 }
 
 /**
- * Windows 11 24H2 and Enterprise Linux 9 need the instructions of x86-64-v2. Proxmox VE 7 has no type of that name; Westmere has
- * them too and, unlike `host`, allows live migration between different processors.
+ * Returns a CPU type with the x86-64-v2 instructions, which Windows 11 24H2 and Enterprise Linux 9 require. Proxmox VE
+ * 7 has no type of that name, so we use Westmere there. Unlike `host`, it allows live migration between different CPUs.
  */
 export const defaultCpuType = ({ major }: Version): string => (major >= 8 ? 'x86-64-v2-AES' : 'Westmere')
 
 const cdromWith = (disc = 'none'): string => `${disc},media=cdrom`
 
-/** The value that allocates a volume for the drive `key`. */
+/**
+ * Returns the value that makes Proxmox allocate a new volume for the drive `key`, such as `local-lvm:32,iothread=1`.
+ */
 export function newVolume(
   { storage, storageType, version }: VmSpec,
   key: string,
@@ -111,7 +117,9 @@ export function newVolume(
   return printOptions({ '': `${storage}:${sizeGiB}`, ...options, format })
 }
 
-/** Without `firewall=1`, firewall rules that somebody later enables for the VM would not apply to this card. */
+/**
+ * Builds a NIC value. Without `firewall=1`, the NIC would bypass any firewall rules that are later enabled for the VM.
+ */
 const newNic = (model: string, { bridge, vlan }: VmSpec): string =>
   printOptions({ '': model, bridge, tag: vlan, firewall: 1 })
 
@@ -126,10 +134,10 @@ const linuxHardware = (spec: VmSpec): Options => ({
 const windows10Hardware = (spec: VmSpec): Options => ({
   ...linuxHardware(spec),
   ostype: 'win10',
-  // The image with the drivers contains the guest agent too.
+  // Enable the guest agent, which is on the drivers ISO too.
   agent: '1',
   ide0: cdromWith(spec.drivers),
-  // Proxmox's default order has only the first CD-ROM drive, which holds the drivers.
+  // Proxmox's default boot order includes only the first CD-ROM drive (`ide0`), which holds the drivers.
   boot: 'order=scsi0;ide2;ide0;net0',
 })
 
@@ -159,6 +167,6 @@ const hardwareByPreset: Record<Preset, (spec: VmSpec) => Options> = {
   'thesis-windows-11': windows11Hardware,
 }
 
-/** The shell command that creates the same VM. */
+/** Returns the equivalent `qm create` shell command. */
 export const createLine = (vmid: number | undefined, spec: VmSpec): string =>
   `qm create ${vmid ?? shellNextVmid} ${shellOptions(vmOptions(spec))}`

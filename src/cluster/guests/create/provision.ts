@@ -1,12 +1,12 @@
 /**
- * Plans guests that need no installation: a VM from a cloud image, and a container from a template.
+ * Plans guests that need no installer: a VM from a cloud image, or a container from a container template.
  *
- * A cloud image is the disk of an installed system. Proxmox imports it as the VM's disk, which is then grown to the
- * wanted size, and cloud-init sets the user, SSH key and address at the first start. A container template is an archive
- * of a root file system.
+ * A cloud image is the disk of a preinstalled system. Proxmox imports it as the VM's disk, we grow it to the requested
+ * size, and cloud-init sets the user, SSH key and address on first boot. A container template is an archive of a root
+ * file system.
  *
- * If the node lacks an official image or a template, the plan includes its download. Nothing is changed here: the
- * worker `guest-provision` does that.
+ * If the node doesn't have the official image or template yet, the plan includes downloading it. Nothing is changed
+ * here: the `guest-provision` worker carries out the plan.
  */
 
 import { type CommonPlanContext, type Plan, planJob } from '../../../core/command.ts'
@@ -32,7 +32,7 @@ import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
 import { newVolume, vmOptions } from './presets.ts'
 import { findStoredImage, type StoredImage, storedImageErrors } from './stored-image.ts'
 
-/** A command that calls `findImage` has these among its errors. */
+/** The errors that `findImage` can throw. A command that calls it must include them in its own errors. */
 export const imageErrors = defineTexts({
   en: {
     ...storedImageErrors.en,
@@ -53,14 +53,14 @@ const imageError = createErrorFactory(imageErrors.en)
 
 type DownloadSource = { url: string } | { template: string }
 
-/** The cloud image or container template of a new guest. */
+/** The cloud image or container template that a new guest is created from. */
 interface SystemFile {
   volid: string
-  /** Set if the node does not have the file yet. */
+  /** What to download and where to. Only set if the node doesn't have the file yet. */
   download?: { node: string; storage: string; content: 'vztmpl' | 'import'; name: string; from: DownloadSource }
 }
 
-/** The files of one content type that a node has. */
+/** The files of one content type that are available on a node. */
 interface NodeFiles {
   node: string
   content: 'vztmpl' | 'import'
@@ -76,12 +76,15 @@ export type SystemImage = { kind: 'official'; facts: OfficialImage } | ({ kind: 
 
 type OfficialImage = (typeof cloudImages)[keyof typeof cloudImages]
 
-/** Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending. */
+/**
+ * Returns the file name to store the image under. Proxmox goes by the extension, and Ubuntu's `.img` is really qcow2.
+ */
 const toImportName = ({ url }: OfficialImage): string => basename(url).replace(/\.img$/, '.qcow2')
 
 /**
- * Finds the image that `image:` names. A file name always has an ending, so it never equals an official image's name.
- * @throws UserError `no-import`, and as `findStoredImage`
+ * Resolves the `image:` argument to an official image, such as `debian-13`, or to a file on a storage. The two can't
+ * clash, because a file name always has a disk image extension.
+ * @throws UserError `no-import`, or any error of `findStoredImage`
  */
 export async function findImage(context: CommonPlanContext<NewGuestArgs>, name: string): Promise<SystemImage> {
   const { version } = await context.proxmox.capabilities()
@@ -92,8 +95,9 @@ export async function findImage(context: CommonPlanContext<NewGuestArgs>, name: 
 }
 
 /**
- * The plan of a VM from a cloud image.
- * @param worker `guest-provision`
+ * Returns the plan for creating a VM from a cloud image.
+ * @param planned the node, storage and sizes that have already been chosen for the VM
+ * @param worker the `guest-provision` worker
  * @throws UserError `no-storage-for`
  */
 export async function planFromImage(
@@ -111,7 +115,8 @@ export async function planFromImage(
   const { version } = await proxmox.capabilities()
   const file = await locateImage(proxmox, planned, image)
 
-  // The default user and the agent are known only for an official image, also if it is named by its file.
+  // We only know the default user and the guest agent of official images. Match by file name to cover stored copies
+  // too.
   const official = Object.values(cloudImages).find((facts) => toImportName(facts) === basename(file.volid))
   const user = args.user ?? official?.user
   const spec = { ...planned, version, name: args.name, pool: args.pool, iso: undefined }
@@ -138,6 +143,7 @@ export async function planFromImage(
   if (!official) warnings.push(translate('unknownImage', { volid: file.volid }))
   else if (!official.hasAgent && !order.address) warnings.push(translate('noAgent', { volid: file.volid }))
 
+  // Build the equivalent shell commands for `--explain`.
   const shell: string[] = []
   if (file.download && official) shell.push(downloadLine({ ...file.download, url: official.url }))
   shell.push(
@@ -162,7 +168,9 @@ async function locateImage(proxmox: Proxmox, planned: PlannedGuest, image: Syste
   return findOrPlanDownload(files, toImportName(image.facts), { url: image.facts.url })
 }
 
-/** What both kinds of guest have in common: the start of the payload for `guest-provision`, and of the card. */
+/**
+ * Builds what VMs and containers have in common: the base payload for `guest-provision`, and the fields and warnings.
+ */
 export function planProvisioning(
   args: NewGuestArgs,
   { kind, node, sshKeys, plan }: PlannedGuest,
@@ -187,8 +195,8 @@ export function planProvisioning(
 }
 
 /**
- * The newest container template whose name begins with `typedName`: among those that the node has, else among those that Proxmox
- * offers.
+ * Finds the newest container template whose name starts with `typedName`, such as `debian-12`. Looks at the node's own
+ * templates first, and then at those that Proxmox offers for download.
  * @throws UserError `unknown-template`, `no-storage-for`
  */
 export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, typedName: string): Promise<SystemFile> {
@@ -208,7 +216,7 @@ export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, type
 function findNewestMatch(names: readonly string[], wanted: string): string | undefined {
   const beginsWithWanted = (name: string) =>
     name === wanted || ['-', '_', '.'].some((separator) => name.startsWith(wanted + separator))
-  // Variants are named after their system too, such as debian-12-turnkey-gitea. They match only if they are asked for.
+  // Variants such as `debian-12-turnkey-gitea` have the same prefix. Skip them unless the user asked for that variant.
   const isUnwantedVariant = (name: string) =>
     ['turnkey', 'arm64'].some((variant) => name.includes(variant) && !wanted.includes(variant))
 
@@ -216,7 +224,10 @@ function findNewestMatch(names: readonly string[], wanted: string): string | und
   return matches.sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
 }
 
-/** @throws UserError `no-storage-for` */
+/**
+ * Lists the node's files of this content type, and picks the storage for downloads.
+ * @throws UserError `no-storage-for` if no storage on the node accepts the content type
+ */
 async function readFiles(
   proxmox: Proxmox,
   { node, storages }: PlannedGuest,
@@ -238,5 +249,5 @@ function findOrPlanDownload(files: NodeFiles, name: string, from: DownloadSource
   return { volid: `${storage}:${content}/${name}`, download: { node, storage, content, name, from } }
 }
 
-/** The last part of a volume ID or a URL. */
+/** Returns the file name at the end of a volume ID or URL. */
 const basename = (path: string): string => path.slice(path.lastIndexOf('/') + 1)

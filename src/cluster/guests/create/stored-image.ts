@@ -1,8 +1,9 @@
 /**
- * Finds the disk image that `vm create image:FILE` names among the files on the storages of a cluster.
+ * Finds the disk image for `vm create image:FILE` on the cluster's storages.
  *
- * Only files of the content type `import` count. Proxmox refuses to import a file from among the ISO images. It would
- * import the disk of another guest, but that would let a person copy a guest that their role does not cover.
+ * Only files of the content type `import` are considered. Proxmox refuses to import a file that is stored with the ISO
+ * images. It would import another guest's disk, but that would let users copy a guest that their role gives them no
+ * access to.
  */
 import { closestMatches } from '../../../core/closest-matches.ts'
 import type { CommonPlanContext } from '../../../core/command.ts'
@@ -14,7 +15,7 @@ import { getFileName } from '../../storage/iso.ts'
 import { isSameStorage, readVolumes } from '../../storage/volumes.ts'
 import { cloudImageNames } from './cloud-init.ts'
 
-/** A command that calls `findStoredImage` has these among its errors. */
+/** The errors that `findStoredImage` can throw. A command that calls it must include them in its own errors. */
 export const storedImageErrors = defineTexts({
   en: {
     'not-a-disk-image': {
@@ -80,8 +81,9 @@ export interface StoredImage {
 }
 
 /**
- * Returns the disk image with this file name or volume id. If the user has named a node, only its images count.
- * @throws UserError one of `storedImageErrors`, and as `findNode`
+ * Returns the disk image with this file name or volume ID. If the user specified a node, it must be able to read the
+ * image.
+ * @throws UserError one of `storedImageErrors`, or any error of `findNode`
  */
 export async function findStoredImage(
   { args, proxmox, cluster, signal }: CommonPlanContext<{ node?: string | undefined }>,
@@ -94,7 +96,7 @@ export async function findStoredImage(
   const storages = markOfflineStorages(resources.storages, resources.nodes).filter(holdsDiskImages)
   const { volumes, unread } = await readVolumes(proxmox, storages, { content: 'import', signal })
 
-  // A shared storage was read through one node, but every node that has it can use the image.
+  // A shared storage is read through only one node, so work out all the nodes that can use each image.
   const available = storages.filter(({ status }) => status === 'available')
   const images = volumes
     .filter(({ volume }) => isDiskImage(volume.volid))
@@ -113,7 +115,7 @@ export async function findStoredImage(
     throw imageError('image-elsewhere', { given, node: node!, nodes: nodes.join(', '), first: nodes[0]! })
   }
 
-  // Local storages of several nodes give their files the same volume id. Those count as copies of one image.
+  // Files on the local storages of different nodes can have the same volume ID. Treat those as copies of one image.
   const volids = [...new Set(reachable.map(({ volid }) => volid))].sort()
   if (volids.length > 1) throw imageError('ambiguous-image', { given, volids: volids.join(', '), first: volids[0]! })
   return { ...first, nodes: listNodes(reachable) }
@@ -122,7 +124,7 @@ export async function findStoredImage(
 const listNodes = (images: readonly StoredImage[]): string[] =>
   [...new Set(images.flatMap(({ nodes }) => nodes))].sort()
 
-/** Ignores case, unless an image has exactly the typed spelling. */
+/** Returns the images with this volume ID or file name. Ignores case only if there is no exact match. */
 function filterByName(images: readonly StoredImage[], given: string): StoredImage[] {
   const listNames = (image: StoredImage): string[] => [image.volid, getFileName(image)]
   const exact = images.filter((image) => listNames(image).includes(given))
@@ -131,6 +133,7 @@ function filterByName(images: readonly StoredImage[], given: string): StoredImag
   return images.filter((image) => listNames(image).some((name) => name.toLowerCase() === given.toLowerCase()))
 }
 
+/** Builds the error for an image that wasn't found. `unread` lists the storages that couldn't be read. */
 function explainMissingImage(given: string, images: readonly StoredImage[], unread: readonly string[]): UserError {
   if (unread.length > 0) return imageError('image-unread', { given, storages: unread.join(', ') })
 

@@ -1,3 +1,4 @@
+/** The English and Spanish messages about creating and cloning guests. `src/text/en.ts` and `es.ts` include them. */
 import { defineTranslation } from '../../../core/language.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
@@ -46,7 +47,7 @@ export const newGuestEs = defineTranslation(newGuestEn, {
     '{iso} parece ser Windows, que no se puede instalar en este hardware. Para Windows, crea la VM con preset:{preset}.',
 })
 
-/** Refusals about finding, creating and cloning guests. */
+/** The user errors about finding, creating and cloning guests. `says` states the problem, and `hint` the next step. */
 export const newGuestErrorsEn = {
   'guest-names-unknown': {
     says: 'The names of the guests on {nodes} (offline or not answering) are unknown, so "{given}" may be one of them. Their VMIDs: {vmids}. No other guest has this name.',

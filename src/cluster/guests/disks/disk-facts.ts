@@ -1,10 +1,10 @@
 /**
- * Reads what a guest's configuration does not say about its volumes: their owner, sometimes their size, and their
- * snapshots.
+ * Looks up facts about a guest's volumes that its configuration doesn't contain: which guest owns a volume, its size if
+ * the configuration omits it, and whether a snapshot uses it.
  *
- * A volume's id usually names its owner, as `local-lvm:vm-100-disk-0` does. But a guest can also use a volume of
- * another guest, or a LUN that belongs to none, and Proxmox then treats detaching and deleting differently. The storage
- * is asked only if the name or the configuration gives no answer.
+ * A volume ID usually includes its owner's VMID, as in `local-lvm:vm-100-disk-0`. But a guest can also use another
+ * guest's volume, or a LUN that has no owner, and Proxmox then handles detaching and deleting differently. We only
+ * query the storage if the volume ID or the configuration doesn't have the answer.
  */
 import type { CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -16,7 +16,10 @@ import { parseConfig } from '../config/parse.ts'
 
 type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'signal'>
 
-/** A worker reads the list, because Proxmox shows no disks to the read token. Undefined if the volume does not exist. */
+/**
+ * Returns the storage's entry for the volume, or `undefined` if it doesn't exist. The request goes through a worker
+ * process, because Proxmox doesn't list disks to the read-only token.
+ */
 async function readVolume(
   { services, cluster, signal }: Context,
   { node }: GuestRef,
@@ -26,14 +29,20 @@ async function readVolume(
   return volumes.find((volume) => volume.volid === volid)
 }
 
-/** @throws UserError `disk-not-listed`, `storages-unread` */
+/**
+ * Returns the disk's size from the configuration, or else from the storage.
+ * @throws UserError `disk-not-listed`, `storages-unread`
+ */
 export async function readDiskBytes(context: Context, guest: GuestRef, drive: VolumeDrive): Promise<number> {
   const bytes = drive.bytes ?? (await readVolume(context, guest, drive))?.size
   if (bytes === undefined) throw new UserError('disk-not-listed', { disk: drive.key, storage: drive.storage })
   return bytes
 }
 
-/** Proxmox deletes a volume, or keeps it as an unused disk, only for the guest that owns it. A LUN belongs to no guest. */
+/**
+ * Returns whether the volume belongs to this guest. Proxmox only deletes a volume, or keeps it as an unused disk, on
+ * behalf of its owner. A LUN has no owner, so it counts as `foreign`.
+ */
 export async function readOwnership(
   context: Context,
   guest: GuestRef,
@@ -47,13 +56,20 @@ export async function readOwnership(
   return volume.vmid === guest.vmid ? 'own' : 'foreign'
 }
 
-/** A file belongs to the guest whose folder it is in. Storage plugins of other vendors have names of their own. */
+/**
+ * Returns the owner's VMID from a volume ID, or `undefined` for the naming schemes of third-party storage plugins. A
+ * file belongs to the guest whose directory it is in (`local:100/disk.qcow2`), and other volumes to the guest in their
+ * name (`local-lvm:vm-100-disk-0`).
+ */
 export function ownerInName(volid: string): number | undefined {
   const match = /[:/](\d+)\/[^/]+$/.exec(volid) ?? /[:/](?:vm|base|subvol|basevol)-(\d+)-[^/]+$/.exec(volid)
   return match ? Number(match[1]) : undefined
 }
 
-/** Proxmox deletes no volume that a snapshot has. @throws UserError `has-snapshots` */
+/**
+ * Throws if one of the guest's snapshots uses the volume, because Proxmox won't delete it then.
+ * @throws UserError `has-snapshots`
+ */
 export async function refuseDiskInSnapshot(
   { proxmox, signal }: Context,
   guest: GuestRef,

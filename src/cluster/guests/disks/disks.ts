@@ -1,10 +1,6 @@
 /**
- * What the commands for a guest's disks share: finding the disk that a person means by its key, such as `scsi0`,
- * growing it, and warning if a new drive would keep high availability (HA) from starting the guest on another node.
- *
- * `growDisk` is a job step. Proxmox also accepts "+10G", but that would grow the disk twice if a crash repeated it, so
- * the target size is sent instead. The call starts a task for containers and from Proxmox VE 8, and acts at once
- * otherwise.
+ * Helpers for the commands that work on a guest's disks: finding the disk that the user means, such as `scsi0`, growing
+ * a disk, and warning if a new drive would stop high availability (HA) from starting the guest on another node.
  */
 import type { CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -21,7 +17,8 @@ import { findStartBlockers } from '../start-blockers.ts'
 import { readStartFacts } from '../start-facts.ts'
 
 /**
- * The drive with this key, or without one the only disk. Unused disks and those for UEFI, the TPM and cloud-init have to be named.
+ * Returns the drive with this key or, if the user gave no key, the guest's only regular disk. Unused, UEFI, TPM and
+ * cloud-init disks are never picked by default.
  * @throws UserError `which-disk`
  */
 export function findDisk({ config, guest }: GuestFacts, typedKey: string | undefined): VolumeDrive | HostPath {
@@ -31,7 +28,10 @@ export function findDisk({ config, guest }: GuestFacts, typedKey: string | undef
   throw new UserError('which-disk', { vmid: guest.vmid, disks: drives.map(({ key }) => key).join(', ') || '-' })
 }
 
-/** The same for what only a volume on a storage can do. @throws UserError `which-disk`, `not-a-volume` */
+/**
+ * Like `findDisk`, but for operations that need a storage volume rather than a path on the node.
+ * @throws UserError `which-disk`, `not-a-volume`
+ */
 export function findVolumeDrive(facts: GuestFacts, typedKey: string | undefined): VolumeDrive {
   const drive = findDisk(facts, typedKey)
   if ('path' in drive)
@@ -39,7 +39,10 @@ export function findVolumeDrive(facts: GuestFacts, typedKey: string | undefined)
   return drive
 }
 
-/** The unused disk with this key, or the only one. @throws UserError `no-unused-disk`, `which-unused-disk` */
+/**
+ * Returns the unused disk with this key or, if the user gave no key, the only unused disk.
+ * @throws UserError `no-unused-disk`, `which-unused-disk`
+ */
 export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, typedKey: string | undefined): UnusedDisk {
   const { unusedDisks } = parseConfig(config)
   if (unusedDisks.length === 0) throw new UserError('no-unused-disk', { vmid })
@@ -51,16 +54,17 @@ export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, typedKey
   })
 }
 
-/** `local-lvm:vm-100-disk-0, 8 GiB`. */
+/** Formats a drive for display, such as `local-lvm:vm-100-disk-0, 8 GiB`. */
 export const describeDrive = (drive: Drive): string =>
   drive.bytes ? `${sourceOf(drive)}, ${formatSize(drive.bytes)}` : sourceOf(drive)
 
-/** The resize itself is the first iteration of its step, so the check before it is stored apart. */
+/** The iteration of the `resize` step that stores the initial size check. The resize itself is iteration 1. */
 const precheckIteration = 0
 
 /**
- * Grows a disk to `bytes`, unless it is that large already. The size is absolute, so it never grows twice.
- * @returns the size in bytes that the configuration was read to have at least
+ * Grows a disk to `bytes` as a job step, unless it is already that large. We send the absolute size, because a relative
+ * one such as `+10G` would grow the disk twice if the step were repeated after a crash.
+ * @returns `bytes`, after confirming from the configuration that the disk is at least that large
  */
 export async function growDisk(
   context: WithSteps<'resize'> & { applyOnce(step: 'resize', change: ChangeEffect): Promise<unknown> },
@@ -72,6 +76,7 @@ export async function growDisk(
     (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
   if (await runStep('resize', isDone, precheckIteration)) return bytes
   const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
+  // Resizing starts a task for containers and since Proxmox VE 8. Otherwise it takes effect immediately.
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
   if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
   else await applyOnce('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
@@ -79,7 +84,7 @@ export async function growDisk(
   return bytes
 }
 
-/** A new value of a drive needs a confirmation if it keeps HA from starting the guest on other nodes. */
+/** Returns a warning that the user must confirm if this drive value would stop HA from starting the guest elsewhere. */
 export async function readFailoverRisk(
   { proxmox, signal, services, caller }: CommonPlanContext,
   { guest, state, nodes }: GuestFacts,

@@ -1,9 +1,9 @@
 /**
- * Finds the disks that a failed or cancelled job has left on a storage, to name them in its report.
+ * Finds the disks that a failed or cancelled job left on a storage, so that the job's report can list them.
  *
- * An interrupted create, clone, restore or move can leave a volume such as `vm-105-disk-0` that no configuration
- * mentions, and that takes up space unnoticed. So the volumes of that VMID are compared with the guest's configuration
- * and snapshots. Nothing is deleted here, and a storage that cannot be read is reported as unknown.
+ * An interrupted create, clone, restore or move can leave a volume such as `vm-105-disk-0` that no configuration refers
+ * to and that takes up space unnoticed. To find these, we compare the volumes of that VMID with the guest's
+ * configuration and snapshots. Nothing is deleted here, and a storage that can't be read is reported as unknown.
  */
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -33,19 +33,21 @@ const texts = defineTexts({
 interface DiskSearch {
   vmid: number
   node: string
-  /** Without a storage, the disks may be on any storage of the node. */
+  /** The storage to search. If omitted, all of the node's storages that can hold disks are searched. */
   storage?: string | undefined
-  /** The configurations of the guest with this VMID and of its snapshots; empty if there is no such guest. */
+  /** The configurations of the guest with this VMID and of its snapshots. Empty if there is no such guest. */
   configs: readonly GuestConfig[]
-  /** The tasks that may have made the disks. */
+  /** The IDs of the Proxmox tasks that may have created the disks. */
   upids?: readonly string[]
 }
 
 const searchedLogLines = 2000
 
 /**
- * Names the disks that a failed task has left with this VMID, and the storages that cannot tell. Proxmox removes only the disks
- * that it had finished, and only logs it if that fails (`create_disks` in API2/Qemu.pm).
+ * Returns a message for each disk that a failed task left under this VMID, plus one listing any unreadable storages.
+ *
+ * We can't rely on Proxmox's own cleanup: it only removes the disks that it had finished creating, and merely logs a
+ * failure to do so (see `create_disks` in API2/Qemu.pm).
  */
 export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, language: Language): Promise<string[]> {
   const { vmid, node, configs, upids = [] } = search
@@ -56,7 +58,8 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
   })
   const { volumes, unread, hidden } = await readVolumes(proxmox, storages, { vmid })
 
-  // A token that may not even allocate space on a storage has left no disk there.
+  // Don't report a storage as unreadable if our token can't allocate space on it, since we can't have left a disk
+  // there.
   const permissions = hidden.length > 0 ? await proxmox.permissions() : {}
   for (const entry of storages.filter((candidate) => hidden.includes(storageLabel(candidate)))) {
     const coverage = getPrivilegeCoverage(permissions, `/storage/${entry.storage}`, 'Datastore.AllocateSpace')
@@ -69,7 +72,8 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
     .map(({ volume }) => volume.volid)
     .sort()
 
-  // A disk with this VMID may also be that of an earlier guest, or of another cluster on the same storage.
+  // A disk with this VMID could also be from an earlier guest, or from another cluster that uses the same storage. So
+  // only suggest deleting it if the log of one of our tasks mentions it.
   const loggedNames = leftVolids.length > 0 ? await readLoggedDiskNames(proxmox, upids) : []
   const lines = leftVolids.map((volid) => {
     if (configs.length > 0) return interpolate(texts[language].detached, { volid })
@@ -86,12 +90,13 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
 
 const listDiskNames = (text: string): string[] => text.match(/\b(?:vm|subvol)-\d+-(?:disk-\d+|cloudinit)/g) ?? []
 
+/** Returns the disk names in the tasks' logs, ignoring lines which say that a disk already exists. */
 async function readLoggedDiskNames(proxmox: Proxmox, upids: readonly string[]): Promise<string[]> {
   const logs = await requestEach(upids, (upid) => proxmox.taskLog(upid, { start: 0, limit: searchedLogLines }))
   return logs.flatMap(({ lines }) => lines.filter((line) => !line.includes('exists')).flatMap(listDiskNames))
 }
 
-/** The same for a guest that exists: the unfinished copies of its disks on the storage that they were to go to. */
+/** Like `describeLeftDisks`, for an existing guest: lists the unfinished copies of its disks on the target storage. */
 export async function describeLeftCopies({
   payload: { vmid, storage },
   proxmox,
@@ -102,7 +107,7 @@ export async function describeLeftCopies({
   const guest = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
   if (!guest) return []
 
-  // A snapshot may keep a disk that the guest no longer has, and the state of its memory.
+  // Include the snapshots, which can refer to a disk that the guest no longer has and to a saved memory state.
   const snapshots = (await proxmox.snapshots(guest)).filter(({ name }) => name !== 'current')
   const configs = await requestEach(snapshots, ({ name }) => proxmox.snapshotConfig(guest, name))
   configs.push(await proxmox.guestConfig(guest))
