@@ -1,17 +1,23 @@
 /**
- * Knows where Quorum itself runs. On a small site that is often a guest of the cluster that it watches, and whatever
- * stops that guest or its node also ends the alerts, and any job that is under way.
+ * Finds out where Quorum (this bot) itself runs. On a small site, that is often a guest of the very cluster that it
+ * watches, so stopping that guest or its node would also stop the alerts and any running job.
  *
- * There are two sources. `runsQuorumOn` in quorum.yaml names a node or a guest, and a guest's node is looked up each
- * time, since it may migrate. Addresses show whether the bot or its Redis runs directly on a node, but never a guest.
+ * We have two sources:
+ *
+ * - The setting `runsQuorumOn` in `quorum.yaml`, which specifies a node or a guest. We look up a guest's node every
+ *   time, since it may migrate.
+ * - IP addresses, which show whether the bot or its Redis runs directly on a node. They can't identify a guest.
  */
 import type { Guest } from '../../proxmox/port.ts'
 
+/** The parsed `runsQuorumOn` setting. */
 export type OwnPlace = { kind: 'guest'; vmid: number } | { kind: 'node'; node: string } | { kind: 'not-stated' }
 
 export type OwnPart = 'bot' | 'redis'
 
-/** The lab has no addresses, because its simulated nodes are all on this machine. */
+/**
+ * Provides the setting and the addresses. The simulated lab returns no addresses, as all its nodes are on this machine.
+ */
 export interface OwnPlaceSources {
   findOwnPlace(cluster: string): OwnPlace
   listOwnAddresses(): readonly string[]
@@ -26,20 +32,23 @@ interface ClusterLists {
 export type BotLocation =
   | { kind: 'guest'; node: string; guest: Guest }
   | { kind: 'node'; node: string }
-  /** The setting names something that does not exist, is stopped, or is hidden from the token. */
+  /** The setting (`stated`) refers to something that doesn't exist, is stopped, or is hidden from our API token. */
   | { kind: 'unknown'; stated: string; node?: undefined }
-  /** It runs outside of the cluster, or in a guest that quorum.yaml does not name. */
+  /** The bot runs outside the cluster, or in a guest that `quorum.yaml` doesn't specify. */
   | { kind: 'not-found'; node?: undefined }
 
 export type OwnLocation = BotLocation & { redisNodes: readonly string[] }
 
-/** Unlike `locateQuorum` this waits for no name server, which may be off during a shutdown. */
+/**
+ * Returns where the bot process runs. Unlike `locateQuorum`, it needs no DNS server, which may be off during a
+ * shutdown.
+ */
 export function locateBot(
   sources: Pick<OwnPlaceSources, 'findOwnPlace' | 'listOwnAddresses'>,
   cluster: string,
   { members, guests }: ClusterLists,
 ): BotLocation {
-  // An address is a measurement, so it outranks a setting that may be outdated.
+  // Prefer a matching address, because it's observed now while the setting may be outdated.
   const [node] = listNodesAt(sources.listOwnAddresses(), members)
   if (node !== undefined) return { kind: 'node', node }
 
@@ -55,6 +64,7 @@ export function locateBot(
   return guest ? { kind: 'guest', node: guest.node, guest } : { kind: 'unknown', stated: String(place.vmid) }
 }
 
+/** Returns where the bot runs, and which nodes have an address of its Redis server. */
 export async function locateQuorum(
   sources: OwnPlaceSources,
   cluster: string,
@@ -67,7 +77,7 @@ export async function locateQuorum(
 const listNodesAt = (addresses: readonly string[], members: ClusterLists['members']): string[] =>
   members.filter(({ ip }) => ip !== undefined && addresses.includes(ip)).map(({ name }) => name)
 
-/** The parts of Quorum that run on a node, directly or in a guest. */
+/** Returns the parts of Quorum that are known to run on `node`, directly or in a guest. */
 export function listOwnParts(own: OwnLocation, node: string): OwnPart[] {
   const parts: OwnPart[] = []
   if (own.node === node) parts.push('bot')

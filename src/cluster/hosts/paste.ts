@@ -1,14 +1,15 @@
 /**
- * Asks a person to run shell lines that a job cannot run through Proxmox's API. The job learns the result by watching
- * the cluster. The message has a fixed name, so a job that resumes after a crash edits it instead of posting a second
- * one.
+ * Asks a user to run shell commands that a job can't run through Proxmox's API. The job then finds out the result by
+ * watching the cluster.
+ *
+ * The chat message has a fixed name, so a job that resumes after a crash edits it instead of posting a second one.
  */
 import { interpolate } from '../../core/language.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 
 /**
- * Shows shell lines in the thread of a job for as long as `wait` takes. Then they are removed, because they are safe only in
- * the state that the job has checked.
+ * Posts shell commands in the job's chat thread and returns the result of `wait`. Removes the commands from the message
+ * afterwards, because they're only safe to run in the state that the job has checked.
  */
 export async function askToPaste<T>(
   { postInThread, strings }: Pick<RunContext<unknown, WorkerStrings>, 'postInThread' | 'strings'>,

@@ -1,53 +1,58 @@
 /**
- * The arithmetic of quorum. Corosync, which connects the nodes of a Proxmox cluster, lets a group of nodes change the
- * configuration or start guests only while it has more than half of all votes.
+ * Does the vote arithmetic for cluster quorum. Corosync, which connects the nodes of a Proxmox cluster, only lets a
+ * group of nodes change the configuration or start guests while it has more than half of all votes.
  *
  * Each node usually has one vote. So three nodes need 2 votes and can lose one node, while two nodes also need 2 and
- * can lose none, unless a QDevice (an outside voter) adds a third.
+ * can lose none, unless a QDevice (an external voter) adds a third vote.
  *
- * Each node counts the QDevice's vote only if its own service has it, and a node without quorum resets itself. So the
- * sums here are those of the node that has the fewest votes.
+ * Two things complicate this:
  *
- * An admin can lower the expected votes by hand, which the API does not show. So `quorate` is what corosync
- * reports, and the margin is given only if the sums here agree with it.
+ * - A node only counts the QDevice's vote if its own QDevice service has received it, and a node without quorum resets
+ *   itself. So we compute the sums from the view of the node with the fewest votes.
+ * - An admin can lower the expected votes by hand, which the API doesn't show. So `quorate` is whatever corosync
+ *   reports, and we only return a margin if our own sums agree with it.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Reason } from '../../core/observed.ts'
 import type { Votes } from '../../proxmox/replies/cluster.ts'
 
-/** Who votes in a cluster, and how many more nodes it can lose. */
+/** A cluster's vote counts, and how many more nodes it can lose. */
 export interface Quorum {
-  /** Votes of all nodes in corosync.conf, and of the QDevice. */
+  /** The votes of all nodes in `corosync.conf`, plus the QDevice's. */
   expected: number
-  /** Votes of the nodes that are online, and of the QDevice if they have its vote. */
+  /** The votes of the online nodes, plus the QDevice's if they have its vote. */
   present: number
-  /** Votes that make a majority. */
+  /** The number of votes that make a majority. */
   needed: number
   quorate: boolean
   /**
-   * How many of the online nodes can fail, whichever they are, before the cluster loses quorum. Absent if corosync and
-   * this sum disagree (an `expected` set by hand): then only corosync knows.
+   * How many online nodes can fail, in the worst case, without the cluster losing quorum. Undefined if our sums
+   * disagree with corosync, as when an admin has set the expected votes by hand.
    */
   margin?: number
   offline: string[]
-  /** As in `Voters`. The sums are then a guess, and there is no `margin`. */
+  /** Why the votes or the QDevice couldn't be read. The sums are then a guess, and there is no `margin`. */
   unread?: Reason
-  /** The sums assume that these nodes, which could not be asked, have the QDevice's vote. */
+  /** The nodes that we couldn't query, but that the sums assume to have the QDevice's vote. */
   assumedNodes?: string[]
 }
 
 /**
- * What a node says of its service corosync-qdevice. It is `unread` if it gave no usable answer this time, and
- * `out-of-reach` if Quorum has no way to ask it, as behind a reverse proxy.
+ * The state of one node's `corosync-qdevice` service:
+ *
+ * - `connected`, `disconnected`: the service runs, and has or doesn't have the QDevice's vote.
+ * - `ended`: the service isn't running.
+ * - `unread`: we got no usable response this time.
+ * - `out-of-reach`: we have no way to query this node, for example behind a reverse proxy.
  */
 export type QdeviceView = 'connected' | 'disconnected' | 'ended' | 'unread' | 'out-of-reach'
 
-/** An outside vote for clusters with few nodes. */
+/** An external voter for clusters with few nodes. */
 export interface Qdevice {
   votes: number
-  /** At least one node is connected to it. */
+  /** Whether at least one node is connected to the QDevice. */
   isConnected: boolean
-  /** By online node. For any other, `isConnected` counts. */
+  /** Each online node's view, by node name. For a node that isn't listed, `isConnected` applies. */
   views?: Readonly<Record<string, QdeviceView>>
 }
 
@@ -58,11 +63,14 @@ export function listNodesWithView(qdevice: Qdevice | undefined, ...wanted: Qdevi
 export const listUnaskedNodes = (qdevice: Qdevice | undefined): string[] =>
   listNodesWithView(qdevice, 'unread', 'out-of-reach')
 
-/** Whether some node is known to lack the vote. */
+/** Returns whether at least one node is known to be missing the QDevice's vote. */
 export const isQdeviceFaulty = (qdevice: Qdevice): boolean =>
   !qdevice.isConnected || listNodesWithView(qdevice, 'ended', 'disconnected').length > 0
 
-/** A node that could not be asked is assumed to have the vote, unless the others' answers point to the server. */
+/**
+ * Returns whether the node has the QDevice's vote. We assume that a node we couldn't query has it, unless the other
+ * nodes suggest that the QDevice server is at fault: none is connected, and none has a stopped service.
+ */
 function hasQdeviceVote(node: string, qdevice: Qdevice): boolean {
   const view = qdevice.views?.[node]
   if (view === undefined) return qdevice.isConnected
@@ -71,17 +79,17 @@ function hasQdeviceVote(node: string, qdevice: Qdevice): boolean {
 }
 
 export interface Voters {
-  /** What corosync itself says. */
+  /** Whether corosync itself reports quorum. */
   quorate: boolean
   members: readonly { name: string; online: boolean }[]
-  /** The votes in corosync.conf. If that cannot be read, the list is empty and each member counts one vote. */
+  /** The votes from `corosync.conf`. Empty if they couldn't be read, in which case each member has one vote. */
   votes: readonly Votes[]
   qdevice?: Qdevice | undefined
-  /** Why the votes or the QDevice could not be read. */
+  /** Why the votes or the QDevice couldn't be read. */
   unread?: Reason | undefined
 }
 
-/** Sums up the votes. A node of `votes` that is no member counts as offline. */
+/** Computes the vote counts and the margin. A node that is in `votes` but not in `members` counts as offline. */
 export function computeQuorum({ quorate, members, votes, qdevice, unread }: Voters): Quorum {
   const nodes = votes.length > 0 ? votes : members.map(({ name }) => ({ name, votes: 1 }))
   const onlineNames = new Set(listUpNodes(members))
@@ -90,31 +98,38 @@ export function computeQuorum({ quorate, members, votes, qdevice, unread }: Vote
 
   const expected = sumVotes(nodes) + (qdevice?.votes ?? 0)
   const needed = Math.floor(expected / 2) + 1
-  const holders = onlineNodes.filter(({ name }) => qdevice && hasQdeviceVote(name, qdevice))
+  const nodesWithQdeviceVote = onlineNodes.filter(({ name }) => qdevice && hasQdeviceVote(name, qdevice))
 
-  // If the nodes' own votes are too few for the quorum that corosync reports, the node that answered has the vote.
-  const restsOnQdevice = quorate && holders.length > 0 && sumVotes(onlineNodes) < needed
-  const isCounted = restsOnQdevice || holders.length === onlineNodes.length
+  // Count the QDevice's vote if every online node has it. Also count it if corosync reports a quorum that the nodes'
+  // own votes can't explain, since the node that responded must then have it.
+  const dependsOnQdevice = quorate && nodesWithQdeviceVote.length > 0 && sumVotes(onlineNodes) < needed
+  const countsQdevice = dependsOnQdevice || nodesWithQdeviceVote.length === onlineNodes.length
   const countVotes = (side: readonly Votes[]): number =>
-    sumVotes(side) + (qdevice && isCounted && mayGetQdeviceVote(side.length, nodes.length) ? qdevice.votes : 0)
+    sumVotes(side) + (qdevice && countsQdevice && mayGetQdeviceVote(side.length, nodes.length) ? qdevice.votes : 0)
 
   const present = countVotes(onlineNodes)
   const quorum: Quorum = { expected, present, needed, quorate, offline }
   if (unread) return { ...quorum, unread }
 
   const assumedNodes = listUnaskedNodes(qdevice).filter((name) => onlineNames.has(name))
-  if (isCounted && assumedNodes.length > 0) quorum.assumedNodes = assumedNodes
+  if (countsQdevice && assumedNodes.length > 0) quorum.assumedNodes = assumedNodes
 
   const hasMajority = (side: readonly Votes[]): boolean => countVotes(side) >= needed
   if (hasMajority(onlineNodes) === quorate) quorum.margin = countTolerableFailures(onlineNodes, hasMajority)
   return quorum
 }
 
-/** With an even number of nodes the QDevice uses the algorithm ffsplit, which votes for no side with less than half of them. */
+/**
+ * Returns whether the QDevice would vote for a partition of `sideSize` nodes. With an even number of nodes, it uses the
+ * `ffsplit` algorithm, which never votes for a partition with fewer than half of them.
+ */
 const mayGetQdeviceVote = (sideSize: number, nodeCount: number): boolean =>
   nodeCount % 2 === 0 ? 2 * sideSize >= nodeCount : sideSize > 0
 
-/** Assumes the worst case, in which the nodes with the most votes fail first. One node must always remain. */
+/**
+ * Returns how many nodes can fail without losing the majority, assuming that those with the most votes fail first. At
+ * least one node must remain.
+ */
 function countTolerableFailures(
   onlineNodes: readonly Votes[],
   hasMajority: (side: readonly Votes[]) => boolean,
@@ -127,25 +142,29 @@ function countTolerableFailures(
   return failureCount
 }
 
-/** Whether every node that is online has a majority by its own count. */
+/** Returns whether every online node has a majority by its own count. */
 export function hasEachNodeMajority(voters: Voters): boolean {
+  // With `quorate: false`, the QDevice's vote is only counted if every online node has it.
   const { present, needed } = computeQuorum({ ...voters, quorate: false })
   return present >= needed
 }
 
-/** Counts the votes after a node has failed. Offline nodes stay offline, and quorum does not come back by a failure. */
+/** Computes the votes after `node` has failed. Offline nodes stay offline, and a failure never restores quorum. */
 export function quorumWithout(node: string, voters: Voters): Quorum {
   const members = voters.members.map(({ name, online }) => ({ name, online: online && name !== node }))
   return computeQuorum({ ...voters, members, quorate: voters.quorate && hasEachNodeMajority({ ...voters, members }) })
 }
 
-/** Whether the cluster, with all of its nodes online, keeps quorum when any one of them fails. */
+/** Returns whether the cluster, starting with all its nodes online, keeps quorum when any one of them fails. */
 export function survivesOneFailure(voters: Voters): boolean {
   const members = voters.members.map(({ name }) => ({ name, online: true }))
   return members.every(({ name }) => quorumWithout(name, { ...voters, members, quorate: true }).quorate)
 }
 
-/** They are in no reply. `pvecm qdevice setup` gives one for an even number of nodes, else one fewer than there are nodes. */
+/**
+ * Returns the QDevice's number of votes, which no API response includes. `pvecm qdevice setup` gives it one vote for an
+ * even number of nodes, and otherwise one fewer than there are nodes.
+ */
 export const countQdeviceVotes = (nodeCount: number): number => (nodeCount % 2 === 0 ? 1 : nodeCount - 1)
 
 export function sumVotes(nodes: readonly { votes: number }[]): number {

@@ -1,4 +1,7 @@
-/** Why root@pam cannot log in. A second factor is one cause, but the way around it depends on the job. */
+/**
+ * The English and Spanish error messages for a failed login as root@pam. There are several for a second factor, because
+ * the workaround depends on the job.
+ */
 
 const secondFactorEn = 'root@pam of {place} has a second factor, so Quorum cannot log in. Nothing was changed.'
 const secondFactorEs =
@@ -7,7 +10,7 @@ const secondFactorEs =
 export const rootLoginErrorsEn = {
   'root-second-factor': { says: secondFactorEn, hint: 'pvecm add {member} --use_ssh   # on {host}, in a shell' },
   'second-factor-in-job': { says: secondFactorEn, hint: 'Do it by hand, as root on {place}: {shellLines}' },
-  // Only the stored errors of earlier releases show this, and they have no `place`.
+  // This is only shown for errors stored by earlier releases, which have no `place` value.
   'restore-second-factor': {
     says: 'root@pam has a second factor.',
     hint: 'backup restore {vmid} backup:{id} --explain',

@@ -1,8 +1,9 @@
 /**
- * Logs in as root@pam, for the calls that Proxmox allows to no API token, such as joining a cluster or wiping a disk.
+ * Logs in as root@pam, for the calls that Proxmox doesn't allow with any API token, such as joining a cluster or wiping
+ * a disk.
  *
- * The password is configured, or else the job's requester enters it outside of the chat. An entered password is never
- * stored, so a job that resumes after a crash asks for it again.
+ * The password either comes from the configuration, or the user who requested the job enters it outside the chat. An
+ * entered password is never stored, so a job that resumes after a crash asks for it again.
  */
 import { UserError } from '../../core/errors.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
@@ -25,8 +26,9 @@ interface Context {
 }
 
 /**
- * Logins on a cluster's own nodes that need no worker with `--root`, because they know no configured password.
- * They use the addresses and certificates that the cluster's token uses.
+ * Creates root logins for a cluster's own nodes that only work with a password that the user enters. As they use no
+ * configured password, they don't need a worker started with `--root`. They connect with the same addresses and
+ * certificates as the cluster's API token.
  */
 export const createLoginsByEnteredPassword = (proxmox: ProxmoxWriter): RootLogins => ({
   password: () => undefined,
@@ -36,6 +38,7 @@ export const createLoginsByEnteredPassword = (proxmox: ProxmoxWriter): RootLogin
   },
 })
 
+/** Returns the host's configured root password or, if there is none, asks the user to enter it. */
 export async function readRootPassword(
   { root, strings, secret }: Context,
   step: string,
@@ -46,9 +49,11 @@ export async function readRootPassword(
 }
 
 /**
- * Logs in as root@pam, so that a wrong password or a wrong cluster is reported before anything is changed.
- * @param errorValues values for the texts of the errors: `host` is the host that joins or leaves, `member` the node that it joins
- * @throws UserError `root-password`, `root-second-factor`, `root-other-host`
+ * Logs in as root@pam right away, so that a wrong password or a wrong cluster is reported before anything is changed.
+ * The caller must close the returned client.
+ * @param errorValues values for the error messages: `host` is the host that joins or leaves, and `member` is the node
+ *   that it joins
+ * @throws UserError `root-password`, `root-second-factor` or `root-other-host`
  */
 export async function logInAsRoot(
   root: RootLogins,
@@ -69,7 +74,8 @@ export async function logInAsRoot(
         : new UserError('root-password', values)
     }
 
-    // The line of a join's plan would log in through the API too, so a join has advice of its own.
+    // The account has a second factor. The usual advice is to run the plan's shell command by hand, but for a join that
+    // command would log in through the API too, so a join gets different advice.
     const isJoin = errorValues.member !== undefined
     throw isJoin
       ? new UserError('root-second-factor', values)
@@ -80,7 +86,7 @@ export async function logInAsRoot(
   }
 }
 
-/** The error of a Proxmox task. Undefined while it runs, after success, or when it cannot be read. */
+/** Returns a Proxmox task's error, or `undefined` if it's still running, has succeeded or can't be read. */
 export async function readFailure(client: Pick<RootClient, 'task'>, upid: string): Promise<string | undefined> {
   const task = await bestEffort(client.task(upid, { wait: 'probe' }), 'callers prove success by the cluster itself')
   return task && hasFailed(task) ? task.exit : undefined

@@ -1,6 +1,8 @@
 /**
- * What smartctl's verdict means. SATA and NVMe disks say `PASSED`, `FAILED!` or `UNKNOWN!`. SAS disks say `OK`, or name
- * an exception with its SCSI code: 5d predicts a failure, and b warns, for example of heat. Proxmox adds
+ * Classifies the health text that `smartctl` reports for a disk. Unrecognized text is `implausible`.
+ *
+ * SATA and NVMe disks report `PASSED`, `FAILED!` or `UNKNOWN!`. SAS disks report `OK`, or an exception with its SCSI
+ * code: `[asc=5d` predicts a failure, and `[asc=b` is a warning, for example about heat. Proxmox adds the value
  * `SMART Disabled`.
  */
 export function classifySmartHealth(text: string): 'passed' | 'failing' | 'warning' | 'no-smart' | 'implausible' {

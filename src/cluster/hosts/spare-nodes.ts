@@ -1,9 +1,9 @@
 /**
- * Knows which nodes are off on purpose ("spares"), so that no card warns of them.
+ * Identifies nodes that are powered off on purpose ("spares"), so that our messages don't warn about them.
  *
- * Proxmox lists a spare like a node that has crashed. People tell them apart with a maintenance window. That counts only
- * while the cluster can do without the node: no guest needs it, and quorum would survive one more failure. Whatever
- * cannot be read makes it an ordinary offline node again.
+ * To Proxmox, a spare looks just like a crashed node. Users mark the difference by giving the node a maintenance
+ * window. We only honor that while the cluster can do without the node: no guest needs it, and quorum would survive one
+ * more failure. If we can't verify this, the node is treated as an ordinary offline node.
  */
 
 import { withHiddenLists } from '../../core/evidence/hidden-lists.ts'
@@ -26,34 +26,39 @@ interface Sources extends Pick<CallOptions, 'signal'> {
   cluster: string
 }
 
-/** It never rejects, and asks Proxmox only while a node has a window. */
+/**
+ * Returns the names of the spare nodes. Never rejects, and only queries Proxmox while some node has an active window.
+ */
 export const readSpareNodes = (sources: Sources): Promise<string[]> =>
   bestEffort(findSpareNodes(sources), 'cards then warn of every offline node', [])
 
 async function findSpareNodes({ proxmox, services: { oncall }, cluster, signal }: Sources): Promise<string[]> {
   const windows = await oncall.windows()
   const now = oncall.now()
-  const announced = windows
+  const nodesInWindow = windows
     .filter((window) => window.cluster === cluster && window.from <= now && now < window.until)
     .flatMap(({ node }) => node ?? [])
-  if (announced.length === 0) return []
+  if (nodesInWindow.length === 0) return []
 
   const options = signal ? { signal } : {}
   const [resources, voters] = await Promise.all([
+    // The wrapper sets `hidden` on the result if our API token can't see everything, such as some guests.
     withHiddenLists(proxmox, () => {}).resources(options),
     readVoters(proxmox, options),
   ])
-  return listUnneededNodes(resources, voters).filter((node) => announced.includes(node))
+  return listUnneededNodes(resources, voters).filter((node) => nodesInWindow.includes(node))
 }
 
+/** Returns the offline nodes that the cluster can do without. Empty if quorum has no margin or guests may be hidden. */
 function listUnneededNodes({ nodes, guests, hidden = [] }: Resources, voters: Voters): string[] {
   const { quorate, margin = 0 } = computeQuorum(voters)
   if (!quorate || margin === 0 || hidden.some(({ list }) => list === 'guests')) return []
 
-  // HA has found no node for such a guest, so any that is off may be the one that it waits for.
+  // A guest in `recovery` has found no node yet, so it may be waiting for any of the offline ones.
   if (guests.some(({ haState }) => haState === 'recovery')) return []
 
-  // Proxmox does not say whether a guest of an offline node was running, so each one counts.
+  // Proxmox doesn't say whether an offline node's guests were running, so any guest other than a template needs its
+  // node.
   return listAbsentNodes(nodes).filter((name) => !guests.some(({ node, template }) => node === name && !template))
 }
 
@@ -65,7 +70,10 @@ export const withoutSpares = <Node extends { name: string }>(
 export const listSpareFields = (spares: readonly string[], { hosts }: Strings): Field[] =>
   spares.length === 0 ? [] : [{ name: hosts.spare.label, value: spares.join(', '), tone: 'off' }]
 
-/** Whether these storages, named by `storageLabel`, are all local to spares. A list still names them, but does not warn. */
+/**
+ * Returns whether all these storages, identified by `storageLabel`, are local to spare nodes. Listings still mention
+ * such storages, but don't warn about them.
+ */
 export const areOnSpares = (
   labels: readonly string[],
   { storages }: Pick<Resources, 'storages'>,

@@ -1,11 +1,15 @@
 /**
- * Reads the votes from which a cluster's quorum (its majority) is computed: those of the nodes, and of a QDevice, an
- * outside voter for small clusters. A failed read of either is returned in `unread`, so that no caller takes the sums
- * for certain.
+ * Reads the votes from which a cluster's quorum is computed: those of the nodes, and those of a QDevice (an external
+ * voter for small clusters). If either can't be read, the reason is returned in `unread`, so that callers know that the
+ * sums are uncertain.
  *
- * Each node gets the QDevice's vote through its own service, corosync-qdevice, and answers only for that. If it has
- * ended, the node answers as if there were no QDevice. So all online nodes are asked, together. A cluster in which none
- * shows a QDevice gets one request from then on, until its configuration or its online nodes change.
+ * Detecting a QDevice is the hard part. Each node gets the QDevice's vote through its own `corosync-qdevice` service
+ * and only reports on that service. If the service has stopped, the node responds as if there were no QDevice at all.
+ * So we query all online nodes in parallel.
+ *
+ * To keep that cheap, `qdeviceMemory` remembers the cluster configuration in which a QDevice was last seen, and the
+ * last search that found none. After such a search, we send only one request until the configuration or the set of
+ * online nodes changes.
  */
 import { hasQuorum, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { known, type Observed, observe } from '../../core/observed.ts'
@@ -26,7 +30,7 @@ export async function readVoters(proxmox: Proxmox, options: CallOptions): Promis
   return readVotersOf(await proxmox.clusterStatus(options), proxmox, options)
 }
 
-/** Reads the voters for a status that has been read already. The reason for a failed read is in `unread`. */
+/** Like `readVoters`, for a cluster status that has already been fetched. Reports a failed request in `unread`. */
 export async function readVotersOf(status: ClusterStatus, proxmox: Proxmox, options: CallOptions): Promise<Voters> {
   const { cluster, members } = status
   const [votes, device] = await Promise.all([
@@ -41,7 +45,7 @@ export async function readVotersOf(status: ClusterStatus, proxmox: Proxmox, opti
   return voters
 }
 
-/** Reads the QDevice, if the cluster has one, as each online node sees it. It fails if no node answers. */
+/** Returns the QDevice as each online node sees it, or `undefined` if there is none. Rejects if no node responds. */
 export async function readQdevice(
   status: Membership,
   proxmox: QdeviceRequests,
@@ -50,6 +54,7 @@ export async function readQdevice(
   if (!status.cluster) return undefined
 
   const answers: QdeviceView[] = []
+  // If we don't expect a QDevice, check with a single request before querying every node.
   if (!mayHaveQdevice(status, proxmox)) {
     const view = toView(await proxmox.qdevice(options))
     if (view === 'ended') return undefined
@@ -58,20 +63,22 @@ export async function readQdevice(
 
   const views = await askEachNode(status, proxmox, options)
   answers.push(...Object.values(views).filter((view) => view !== 'unread' && view !== 'out-of-reach'))
-  // Behind a load balancer no address is one node's, but some node answers.
+  // Behind a load balancer we can't address any particular node, so accept a response from whichever one we get.
   if (answers.length === 0) answers.push(toView(await proxmox.qdevice(options)))
 
   const memory = proxmox.qdeviceMemory
+  // Any running service proves that there is a QDevice. If none runs, there is still a QDevice if we saw one with this
+  // same configuration. Otherwise there is none, which we remember unless some node was `unread`.
   if (answers.some((view) => view !== 'ended')) {
-    memory.noteSeen(nameConfig(status))
-  } else if (memory.readConfig() !== nameConfig(status)) {
-    if (!Object.values(views).includes('unread')) memory.fruitlessSearch = nameSearch(status)
+    memory.noteSeen(getConfigKey(status))
+  } else if (memory.readConfig() !== getConfigKey(status)) {
+    if (!Object.values(views).includes('unread')) memory.fruitlessSearch = getSearchKey(status)
     return undefined
   }
   return { votes: countQdeviceVotes(status.members.length), isConnected: answers.includes('connected'), views }
 }
 
-/** For a caller without the cluster's status. It sends no request if the cluster is known to have no QDevice. */
+/** Like `readQdevice`, for a caller without the cluster status. Sends no request if a QDevice is unlikely. */
 export async function readLikelyQdevice(
   proxmox: Proxmox,
   nodeCount: number,
@@ -81,7 +88,7 @@ export async function readLikelyQdevice(
   return readQdevice(await proxmox.clusterStatus(options), proxmox, options)
 }
 
-/** For a caller without the cluster's status that must also find a new QDevice. Without one, it sends one request. */
+/** Like `readLikelyQdevice`, but also detects a new QDevice. That costs one request even if a QDevice is unlikely. */
 export async function searchQdevice(
   proxmox: Proxmox,
   nodeCount: number,
@@ -91,17 +98,22 @@ export async function searchQdevice(
   return readQdevice(await proxmox.clusterStatus(options), proxmox, options)
 }
 
+/** Returns whether we've seen a QDevice before, or the node count is even and no search has ruled one out. */
 const isQdeviceLikely = ({ qdeviceMemory: memory }: QdeviceRequests, nodeCount: number): boolean =>
   memory.readConfig() !== undefined || (nodeCount % 2 === 0 && memory.fruitlessSearch === undefined)
 
-/** Proxmox sets up a QDevice for an odd number of nodes only by force, so such a cluster must have shown one. */
+/**
+ * Returns whether it's worth querying every node. Proxmox only sets up a QDevice for an odd number of nodes if forced
+ * to, so for such a cluster we must have seen one before.
+ */
 function mayHaveQdevice(status: Membership, { qdeviceMemory: memory }: QdeviceRequests): boolean {
   const seenConfig = memory.readConfig()
-  if (seenConfig === nameConfig(status)) return true
-  if (memory.fruitlessSearch === nameSearch(status)) return false
+  if (seenConfig === getConfigKey(status)) return true
+  if (memory.fruitlessSearch === getSearchKey(status)) return false
   return seenConfig !== undefined || status.members.length % 2 === 0
 }
 
+/** Queries each online node's QDevice service. A node that fails or is in `options.avoid` is reported as `unread`. */
 async function askEachNode(
   { members }: Membership,
   proxmox: QdeviceRequests,
@@ -124,19 +136,22 @@ function allowOutOfReach(error: unknown): 'out-of-reach' {
   throw error
 }
 
-/** Only a node that has the vote counts as connected. */
+/**
+ * Converts a node's response into its view of the QDevice. `connected` requires the vote, if the response includes
+ * that.
+ */
 export function toView({ state, hasVote }: QdeviceSample): 'connected' | 'disconnected' | 'ended' {
   if (state === undefined) return 'ended'
   return (hasVote ?? /^connected/i.test(state)) ? 'connected' : 'disconnected'
 }
 
 /**
- * For a caller that reaches one node of a pair and remembers nothing. Whatever that node lacks, the other may have the vote
- * of a QDevice, so this client leaves that open.
+ * Wraps a client so that it assumes that there may be a QDevice. This is for a caller that can reach only one node of a
+ * two-node cluster and has no stored history: even if that node has no QDevice vote, the other one might.
  */
 export function withPossibleQdevice(proxmox: Proxmox, status: Membership): Proxmox {
   const qdeviceMemory = new QdeviceMemory()
-  qdeviceMemory.noteSeen(nameConfig(status))
+  qdeviceMemory.noteSeen(getConfigKey(status))
 
   const qdevice: Proxmox['qdevice'] = async (options) => {
     const answer = await proxmox.qdevice(options)
@@ -145,23 +160,25 @@ export function withPossibleQdevice(proxmox: Proxmox, status: Membership): Proxm
   return { ...proxmox, qdevice, qdeviceMemory }
 }
 
-const nameConfig = ({ cluster, members }: Membership): string =>
+/** Returns a key that changes with the cluster's name, its configuration version or its number of nodes. */
+const getConfigKey = ({ cluster, members }: Membership): string =>
   `${cluster?.name} ${cluster?.version} ${members.length}`
 
-const nameSearch = (status: Membership): string => `${nameConfig(status)} ${listUpNodes(status.members).sort()}`
+/** Returns a key that also changes with the set of online nodes. */
+const getSearchKey = (status: Membership): string => `${getConfigKey(status)} ${listUpNodes(status.members).sort()}`
 
-/** One answer about the QDevice, for the watcher. */
+/** One node's response about the QDevice, as collected by the cluster watcher. */
 export interface QdeviceSample {
-  /** Absent if it is unknown which node has answered. */
+  /** The node that responded. Undefined if we don't know which one did. */
   node?: string
-  /** Absent if the service does not run, as in a cluster without a QDevice. */
+  /** The state of the QDevice service. Undefined if it isn't running, as in a cluster without a QDevice. */
   state?: string
   hasVote?: boolean
-  /** What else is known of the QDevice if there is no `state`. */
+  /** Without a `state`, whether we know that the QDevice is still configured or has been removed. */
   setup?: 'configured' | 'removed'
 }
 
-/** Asks the first of `nodes` that is within reach. It takes one request, unless the QDevice seems to have been removed. */
+/** Queries the first reachable node in `nodes`. Usually takes one request, but more if the QDevice seems to be gone. */
 export async function sampleQdevice(
   status: Membership,
   nodes: readonly string[],
@@ -169,22 +186,24 @@ export async function sampleQdevice(
   options: CallOptions,
 ): Promise<QdeviceSample> {
   const memory = proxmox.qdeviceMemory
-  // Asking one certain node can take further requests, which a cluster without a QDevice is spared.
+  // Addressing a specific node can take extra requests, so skip that for a cluster that doesn't seem to have a QDevice.
   const isUnlikely = !isQdeviceLikely(proxmox, status.members.length)
   if (isUnlikely && toView(await proxmox.qdevice(options)) === 'ended') return {}
 
   const sample = await askFirstInReach(nodes, proxmox, options)
   if (sample.state !== undefined) {
-    memory.noteSeen(nameConfig(status))
+    memory.noteSeen(getConfigKey(status))
     return sample
   }
 
+  // The service isn't running. If we saw a QDevice earlier and the configuration has changed since, query all nodes to
+  // find out whether it was removed.
   const seenConfig = memory.readConfig()
   if (seenConfig === undefined) return sample
-  if (seenConfig === nameConfig(status)) return { ...sample, setup: 'configured' }
+  if (seenConfig === getConfigKey(status)) return { ...sample, setup: 'configured' }
 
   if (mayHaveQdevice(status, proxmox)) await readQdevice(status, proxmox, options)
-  return memory.fruitlessSearch === nameSearch(status) ? { ...sample, setup: 'removed' } : sample
+  return memory.fruitlessSearch === getSearchKey(status) ? { ...sample, setup: 'removed' } : sample
 }
 
 async function askFirstInReach(

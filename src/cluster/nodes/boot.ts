@@ -1,7 +1,10 @@
 /**
- * Reads how far a node's boot has come, and waits for its end. `judgeBoot` has the stages and decides.
+ * Reads how far a node's boot has progressed, and waits for it to finish.
  *
- * Nothing is stored, so after a crash a wait begins again with its whole limit.
+ * A boot has four stages: the node joins the cluster (`vote`), its API responds (`api`), its HA service starts (`ha`),
+ * and the `startall` task starts its `onboot` guests (`guests`). This file collects the facts, and `judgeBoot` decides.
+ *
+ * Nothing is stored, so after a crash a wait starts over with its full timeout.
  */
 import { UserError } from '../../core/errors.ts'
 import {
@@ -21,18 +24,20 @@ import { readTasksSince } from '../guests/guest-states.ts'
 import { askNode } from '../hosts/node-probe.ts'
 
 const intervalMs = 2000
-/** The judge ends the wait for `startall`. This limits only one that starts guests without end. */
+/** `judgeBoot` detects a stalled `startall`, so this limit only matters if that task keeps starting guests forever. */
 const maxGuestStartsMs = 24 * 3600_000
 
-/** When a node has booted, on its own clock. */
+/** Returns when the node booted, according to its own clock, and its uptime. */
 export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
-  // The clock is read first, so that a slow answer never makes the boot look later than it was.
+  // Read the clock first, so that a slow response never makes the boot look later than it was.
   const nowSeconds = await proxmox.nodeTime(node, { wait: 'routine' })
   const { uptime } = await proxmox.hostStatus(node, { wait: 'routine' })
   return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
 }
 
-/** For a node that is known to have been switched on: any node without a vote or an API counts as booting. */
+/**
+ * Returns the boot progress of a node that is known to be powered on. Without a vote or an API, it counts as booting.
+ */
 export async function readBootProgress(proxmox: Proxmox, node: string): Promise<Boot> {
   return readProgress(proxmox, node, await proxmox.clusterStatus({ avoid: [node] }))
 }
@@ -49,19 +54,23 @@ async function readProgress(
   const { atSeconds, uptimeSeconds } = await readBoot(proxmox, node)
   const [haEntries, tasks] = await Promise.all([proxmox.haStatus(), readTasksSince(proxmox, node, atSeconds - 1)])
   const seen = { node, bootedAtSeconds: atSeconds, nowSeconds: atSeconds + uptimeSeconds, haEntries, tasks }
+  // A node that has been up for a long time is booted, even if we can't find its `startall` task.
   if (!isRecentBoot(uptimeSeconds) && !findBootStart(seen)) return { verdict: 'booted' }
   return judgeBoot({ seen, secondsSinceVote })
 }
 
-/** The context of a job fits as it is. */
+/** What `waitForBoot` needs. A job's context can be passed directly. */
 interface Waiter {
   proxmox: Proxmox
   pollUntil(read: () => Promise<'met' | undefined>, times: { intervalMs: number; timeoutMs: number }): Promise<unknown>
 }
 
-/** @returns `booted` once the stage `through` is over, or else `stalled`. A node that has not rebooted is `booted` at once. */
+/**
+ * Waits until the node has finished the boot stage `through`.
+ * @returns `booted`, or `stalled` if the boot takes too long. A node that hasn't rebooted is `booted` immediately.
+ */
 export async function waitForBoot(waiter: Waiter, node: string, through: BootStage = 'guests'): Promise<Boot> {
-  const read = followBoot(waiter.proxmox, node)
+  const read = createBootReader(waiter.proxmox, node)
   let boot: Boot = judgeBoot({ seen: 'no-vote' })
 
   while (boot.verdict === 'booting' && !hasPassedStage(boot, through)) {
@@ -78,15 +87,21 @@ export async function waitForBoot(waiter: Waiter, node: string, through: BootSta
   return hasPassedStage(boot, through) ? { verdict: 'booted' } : boot
 }
 
-/** @throws UserError if the boot stalls */
+/**
+ * Waits until the node has fully booted.
+ * @throws UserError if the boot stalls
+ */
 export async function requireBoot(context: Waiter & { job: { language: Language } }, node: string): Promise<void> {
   const boot = await waitForBoot(context, node)
   if (boot.verdict === 'booted') return
   throw new UserError('boot-stalled', { node, cause: describeBoot(node, boot, context.job.language) })
 }
 
-/** Counts the time since the node's vote on the clock of the member that answers, since the node may have no API. */
-function followBoot(proxmox: Proxmox, node: string): () => Promise<Boot> {
+/**
+ * Returns a function that reads the boot progress and tracks the time since the node was first seen in the cluster. It
+ * uses the clock of the member that responds, since the booting node may have no API yet.
+ */
+function createBootReader(proxmox: Proxmox, node: string): () => Promise<Boot> {
   let votedAtSeconds: number | undefined
 
   return async () => {

@@ -1,3 +1,4 @@
+/** Formats a node's state and usage for the `node list`, `node status`, `status` and `why` commands. */
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Answer } from '../../core/command.ts'
 import { hasLeftCluster, hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'
@@ -9,7 +10,7 @@ import { formatDuration } from '../../core/time.ts'
 import type { Node } from '../../proxmox/port.ts'
 import type { DrainedNode } from './maintenance/drains.ts'
 
-/** `online`, or `online, drained`. */
+/** Returns the node's state as text, such as `online` or `online, drained`. */
 export function describeNodeState({ name, status }: Node, drains: readonly DrainedNode[], strings: Strings): string {
   const state = strings.nodeStates[status]
   return drains.some(({ node }) => node === name) ? interpolate(strings.hosts.drainedState, { state }) : state
@@ -22,14 +23,19 @@ function nodeCpuCell({ cpu, cpus }: Node, { labels }: Strings): Cell {
   return { text: interpolate(labels.cpuShare, { percent, cores: cpus }), short: `${percent} %`, percent }
 }
 
-/** What Quorum knows of the nodes beyond Proxmox's list. */
+/** What Quorum knows about the nodes beyond Proxmox's own list. */
 interface NodeNotes {
   drains: readonly DrainedNode[]
+  /** The nodes that are powered off on purpose. */
   spares: readonly string[]
+  /** The nodes that are powered on but cut off from the cluster. */
   cutOffNodes: readonly string[]
 }
 
-/** Name, state, CPU, memory and uptime. The last values of an offline node are outdated, so they are shown as unknown. */
+/**
+ * Builds a table row with the node's name, state, CPU, memory and uptime. The usage of a node without current
+ * statistics, such as an offline node, is shown as unknown because its last values are outdated.
+ */
 export function nodeRow(node: Node, { drains, spares, cutOffNodes }: NodeNotes, strings: Strings): (string | Cell)[] {
   const state: Cell = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
@@ -45,7 +51,7 @@ export function nodeRow(node: Node, { drains, spares, cutOffNodes }: NodeNotes, 
   return [node.name, state, nodeCpuCell(node, strings), memory, formatDuration(node.uptime)]
 }
 
-/** The answer to any question about a node that is off on purpose. */
+/** Builds the reply to a question about a spare node (one that is powered off on purpose). */
 export const spareNodeCard = (node: string, { hosts }: Strings): Answer => ({
   title: interpolate(hosts.spare.title, { node }),
   state: 'info',

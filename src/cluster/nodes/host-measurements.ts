@@ -1,9 +1,9 @@
 /**
- * Lets the bot get the hardware facts of hosts that are not in a cluster yet, for `node check`.
+ * Lets the bot get the hardware details of hosts that aren't in a cluster yet, for the `node check` command.
  *
- * Quorum's API tokens do not exist on such a host, so reading it takes root's password, which only one kind of worker
- * process has. The bot sends its question through a queue in Redis, and that worker answers. Both ends are in this
- * file.
+ * Quorum's API tokens don't exist on such a host, so reading it requires the root password, which only one kind of
+ * worker process has. The bot therefore sends its request through a Redis queue, and that worker responds. This file
+ * has both ends: `HostMeasurer` asks and `answerHostMeasurements` answers.
  */
 
 import type { Log } from '../../core/log.ts'
@@ -23,7 +23,7 @@ type MeasuringWorker = RemoteStore & {
   log: Pick<Log, 'warn'>
 }
 
-/** Runs in a worker that may log in on hosts, and measures them for the processes that may not. */
+/** Starts answering requests. Runs in a worker that may log in to hosts, on behalf of the processes that may not. */
 export function answerHostMeasurements({ look: measureHosts, log, ...installation }: MeasuringWorker): {
   close(): Promise<void>
 } {
@@ -34,7 +34,7 @@ export function answerHostMeasurements({ look: measureHosts, log, ...installatio
   })
 }
 
-/** Measures hosts that are not in a cluster yet, by way of a worker that may log in on them. */
+/** Requests measurements of hosts that aren't in a cluster yet from a worker that may log in to them. */
 export class HostMeasurer {
   readonly #answers: RemoteAnswers<Question, HostMeasurements>
   readonly #clusters: Pick<Clusters, 'get'> | undefined
@@ -44,7 +44,7 @@ export class HostMeasurer {
     this.#answers = new RemoteAnswers(topic, installation)
   }
 
-  /** Undefined when no worker has answered in time. The worker's own limit is shorter. */
+  /** Returns the measurements, or `undefined` if no worker responded in time. The worker's own timeout is shorter. */
   readonly ask = (
     cluster: string,
     names: readonly string[],

@@ -1,36 +1,50 @@
 /**
- * Follows apt in a terminal on a node, while Proxmox's `pveupgrade` or `pveceph install` runs it.
+ * Drives apt in a terminal on a node while Proxmox's `pveupgrade` or `pveceph install` runs it, and detects the result.
  *
- * The terminal gives no exit code, and its Proxmox task ends with OK whatever happened. So the result is recognized in
- * the output, by the patterns below.
+ * The terminal provides no exit code, and its Proxmox task ends with OK whatever happened. So we recognize the result
+ * by matching the output against the patterns below.
  *
- * Only one prompt is answered: apt's "Do you want to continue? [Y/n]", with yes unless it would remove packages. Any
- * other question, such as whether to replace a configuration file, needs a person and ends the dialog as `question`.
+ * We answer only one prompt, apt's "Do you want to continue? [Y/n]", and say yes unless apt would remove packages. Any
+ * other question, such as whether to replace a configuration file, needs a human, so we give up with the result
+ * `question`.
  */
 import { redact } from '../../../core/redact.ts'
 import type { Terminal } from '../../../proxmox/calls/terminal.ts'
 
 export interface AptResult {
+  /**
+   * How it ended. `locked`: another process holds dpkg's lock. `removal`: we declined. `stalled`: no output for too
+   * long.
+   */
   end: 'finished' | 'failed' | 'locked' | 'question' | 'removal' | 'stalled' | 'disconnected'
   lastLines: string[]
 }
 
 const confirmationPrompt = /continue\? \[Y\/n\] $/i
+/** Matches a nonzero count in apt's summary: `2 to remove` or `Removing: 2`. */
 const removalSummary = /\b[1-9]\d* to remove\b|\bRemoving: [1-9]/
+/** The line that `pveupgrade` prints when it's done. */
 const upgradeEnd = /^starting shell/m
-/** `pveceph install` prints the errors of its refresh and goes on, so only its own closing line counts. */
+/**
+ * `pveceph install` prints errors from refreshing the package lists but continues, so only its final line is reliable.
+ */
 const cephSuccess = /^installed ceph .*successfully/im
 const cephFailure = /^apt failed during ceph installation/m
 const lockError = /^(?:E|Error): Could not get lock \/var\/lib\/dpkg\//m
-/** `pveupgrade` prints "Your System is up-to-date" even after a package's script has failed. */
+/**
+ * Matches apt and dpkg errors, since `pveupgrade` prints "Your System is up-to-date" even after a package script fails.
+ */
 const errorLine =
   /^(?:E: |Error: (?:Sub-process|Could not|Unable to|dpkg)|dpkg: error|apt failed|Your package database is out)/m
-/** The prompts of dpkg, of debconf with and without a dialog, and of the pager that shows a package's news. */
+/**
+ * Matches the prompts of dpkg, of debconf (text or dialog) and of the pager that shows a package's news. Examples are
+ * output that ends in `? `, `[yes/no]` or `(END)`, or that contains an `<Ok>` button.
+ */
 const questionPrompt = /(?:\? |[[(]y(?:es)?\/no?[\])]:? ?|\(END\)|\(press q to quit\)|\n:)$|<(?:Ok|Yes)>/i
 
-/** Output that only looks like a question is followed by more within this time. */
+/** How long output that looks like a prompt must be followed by silence before we treat it as a question. */
 const questionAfterMs = 3000
-/** Building kernel modules prints nothing for many minutes. */
+/** How long we tolerate no output at all. Building kernel modules prints nothing for many minutes. */
 const stalledAfterMs = 30 * 60_000
 const probeIntervalMs = 1000
 const echoTimeoutMs = 3000
@@ -40,17 +54,17 @@ const shownLineCount = 12
 const shownLineLength = 200
 
 /**
- * Confirms apt's list of packages unless it removes some, and waits for the end. It answers no other question.
- * @param signal is ignored once apt has been confirmed
+ * Confirms apt's package list unless it would remove packages, and waits for the end. Answers no other question.
+ * @param signal aborts before the confirmation. It's ignored once we have confirmed.
  */
 export async function followApt(terminal: Terminal, signal: AbortSignal): Promise<AptResult> {
   const buildResult = (end: AptResult['end']): AptResult => ({ end, lastLines: extractLastLines(terminal.output) })
   let hasConfirmed = false
-  let isAsking = false
+  let looksLikePrompt = false
 
   for (;;) {
-    const event = await terminal.waitForOutput(isAsking ? questionAfterMs : stalledAfterMs)
-    if (event === 'timeout') return buildResult(isAsking ? 'question' : 'stalled')
+    const event = await terminal.waitForOutput(looksLikePrompt ? questionAfterMs : stalledAfterMs)
+    if (event === 'timeout') return buildResult(looksLikePrompt ? 'question' : 'stalled')
 
     const { output } = terminal
     if (cephSuccess.test(output)) {
@@ -61,13 +75,14 @@ export async function followApt(terminal: Terminal, signal: AbortSignal): Promis
     const failure = lockError.test(output) ? 'locked' : 'failed'
     if (cephFailure.test(output)) return buildResult(failure)
 
-    // Errors before this line of `pveceph install` come from its refresh of the package lists, and do not count.
+    // Ignore errors before this line of `pveceph install`, which come from refreshing the package lists.
     const installOutput = output.split(/^start installation$/m).at(-1)!
     const hasError = errorLine.test(installOutput)
     if (upgradeEnd.test(output)) return buildResult(hasError ? failure : 'finished')
     if (event === 'closed') return buildResult(hasError ? failure : 'disconnected')
 
-    isAsking = questionPrompt.test(output)
+    // apt is still running. Note whether it seems to wait for input, and answer its confirmation prompt once.
+    looksLikePrompt = questionPrompt.test(output)
     if (hasConfirmed || !confirmationPrompt.test(output)) continue
     if (removalSummary.test(output)) {
       terminal.typeLine('n')
@@ -77,13 +92,14 @@ export async function followApt(terminal: Terminal, signal: AbortSignal): Promis
     signal.throwIfAborted()
     terminal.typeLine('y')
     hasConfirmed = true
-    isAsking = false
+    looksLikePrompt = false
   }
 }
 
 /**
- * `pveceph install` reloads the API after its last line, and closing the terminal would hang that up. Proxmox may leave the
- * connection open after the end, but only the terminal of a running program echoes an empty line.
+ * Waits for `pveceph install` to exit. It reloads the API after printing its last line, and closing the terminal would
+ * interrupt that. Proxmox may keep the connection open after the exit, so we type empty lines, which the terminal only
+ * echoes while the program is running.
  */
 async function waitForProgramEnd(terminal: Terminal): Promise<void> {
   for (let count = 0; count < maxProbeCount; count++) {
@@ -96,21 +112,24 @@ async function waitForProgramEnd(terminal: Terminal): Promise<void> {
   }
 }
 
-/** The process that holds the lock of dpkg according to apt's complaints, such as `apt-get, PID 1452`. */
+/**
+ * Returns who holds dpkg's lock according to apt's output, such as `apt-get, PID 1452`, or `undefined` if not locked.
+ */
 export function findLockHolder(lines: readonly string[]): string | undefined {
   const lockLine = lines.find((line) => lockError.test(line))
   if (lockLine === undefined) return undefined
 
+  // Matches `held by process 1452 (apt-get)`, in which the name is optional.
   const [, pid, name = 'apt'] = /held by process (\d+)(?: \(([\w.-]+)\))?/.exec(lockLine) ?? []
   return pid === undefined ? name : `${name}, PID ${pid}`
 }
 
 /**
- * Asks a root shell for apt's lock and for unfinished packages.
- * @returns the complaints of apt and dpkg, or undefined if the shell does not answer
+ * Checks in a root shell whether apt is locked and whether any packages are half installed.
+ * @returns the error lines of apt and dpkg (empty if all is well), or `undefined` if the shell doesn't respond
  */
 export async function auditPackages(terminal: Terminal): Promise<string[] | undefined> {
-  // What is typed before the shell has started can be lost.
+  // Wait for the first output, because anything typed before the shell has started can be lost.
   while (terminal.output.trim() === '') {
     if ((await terminal.waitForOutput(auditTimeoutMs)) !== 'output') return undefined
   }
@@ -119,13 +138,17 @@ export async function auditPackages(terminal: Terminal): Promise<string[] | unde
   terminal.typeLine('echo AUDIT; LC_ALL=C apt-get -qq check && dpkg --audit; echo DONE')
 
   while ((await terminal.waitForOutput(auditTimeoutMs)) === 'output') {
+    // Take the output between our two markers, and drop apt's warnings (`W:`) and notices (`N:`).
     const report = /AUDIT\n(.*)^DONE\n/ms.exec(terminal.output)?.[1]
     if (report !== undefined) return extractLastLines(report).filter((line) => !/^[WN]: /.test(line))
   }
   return undefined
 }
 
-/** Leaves out what `pveupgrade` prints after apt, because it claims success in any case. */
+/**
+ * Returns the last lines of apt's output, redacted. Drops what `pveupgrade` prints after it, which always claims
+ * success.
+ */
 function extractLastLines(output: string): string[] {
   const [aptOutput = ''] = output.split(/^(?:Your System is up-to-date|starting shell)/m)
   const lines = aptOutput.split('\n').filter((line) => line.trim() !== '')

@@ -1,11 +1,13 @@
 /**
- * Installs packages on a node as a job step. Proxmox has no API call for that, so the job either runs the program in
- * root's web terminal, or shows shell lines for a person to paste and waits for their result.
+ * Installs packages on a node as a step of a job. Proxmox has no API call for this, so there are two ways:
  *
- * A terminal cannot be found again like a task, and apt goes on when its terminal is closed. So a job that resumes
- * after a crash first opens a shell and waits until the package lock is free. It runs the program again only if nothing
- * is half installed and the packages are still missing. With pasted lines, a crash only repeats the message and the
- * wait.
+ * - `installAsRoot` runs the program in root's web terminal.
+ * - `installByPaste` shows shell commands for a user to paste, and waits for the result.
+ *
+ * Unlike a task, a terminal can't be found again after a crash, and apt keeps running when its terminal is closed. So a
+ * job that resumes first opens a shell and waits until the package lock is free. It only runs the program again if
+ * nothing is half installed and the packages are still missing. With pasted commands, a crash just repeats the message
+ * and the wait.
  */
 import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -20,7 +22,7 @@ import { aptStateTexts, installErrors } from './texts.ts'
 
 export const terminalPermission: Permission = { rootOnly: 'POST /nodes/{node}/termproxy cmd' }
 
-/** The worker has a step `install`, which it uses for nothing else. */
+/** The context of a worker that declares a step `install` and uses it for nothing else. */
 export type InstallContext = Omit<
   RunContext<unknown, Omit<WorkerStrings, 'steps'> & { steps: { install: string } }>,
   'translate'
@@ -28,16 +30,16 @@ export type InstallContext = Omit<
 
 export interface PackageInstall {
   node: string
-  /** Counts the installations of one job, from 1. */
+  /** The number of this installation within its job, starting at 1. */
   iteration: number
   program: TerminalProgram
-  /** The shell lines that do the same as `program`, for a person to paste. */
+  /** The shell commands that do the same as `program`, for a user to paste. */
   lines: string[]
-  /** The chat command that continues after a failure. */
+  /** The chat command with which the user can continue after a failure. */
   retryLine: string
-  /** Reads from the cluster whether the packages are installed. */
+  /** Queries the cluster and returns whether the packages are installed. */
   isDone(): Promise<boolean>
-  /** Takes the place of `isDone` once the program has ended well in root's terminal. */
+  /** If defined, replaces `isDone` for the final check after the program has succeeded in root's terminal. */
   hasEndedWell?(): Promise<boolean>
 }
 
@@ -45,19 +47,23 @@ const installError = createErrorFactory(installErrors.en)
 
 const checkIntervalMs = 3000
 const installTimeoutMs = 3600_000
-/** The wait is limited, because other jobs wait meanwhile and an apt that has asked a question never ends. */
+/**
+ * How long a resumed job waits for the apt that it started before a crash. There has to be a limit, because other jobs
+ * are waiting and an apt that has asked a question never exits.
+ */
 const ownAptTimeoutMs = 15 * 60_000
+/** How long we wait for an apt that this job didn't start. */
 const otherAptTimeoutMs = 30_000
-/** The API restarts after an installation. */
+/** How long we wait for the cluster to show the result. The API restarts after an installation. */
 const resultTimeoutMs = 60_000
 
 /**
- * Shows the lines to paste, and returns when the cluster shows the result.
+ * Shows the commands to paste, and returns once the cluster shows that the packages are installed.
  * @throws UserError `packages-not-installed` after an hour
  */
 export async function installByPaste(context: InstallContext, installation: PackageInstall): Promise<void> {
   const { node, lines, iteration } = installation
-  // Each node gets a message of its own, because an edited one notifies nobody.
+  // Post a separate message per node, because editing an existing one wouldn't notify anyone.
   const postInThread: InstallContext['postInThread'] = (name, message) =>
     context.postInThread(`${name}-${node}`, message)
   const wait = (): Promise<void> => requireDone(context, installation, installTimeoutMs)
@@ -69,18 +75,20 @@ export async function installByPaste(context: InstallContext, installation: Pack
 }
 
 /**
- * Runs the program in root's terminal and reads the result back. After a crash it is run again only if the node shows that
- * apt does not run, has left nothing unfinished, and has not installed the packages.
- * @throws UserError with a code of `installErrors`
+ * Runs the program in root's terminal and verifies the result. After a crash, it only runs the program again if apt is
+ * no longer running, has left nothing unfinished and hasn't installed the packages.
+ * @throws UserError with a code from `installErrors`
  */
 export async function installAsRoot(context: InstallContext, installation: PackageInstall): Promise<void> {
   const { node, program, iteration, isDone, hasEndedWell = isDone } = installation
 
-  // The step `install` stores three results for each installation, under these numbers.
+  // Each installation stores three results under the step `install`: the whole installation, the terminal call, and a
+  // marker that we got this far. These formulas keep the iteration numbers of different installations distinct.
   const iterations = { whole: 2 * iteration - 1, call: 2 * iteration, firstVisit: -iteration }
 
   async function install(): Promise<void> {
-    // Only a job that comes here again after a crash can meet its own apt, which is probably still at work.
+    // A stored step isn't run again, so `noteFirstVisit` only shortens the timeout the first time. After a crash we
+    // keep the long timeout, because a running apt is then probably our own.
     let aptTimeoutMs = ownAptTimeoutMs
     const noteFirstVisit = async (): Promise<void> => {
       aptTimeoutMs = otherAptTimeoutMs
@@ -100,7 +108,10 @@ export async function installAsRoot(context: InstallContext, installation: Packa
   await context.runStep('install', install, iterations.whole)
 }
 
-/** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
+/**
+ * Runs the program and throws unless it succeeds. Once we have confirmed apt's prompt, even a cancelled job waits for
+ * it to finish, because closing the terminal would interrupt dpkg.
+ */
 async function runProgram(context: InstallContext, { node, program, retryLine }: PackageInstall): Promise<void> {
   await withRootClient(context, node, async (root) => {
     const { end, lastLines } = await withTerminal(root, node, program, async (terminal) => {
@@ -112,7 +123,7 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
 
     if (end === 'locked') await showRunningApt(context, node, lastLines)
     if (end === 'question' || end === 'stalled' || end === 'disconnected') {
-      // apt ignores the hangup while dpkg runs, so both outlive their terminal.
+      // apt ignores the hangup while dpkg runs, so both may outlive their terminal. Check that in a new shell.
       const report = await bestEffort(
         withTerminal(root, node, { command: 'login' }, auditPackages),
         'the card then says that the update may still run',
@@ -124,8 +135,9 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
 }
 
 /**
- * Says on the card which process holds the lock of dpkg, also if the job has been cancelled meanwhile.
- * @param report the complaints of apt, or undefined if it could not be asked
+ * Adds a field to the job's chat message that says which process, if any, holds dpkg's lock. Works for a cancelled job
+ * too.
+ * @param report apt's error lines, or `undefined` if we couldn't get them
  */
 async function showRunningApt(
   { job, addCardFields }: InstallContext,
@@ -141,8 +153,9 @@ async function showRunningApt(
 }
 
 /**
- * Waits until apt no longer runs on the node. The API cannot tell: a package leaves its list of updates when it is unpacked.
- * @throws UserError `apt-locked` if it keeps running, `apt-unfinished` if a package is not configured
+ * Waits until apt is no longer running on the node. This needs a shell, because the API drops a package from its list
+ * of updates as soon as it's unpacked.
+ * @throws UserError `apt-locked` if apt keeps running, or `apt-unfinished` if a package isn't configured
  */
 export async function requireAptFinished(
   context: InstallContext,
@@ -203,6 +216,7 @@ async function withTerminal<T>(
   return use(terminal).finally(() => terminal.close())
 }
 
+/** Polls `isDone` until it's true, and throws `packages-not-installed` after the timeout. */
 async function requireDone(
   { pollUntil }: InstallContext,
   installation: PackageInstall,
@@ -215,7 +229,7 @@ async function requireDone(
       return (await isDone()) || undefined
     } catch (error) {
       if (error instanceof UserError) throw error
-      // Packages restart the API while they are installed.
+      // Ignore other errors and keep polling, because installing packages restarts the API.
       return undefined
     }
   }

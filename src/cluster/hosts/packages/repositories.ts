@@ -1,10 +1,10 @@
 /**
- * Decides whether a node can get updates from its apt repositories. `node check`, `health`, and the plans of updates
- * and of a Ceph setup all ask here, so that they agree.
+ * Checks whether a node can get updates from its apt repositories. The `node check` and `health` commands, node updates
+ * and the Ceph setup all use this, so that they agree.
  *
- * Proxmox's enterprise repository needs a paid subscription. If it is enabled without one, `apt-get update` fails.
- * Disabling it without enabling the free `no-subscription` repository is the quieter mistake: updates then succeed, but
- * bring nothing for Proxmox itself.
+ * Proxmox's enterprise repository needs a paid subscription. If it's enabled without one, `apt-get update` fails. A
+ * less obvious mistake is to disable it without enabling the free `no-subscription` repository: updates then succeed,
+ * but never include Proxmox itself.
  */
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -18,7 +18,9 @@ export interface AptSources {
   enabledUris: readonly string[]
 }
 
-/** `malformed` and `unsubscribed` make `apt-get update` fail. With `missing` it works, but brings nothing from Proxmox. */
+/**
+ * With `malformed` or `unsubscribed`, `apt-get update` fails. With `missing`, it works but finds no Proxmox updates.
+ */
 export type RepositoryVerdict =
   | { state: 'working' }
   | { state: 'missing' }
@@ -29,19 +31,29 @@ type Reader = Pick<Proxmox, 'aptSources' | 'subscription'>
 
 const isEnterprise = (uri: string): boolean => uri.startsWith('https://enterprise.proxmox.com/')
 
-/** Mirrors count too. Ceph has repositories of its own on the same servers. */
+/**
+ * Returns whether the URI looks like a Proxmox VE repository or mirror. Ceph and PBS have their own on the same
+ * servers.
+ */
 const isProxmoxVeRepository = (uri: string): boolean => /pve|proxmox/i.test(uri) && !/ceph|pbs/i.test(uri)
 
-/** The release that a repository of Ceph is for, such as `squid`. */
+/**
+ * Returns the release of a Ceph repository, such as `squid` for `…/debian/ceph-squid`, or `undefined` for other URIs.
+ */
 export const findCephRelease = (uri: string): string | undefined => /\/ceph-([a-z]+)\/?$/.exec(uri)?.[1]
 
-/** The address of one of Proxmox's own repositories, by its handle: `enterprise`, `ceph-squid-test`. */
+/**
+ * Returns the URI of one of Proxmox's standard repositories from its handle, such as `enterprise` or `ceph-squid-test`.
+ */
 export function findStandardUri(handle: string): string {
   const server = handle.endsWith('enterprise') ? 'https://enterprise.proxmox.com' : 'http://download.proxmox.com'
   return `${server}/debian/${/^ceph-[a-z]+/.exec(handle)?.[0] ?? 'pve'}`
 }
 
-/** @param subscription its status, as Proxmox reports it */
+/**
+ * Classifies a node's repository setup.
+ * @param subscription the status of the node's subscription as Proxmox reports it, such as `active`
+ */
 export function judgeRepositories({ errors, enabledUris }: AptSources, subscription: string): RepositoryVerdict {
   if (errors.length > 0) return { state: 'malformed', errors }
 
@@ -74,14 +86,14 @@ const texts = defineTexts({
   },
 })
 
-/** For the texts of a command that calls `requireRepositories`. */
+/** The error text that a command must include in its own texts if it calls `requireRepositories`. */
 export const repositoryErrors = { 'update-repositories': { says: '{reason}', hint: '{next}' } } as const
 
 const repositoryError = createErrorFactory(repositoryErrors)
 
 type Problem = Exclude<RepositoryVerdict, { state: 'working' }>
 
-/** What is wrong, and the command that helps. */
+/** Returns a sentence about what is wrong (`reason`), and the command to run next (`next`). */
 function describeProblem(node: string, problem: Problem, language: Language): { reason: string; next: string } {
   if (problem.state === 'malformed') {
     const paths = problem.errors.map(({ path }) => path).join(', ')
@@ -96,9 +108,9 @@ function describeProblem(node: string, problem: Problem, language: Language): { 
 }
 
 /**
- * For the plan of an update, which needs `apt-get update` to work on each node.
- * @returns the plan's warnings
- * @throws UserError `update-repositories`, for all such nodes at once
+ * Checks that `apt-get update` can work on each node, before an update is planned.
+ * @returns a warning for each node that has no Proxmox VE repository
+ * @throws UserError `update-repositories`, which lists all the nodes on which it would fail
  */
 export async function requireRepositories(
   proxmox: Reader,
@@ -123,8 +135,8 @@ export async function requireRepositories(
 }
 
 /**
- * The warnings for a plan that runs `pveceph install`. That program replaces the repository of Ceph, and goes on when another one
- * cannot be read.
+ * Returns the repository warnings to show before running `pveceph install`. These are never errors, because that
+ * program replaces the Ceph repository and continues if another one can't be read.
  */
 export async function listCephRepositoryWarnings(
   proxmox: Reader,

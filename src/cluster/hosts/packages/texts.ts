@@ -1,13 +1,20 @@
+/**
+ * The English and Spanish texts of `installAsRoot` and `installByPaste`. Workers that call these functions include
+ * `installErrors` in their own texts.
+ */
 import { defineTexts } from '../../../core/language.ts'
 
-/** The refusals of `installAsRoot` and `installByPaste`, for the texts of the workers that use them. */
+/** The hint of every error: the chat command with which the user can continue. */
 const hint = '{retryLine}'
 
-/** Closing a terminal ends neither apt nor dpkg. apt frees its lock soon after dpkg has been killed. */
+/**
+ * The shell command that restarts a stuck installation. Closing a terminal stops neither apt nor dpkg, so this kills
+ * dpkg and waits for apt, which releases its lock soon afterwards.
+ */
 const restartLine =
   'pkill -x dpkg; while pidof -q apt-get; do sleep 1; done; dpkg --configure -a; apt-get -f dist-upgrade'
 
-/** A field of the card, for an apt that may outlive the job. */
+/** The texts of the field in a job's chat message that says whether apt is still running, as it may outlive the job. */
 export const aptStateTexts = defineTexts({
   en: {
     name: 'apt on {node}',
