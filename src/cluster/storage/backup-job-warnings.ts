@@ -1,6 +1,6 @@
 /**
- * Names the backup jobs that a storage is taken away from. Proxmox does not check them when a storage is removed or
- * restricted, so the loss would show only at their next run.
+ * Warns about backup jobs that would fail if a storage is removed or restricted. Proxmox doesn't check for this, so the
+ * user would otherwise only find out when the jobs next run.
  */
 
 import { joinFirstNames } from '../../core/cards/name-list.ts'
@@ -20,7 +20,10 @@ const texts = defineTexts({
   },
 })
 
-/** @param changes the new settings; a removal counts as `disabled` */
+/**
+ * Returns a warning if enabled backup jobs write to the storage and the new settings would break them.
+ * @param changes The new settings. To check a removal, pass `disabled: true`.
+ */
 export async function warnOfBackupJobs(
   proxmox: Proxmox,
   current: StorageConfig,

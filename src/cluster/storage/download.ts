@@ -1,20 +1,20 @@
 /**
- * Checks a URL from which a node is to download an ISO image, a container template or a disk image.
+ * Validates and prepares the download of an ISO image, container template or disk image to a storage.
  *
- * The node fetches the file itself, so a URL that names a loopback or link-local host is refused: it would reach the
- * node's own services. So is one with a login, because the URL is shown in the chat. Only the text is checked; no name
- * is resolved.
+ * The node fetches the file itself, so we reject URLs with a loopback or link-local host, which would reach the node's
+ * own services. We also reject URLs that contain credentials, because the URL is shown in the chat. We only look at the
+ * URL's text and don't resolve hostnames.
  */
 import { UserError } from '../../core/errors.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import { isVersionAtLeast, type Version } from '../../proxmox/replies/cluster.ts'
 
-/** Loopback, link-local and unspecified addresses. */
+/** Matches loopback, link-local and unspecified hosts, such as `localhost`, `169.254.0.1`, `0.0.0.0` and `[::1]`. */
 const isLocalHost = (host: string) =>
   /^(localhost\.?|.*\.localhost\.?|127\..*|0\..*|169\.254\..*|\[::1?\]|\[fe[89ab].*|\[::ffff:.*)$/i.test(host)
 
 /**
- * The URL that was typed; undefined if it is not one.
+ * Parses a URL that the user typed. Returns `undefined` if it isn't a valid HTTP or HTTPS URL.
  * @throws UserError `url-secret`, `url-local`
  */
 export function parseDownloadUrl(typedUrl: string): URL | undefined {
@@ -26,14 +26,14 @@ export function parseDownloadUrl(typedUrl: string): URL | undefined {
 }
 
 /**
- * The file name on the storage: the given one, or the last part of the URL. Other characters become `_`, as Proxmox
- * does.
+ * Returns the file name to use on the storage: the one that the user typed, or else the URL's last path segment. Like
+ * Proxmox, we drop any directory and replace unsupported characters with `_`.
  */
 export function chooseFileName(url: URL, typedName: string | undefined): string {
   const lastSegment = url.pathname.split('/').at(-1) ?? ''
   const name = (typedName ?? decodeIfValid(lastSegment)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
-  // Proxmox accepts the ending of a disk image only in lower case.
-  return detectContentType(name) === 'import' ? name.replace(/\.\w+$/, (ending) => ending.toLowerCase()) : name
+  // Proxmox only accepts a disk image if its extension is lowercase.
+  return detectContentType(name) === 'import' ? name.replace(/\.\w+$/, (extension) => extension.toLowerCase()) : name
 }
 
 export function decodeIfValid(text: string): string {
@@ -44,14 +44,14 @@ export function decodeIfValid(text: string): string {
   }
 }
 
-/** The content type for a file ending. */
+/** Returns the Proxmox content type for a file's extension: ISO image, container template or disk image (`import`). */
 export function detectContentType(name: string): 'iso' | 'vztmpl' | 'import' | undefined {
   if (/.\.(iso|img)$/i.test(name)) return 'iso'
   if (/.\.tar\.(gz|xz|zst|bz2)$/i.test(name)) return 'vztmpl'
   return /.\.(qcow2|raw|vmdk|ova)$/i.test(name) ? 'import' : undefined
 }
 
-/** Returns whether Proxmox can download a single disk image, and create a VM from it. */
+/** Returns whether this Proxmox version can download a plain disk image and create a VM from it. */
 export const supportsDiskImages = (version: Version): boolean => isVersionAtLeast(version, { major: 8, minor: 4 })
 
 const algorithmByHexLength: Readonly<Record<number, string>> = {
@@ -68,7 +68,7 @@ export interface Checksum {
   sum: string
 }
 
-/** A checksum and its algorithm, which follows from its length. Undefined if the text is not a checksum. */
+/** Parses a hex checksum, inferring the algorithm from its length. Returns `undefined` if the text isn't one. */
 export function parseChecksum(text: string): Checksum | undefined {
   const algorithm = /^[0-9a-f]+$/i.test(text) ? algorithmByHexLength[text.length] : undefined
   return algorithm === undefined ? undefined : { algorithm, sum: text.toLowerCase() }
@@ -84,6 +84,7 @@ interface Download {
   compression?: string | undefined
 }
 
+/** Returns the shell command that performs the same download. */
 export function downloadLine({ node, storage, content, name, url, checksum, compression }: Download): string {
   const path = quoteForShell(`/nodes/${node}/storage/${storage}/download-url`)
   const params = {

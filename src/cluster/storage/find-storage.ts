@@ -1,9 +1,10 @@
 /**
- * Finds a storage in the cluster's configuration (storage.cfg), by a typed name or for a job.
+ * Looks up a storage in the cluster's configuration (storage.cfg), either by a name that a user typed or for a running
+ * job.
  *
- * A job that adds or removes a storage asks `isStorageThere` before it sends anything, also after a crash. The name
- * alone is no proof, since somebody may have created another storage under it, so the type and settings are compared
- * too.
+ * A job that adds or removes a storage calls `isStorageThere` before it sends its request, and again after a crash. The
+ * name alone isn't enough there, because someone may have created a different storage with the same name, so we compare
+ * the type and settings too.
  */
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
@@ -12,8 +13,8 @@ import { hasSameData, listDifferences } from './storage-compare.ts'
 import type { StorageParams } from './storage-params.ts'
 
 /**
- * The storage with this name.
- * @throws UserError `no-storage`, `no-storage-near`
+ * Returns the storage with this name, ignoring case.
+ * @throws UserError `no-storage`, or `no-storage-near` with suggestions if there are similar names.
  */
 export function findStorage<S extends { storage: string }>(
   storages: readonly S[],
@@ -32,7 +33,7 @@ export function findStorage<S extends { storage: string }>(
 type StorageReader = Pick<Proxmox, 'storageConfig'>
 
 /**
- * What storage.cfg says about a storage now.
+ * Fetches the storage's current configuration.
  * @throws UserError `storage-gone`
  */
 export async function readStorage(proxmox: StorageReader, id: string): Promise<StorageConfig> {
@@ -42,8 +43,8 @@ export async function readStorage(proxmox: StorageReader, id: string): Promise<S
 }
 
 /**
- * Whether a storage exists, for a job that adds or removes it.
- * @throws UserError `storage-other` if it is not as it was when the job was planned
+ * Returns whether the storage that a job is about to add or remove exists.
+ * @throws UserError `storage-other` if a storage with that name exists, but differs from the one that was planned.
  */
 export async function isStorageThere(
   proxmox: StorageReader,

@@ -1,9 +1,12 @@
 /**
- * Checks that a node can be removed from its cluster for good. It only reads.
+ * Checks whether a node can be permanently removed from its cluster, as in `cluster remove pve3`. Nothing is changed
+ * here. The requirements, in the order in which we check them:
  *
- * The node must be offline, and two members must say so. The remaining nodes must keep quorum, a majority of their
- * votes. And nothing may still depend on the node: guests, rules of high availability (HA), Ceph, or replication jobs
- * that the caller has not agreed to delete. A cluster with a QDevice, an outside voter, is refused.
+ * 1. Two members must report the node as offline.
+ * 2. The cluster must not have a QDevice (an external tie-breaking vote).
+ * 3. The remaining nodes must keep quorum.
+ * 4. Nothing may still depend on the node: guests, HA rules, Ceph, or replication jobs that the user hasn't agreed to
+ *    delete.
  */
 
 import { UserError } from '../../../core/errors.ts'
@@ -16,26 +19,26 @@ import { sumVotes } from '../../hosts/quorum.ts'
 import { readQdevice } from '../../hosts/voters.ts'
 import { type FailbackPlace, findDisabledFailbacks } from '../maintenance/failback.ts'
 
-/** Facts about a node that can be removed. */
+/** What we found out about a node that can be removed. */
 export interface Removal {
   cluster: string
-  /** Two members that report it offline. */
+  /** The two members that reported the node as offline. */
   witnesses: [string, string]
-  /** Votes that remain, online or not. */
+  /** The total votes of the remaining nodes, including offline ones. */
   votes: number
-  /** Storages that only this node can use. They stay in the configuration. */
+  /** The storages that are restricted to this node. They remain in the configuration after the removal. */
   storages: string[]
-  /** Ids of the replication jobs that have it as their target. */
+  /** The IDs of the replication jobs that target the node. */
   replicationJobs: string[]
-  /** Where its drain has disabled failback. */
+  /** Where HA failback is still disabled because of an earlier `node drain` of this node. */
   failbacks: FailbackPlace[]
 }
 
 type Options = { signal?: AbortSignal }
 
 /**
- * Checks that a node can be removed from its cluster.
- * @throws UserError with the reason if it cannot
+ * Runs all checks, and returns the details that are needed to remove the node.
+ * @throws UserError with the reason if the node can't be removed.
  */
 export async function checkRemoval(
   proxmox: ProxmoxPort,
@@ -63,8 +66,8 @@ export async function checkRemoval(
 }
 
 /**
- * Checks that a node is offline and that the cluster keeps its quorum when corosync no longer lists it.
- * @throws UserError with the reason otherwise
+ * Checks that the node is offline, and that the cluster keeps quorum once corosync no longer lists it.
+ * @throws UserError with the reason if not.
  */
 export async function checkVotesWithout(
   proxmox: ProxmoxPort,
@@ -78,7 +81,7 @@ export async function checkVotesWithout(
   const remainingVotes = sumVotes(remainingVoters)
   const onlineVotes = sumVotes(remainingVoters.filter(({ name }) => onlineNodes.includes(name)))
 
-  // The QDevice is checked first, because with its vote these counts would be wrong.
+  // Check for a QDevice first, because the counts above don't include its vote.
   const qdevice = await readQdevice(status, proxmox, options)
   if (qdevice) throw new UserError('leave-qdevice', { node })
 
@@ -89,19 +92,22 @@ export async function checkVotesWithout(
   return { cluster, witnesses, votes: remainingVotes, onlineNodes }
 }
 
-/** A disconnected member reports all others offline, so two members must agree. */
+/**
+ * Has two different members confirm that the node is offline, since a disconnected member sees all others as offline.
+ */
 async function confirmOffline(proxmox: ProxmoxPort, node: string, options: Options) {
   const first = await askMember(proxmox, node, { ...options, avoid: [node] })
   const second = await askMember(proxmox, node, { ...options, avoid: [node, first.witness] })
 
   const { cluster, status, witness, onlineNodes } = first
+  // `avoid` is only a preference, so the same member may have responded twice.
   if (second.witness === witness) throw new UserError('leave-one-witness', { node, by: witness, cluster })
 
   const witnesses: [string, string] = [witness, second.witness]
   return { cluster, status, witnesses, onlineNodes }
 }
 
-/** @throws UserError unless the member that answers has quorum and sees the node offline */
+/** Gets one member's view of the cluster. Throws unless that member has quorum and sees the node as offline. */
 async function askMember(proxmox: ProxmoxPort, node: string, options: Options & { avoid: string[] }) {
   const status = await proxmox.clusterStatus(options)
   const { cluster, members } = status
@@ -120,7 +126,7 @@ async function askMember(proxmox: ProxmoxPort, node: string, options: Options & 
   return { cluster: cluster.name, status, witness, onlineNodes }
 }
 
-/** @throws UserError if the node still has guests, is named by an HA rule or group, or belongs to Ceph */
+/** Throws if the node still has guests, appears in an HA rule or group, or is part of Ceph. */
 async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: Options): Promise<void> {
   const [{ guests }, { rules = [], groups = [] }, cephNodes] = await Promise.all([
     proxmox.resources(options),
@@ -130,17 +136,18 @@ async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: O
 
   const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)
   if (vmids.length > 0) throw new UserError('leave-guests', { node, guests: vmids.join(', ') })
+  // Finding no guests only proves something if our API token is allowed to see all of them.
   await requireWholeLists(proxmox, ['guests'], options.signal)
 
-  const namesNode = ({ nodes }: { nodes: { node: string }[] }) => nodes.some((ranked) => ranked.node === node)
-  const ruleNames = rules.filter(namesNode).map(({ rule }) => rule)
-  const groupNames = groups.filter(namesNode).map(({ group }) => group)
+  const includesNode = ({ nodes }: { nodes: { node: string }[] }) => nodes.some((ranked) => ranked.node === node)
+  const ruleNames = rules.filter(includesNode).map(({ rule }) => rule)
+  const groupNames = groups.filter(includesNode).map(({ group }) => group)
   const haNames = [...ruleNames, ...groupNames]
   const [first] = haNames
   if (first !== undefined) throw new UserError('leave-ha', { node, rules: haNames.join(', '), first })
 
   if (cephNodes.includes(node)) {
-    // The advice to destroy its OSDs is safe only when other nodes have all copies.
+    // Only advise destroying the node's OSDs if the other nodes hold a complete set of copies.
     const ceph = await readCeph(proxmox, options)
     const mayLackCopies = ceph.state === 'running' ? judgeRedundancy(ceph.status) !== 'whole' : ceph.state !== 'absent'
     throw new UserError(mayLackCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })

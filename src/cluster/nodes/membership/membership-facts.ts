@@ -1,10 +1,10 @@
 /**
- * Lets a worker process find out which chat groups a person is in. "Membership" here is that of Slack or Discord, not
- * of a cluster.
+ * Lets a worker process look up which chat groups a user belongs to. "Membership" here refers to Slack or Discord
+ * groups, not to a Proxmox cluster.
  *
- * Roles can be granted to chat groups, and a worker checks the requester's role again before it runs a job. But only
- * the bot process has the chat tokens. So the worker asks through a queue in Redis and the bot answers; both ends are
- * in this file.
+ * Roles can be granted to chat groups, and a worker rechecks the requester's role before it runs a job. Only the bot
+ * process has the chat tokens, though, so the worker sends a request through a Redis queue and the bot replies. This
+ * file contains both sides.
  */
 
 import type { Log } from '../../../core/log.ts'
@@ -16,7 +16,7 @@ import {
   type Topic,
 } from '../../../engine/messaging/remote-answers.ts'
 
-/** Waits long enough for a bot that restarts. */
+/** The queue's settings. `waitMs` is long enough to cover a restart of the bot. */
 const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkIntervalMs: 200 }
 
 type AnsweringBot = RemoteStore & {
@@ -24,7 +24,7 @@ type AnsweringBot = RemoteStore & {
   log: Pick<Log, 'warn'>
 }
 
-/** Runs in the bot, which holds the chat tokens, and tells the other processes who is in which chat group. */
+/** The bot's side: starts responding to other processes' requests for a user's chat groups. */
 export function answerMembership({ membership, log, ...installation }: AnsweringBot): { close(): Promise<void> } {
   return answerQuestions<Identity, readonly string[]>(topic, installation, (who) => membership.groupsOf(who), {
     concurrency: 20,
@@ -32,18 +32,18 @@ export function answerMembership({ membership, log, ...installation }: Answering
   })
 }
 
-/** Who is in which chat group, for a process without chat tokens. It asks the bot and uses an answer for five minutes. */
+/** The worker's side: looks up a user's chat groups by asking the bot, and caches each result for five minutes. */
 export class RemoteGroupMembership implements Membership {
   readonly #answers: RemoteAnswers<Identity, readonly string[]>
   readonly #platforms: readonly string[]
 
-  /** @param platforms whose groups the bot knows, such as `slack` and `discord` */
+  /** @param platforms The chat platforms whose groups the bot can look up, such as `slack` and `discord`. */
   constructor(installation: RemoteStore, platforms: readonly string[]) {
     this.#answers = new RemoteAnswers(topic, installation)
     this.#platforms = platforms
   }
 
-  /** No groups when the bot does not answer: without proof nobody gets the role of a group. */
+  /** Returns the user's groups. If the bot doesn't respond, returns none, so nobody gets a group's role unverified. */
   async groupsOf(identity: Identity): Promise<readonly string[]> {
     if (!this.#platforms.some((platform) => identity.startsWith(`${platform}:`))) return []
     return (await this.#answers.ask(identity)) ?? []

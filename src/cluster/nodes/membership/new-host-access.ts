@@ -1,9 +1,9 @@
 /**
- * Root access for the join of a host that is not in quorum.yaml, but was named by its address in the chat.
+ * Provides root access for `cluster join 10.0.0.4`, where the host isn't in quorum.yaml and we only have its address.
  *
- * Such a host could claim any name. So it never gets a stored password, only one that a person has entered for this
- * job, and the connection trusts only the certificate that was confirmed in the plan. The join itself replaces that
- * certificate, so the one that the cluster reports for the new member is trusted too.
+ * Such a host could claim to have any name, so we never send it a stored password, only one that a user entered for
+ * this job. The connection trusts just the certificate that the user confirmed. Since the join replaces that
+ * certificate, we also trust the one that the cluster reports for the new member.
  */
 import type { Secret } from '../../../core/secret.ts'
 import { createProxmoxRoot } from '../../../proxmox/client.ts'
@@ -15,16 +15,19 @@ import type { NewHost } from './join-address.ts'
 const connectTimeoutMs = 3000
 
 /**
- * Gives access as root@pam for the join of a host that was named in the chat.
- * A `place` to log in to is the new host if it has no `cluster`.
- * @param known the host's node name once it was checked, and its password if somebody has entered it since this process started
+ * Returns `root@pam` access for the join. In its methods, a `place` without a `cluster` refers to the new host, and one
+ * with a `cluster` to an existing member.
+ * @param known The host's node name, once we have validated it, and its password, if a user has entered it since this
+ *   process started.
  */
 export function openNewHostAccess(
   { endpoint, fingerprint }: NewHost,
   proxmox: ProxmoxWriter,
   known: { name?: string; password?: Secret | undefined } = {},
 ): RootAccess {
-  /** The join replaces the confirmed certificate by one of the cluster. */
+  /**
+   * Returns the fingerprint that the cluster has for the new member, which replaces the confirmed one during the join.
+   */
   async function readMemberFingerprints(name: string): Promise<string[]> {
     const info = await proxmox.joinInfo(undefined, { avoid: [name], wait: 'probe' })
     const namedMembers = info?.members.filter((member) => member.name === name) ?? []

@@ -1,4 +1,7 @@
-/** The steps for a Ceph node that was installed anew. Discord cuts a refusal after 800 characters. */
+/**
+ * The error texts with the steps for rejoining a reinstalled Ceph node (see reinstalled-node.ts). Keep them short,
+ * because error messages are cut off after 800 characters on Discord.
+ */
 import { translateErrors } from '../../../core/translate.ts'
 import { activateOsdsLine, removeMonitorEn, removeMonitorEs } from '../../ceph/setup/texts.ts'
 

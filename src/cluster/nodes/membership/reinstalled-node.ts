@@ -1,12 +1,14 @@
 /**
- * Tells an admin how to bring back a Ceph node that has lost its boot disk and was installed anew under its old name.
+ * Tells an admin how to bring back a Ceph node that lost its boot disk and was reinstalled under its old name.
  *
- * Such a host cannot join while corosync lists the old node, and `cluster remove` refuses a node with OSDs, since it
- * is meant for nodes that never return. But `pvecm delnode` only edits corosync's list. The guests' configurations,
- * the HA rules and the OSDs' entries in Ceph all stay, and they apply again when a node of that name joins.
+ * Such a host can't join while corosync still lists the old node. `cluster remove` doesn't help, because it is meant
+ * for nodes that never return and rejects one with OSDs. So we suggest `pvecm delnode`, which only edits corosync's
+ * list. The guest configurations, HA rules and OSD entries all remain, and take effect again when a node with that name
+ * joins.
  *
- * The old monitor must be removed by hand: Proxmox refuses to destroy a monitor whose folder is missing, and to create
- * one whose name or address is still listed. The old manager needs no step, because Ceph drops a silent manager.
+ * The old Ceph monitor has to be removed by hand, because Proxmox will neither destroy a monitor whose directory is
+ * missing nor create one whose name or address is still listed. The old manager needs no cleanup, since Ceph drops
+ * managers that stop responding.
  */
 import { UserError } from '../../../core/errors.ts'
 import { observe } from '../../../core/observed.ts'
@@ -16,15 +18,20 @@ import { readMembership } from './join-facts.ts'
 import { checkVotesWithout } from './leave-rules.ts'
 
 interface Rejoin {
-  /** The member that has the name or the address of the joining host. */
+  /** The existing member that has the same name or address as the joining host. */
   node: string
-  /** What to type after `cluster join`. */
+  /** The argument to suggest for `cluster join`. */
   nameOrAddress: string
 }
 
 /**
- * Returns the steps for a reinstalled node, under the code of `refusal`, if the member is offline and has Ceph
- * services. If those steps are not safe now, it returns the reason. For any other member it returns `refusal` itself.
+ * Returns the best error for a join that was rejected with `refusal` because the node is already listed:
+ *
+ * - If the member is offline and has Ceph services, an error with the steps for a reinstalled node.
+ * - If those steps aren't safe right now, an error that says why.
+ * - Otherwise, `refusal` itself.
+ *
+ * The returned error always has the same code as `refusal`.
  */
 export async function explainRejoin(
   proxmox: ProxmoxPort,
@@ -40,25 +47,25 @@ export async function explainRejoin(
   const ceph = await readCeph(proxmox, viaOtherNodes)
   if (ceph.state === 'absent') return refusal
 
-  const unreadCeph = new UserError('rejoin-ceph-unread', { node }).withCode(refusal.code)
-  if (ceph.state !== 'running') return unreadCeph
+  const cephUnreadableError = new UserError('rejoin-ceph-unread', { node }).withCode(refusal.code)
+  if (ceph.state !== 'running') return cephUnreadableError
 
   const { members } = await proxmox.clusterStatus(viaOtherNodes)
   const member = chooseCephNode(ceph.status, members)
   const daemons = await observe(
     Promise.all([proxmox.cephMonitors(member, viaOtherNodes), proxmox.cephOsds(member, viaOtherNodes)]),
   )
-  if (!daemons.isKnown) return unreadCeph
+  if (!daemons.isKnown) return cephUnreadableError
 
   const [monitors, osds] = daemons.value
   const cephNodes = new Set([...monitors, ...osds].map((daemon) => daemon.node))
-  // An OSD has no node if the endpoint that answered has no Ceph and the OSD's node is offline.
+  // An OSD on an offline node is listed without its node if the endpoint that responded doesn't run Ceph itself.
   const mayHaveOsds = osds.some((osd) => osd.node === undefined && !osd.isUp)
   if (!cephNodes.has(node) && !mayHaveOsds) return refusal
 
   try {
     const { onlineNodes } = await checkVotesWithout(proxmox, node, options)
-    // The nodes are named, so that `ceph setup` does not spread to nodes that only run guests.
+    // List the nodes explicitly, so that `ceph setup` doesn't install Ceph on nodes that only run guests.
     const nodes = [node, ...onlineNodes.filter((name) => cephNodes.has(name))].sort().join(',')
     const values = { ...rejoin, member, nodes }
 

@@ -1,12 +1,14 @@
 /**
  * The first half of joining a host to a cluster: logs in, checks the host, and starts Proxmox's join task on it.
+ * joined-node.ts then waits for the result.
  *
- * The host does the joining. It is told the address and certificate fingerprint of one member and that member's root
- * password, so the job needs two root logins. It then enters the configuration of corosync, which connects the nodes.
+ * The host performs the join itself. We pass it one member's address, certificate fingerprint and root password, and it
+ * gets itself added to the corosync configuration. The job therefore needs two root logins, one for the host and one
+ * for that member.
  *
- * Passwords are never stored, so after a crash the logins are repeated, while the checks return their stored results.
- * If corosync lists the host by then, nothing is sent. Otherwise the job looks for its task on the host before starting
- * one.
+ * Passwords are never stored, so after a crash we log in again, while the checks (`runStep`) return their stored
+ * results. If corosync lists the host by then, we send nothing. Otherwise we look for an existing join task on the host
+ * before starting one.
  */
 
 import { UserError } from '../../../core/errors.ts'
@@ -30,24 +32,25 @@ export type JoinContext = RunContext<
   }
 >
 
-/** Values for the texts of errors. */
+/** The placeholder values for the join's error messages. */
 export interface JoinNames extends Record<string, string> {
   host: string
   cluster: string
-  /** The member that the host contacts. */
+  /** The existing member that the host connects to. */
   member: string
   job: string
 }
 
-/** A Proxmox task that joins the host, with the client that can read it. */
+/** The Proxmox task that joins the host, and a root client that can read its status. */
 export interface JoinTask {
   upid: string
   client: RootClient
 }
 
 /**
- * Checks whether the host can join, then starts the join. There is no task if an earlier attempt has already added the host.
- * @throws UserError if it cannot join; nothing was changed then
+ * Checks that the host can join, and starts the join. Returns no `task` if the host has already been added, for example
+ * by an earlier attempt.
+ * @throws UserError if the host can't join. Nothing has been changed in that case.
  */
 export async function startJoin(
   context: JoinContext,
@@ -58,7 +61,7 @@ export async function startJoin(
   const { host } = payload
   const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
 
-  // A resumed job skips its finished steps, so the login happens at whichever point first needs it.
+  // Log in lazily, because a resumed job skips its finished steps and may first need the client at a later point.
   let hostClient: RootClient | undefined
   const logInToHost = async (): Promise<RootClient> => {
     hostClient ??= await logInAsRoot(root, { host }, await readRootPassword(context, 'host', { host }), names)
@@ -76,6 +79,7 @@ export async function startJoin(
 
     const memberLogin = { host: cluster.member, cluster: job.cluster }
     const password = await readRootPassword(context, 'password', memberLogin)
+    // Log in to the member, which tests its password before the host relies on it, and read its address.
     const { node, hostname, fingerprint } = await runStep('password', async () => {
       const memberClient = await logInAsRoot(root, memberLogin, password, names)
       return readMember(memberClient, cluster.member).finally(() => memberClient.close())
@@ -86,12 +90,13 @@ export async function startJoin(
     ])
 
     const client = await logInToHost().catch(async (error) => {
-      // While a host joins, it refuses every password.
+      // A host rejects every password while it is joining, so a failed login may mean that the join is underway.
       if (await isInCorosync()) return undefined
       throw error
     })
     if (!client) return { lostStorages }
 
+    // Announce the membership change, so that it doesn't raise an alert.
     await context.expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
     const upid = await startTaskOnce('join', {
       node: host,
@@ -102,6 +107,7 @@ export async function startJoin(
     return { task: { upid, client }, lostStorages }
   } catch (error) {
     await hostClient?.close()
+    // The name may be taken because this is a reinstalled Ceph node, for which we have specific advice.
     if (error instanceof UserError && error.code === 'join-name-taken') {
       throw await explainRejoin(proxmox, error, { node: host, nameOrAddress: host })
     }
@@ -110,8 +116,8 @@ export async function startJoin(
 }
 
 /**
- * Chooses the host's addresses for the links. A member that was only offline needs none, which is stored as null.
- * @throws UserError if the host cannot join
+ * Validates the host and chooses its link addresses. `links` is `null` if it is already a member that was offline.
+ * @throws UserError if the host can't join.
  */
 async function checkHost(
   { payload, proxmox }: JoinContext,
@@ -131,11 +137,11 @@ async function checkHost(
   const links = chooseLinks(facts, cluster, typedLinks)
   if (!lose) return { links }
 
-  const ownStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))
-  return { links, lostStorages: ownStorages.map((section) => describeLostStorage(host, section)) }
+  const hostOnlyStorages = (await client.storageConfig()).filter(({ storage }) => !cluster.storages.includes(storage))
+  return { links, lostStorages: hostOnlyStorages.map((section) => describeLostStorage(host, section)) }
 }
 
-/** Reads the address and fingerprint of the member that the host will contact. */
+/** Returns the name, address and certificate fingerprint of the member that the host will connect to. */
 async function readMember(client: RootClient, expectedName: string) {
   const { members } = await client.clusterStatus()
   const node = members.find(({ local }) => local)?.name ?? expectedName

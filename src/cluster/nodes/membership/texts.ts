@@ -1,8 +1,13 @@
+/**
+ * The English and Spanish error messages for creating, joining and leaving a cluster, and for changing a node's
+ * network. In each entry, `says` is the message and `hint` is the suggested next step.
+ */
 import { translateErrors } from '../../../core/translate.ts'
 import { rootLoginErrorsEn, rootLoginErrorsEs } from '../../hosts/root-login-texts.ts'
 import { ownershipErrorsEn, ownershipErrorsEs } from '../ownership.ts'
 import { reinstallErrorsEn, reinstallErrorsEs } from './reinstall-texts.ts'
 
+/** The errors of `cluster join ADDRESS`. */
 export const joinAddressErrorsEn = {
   'join-bad-address': {
     says: 'Give only the address of the host, such as 10.0.0.4 or https://10.0.0.4:8006: no http://, path, user or password. Passwords are asked for later, outside of the chat.',
@@ -113,7 +118,7 @@ export const joinAddressErrorsEs = translateErrors(joinAddressErrorsEn, {
   },
 })
 
-/** Errors of the `cluster` commands, of `node network`, and of their workers. */
+/** The errors of the `cluster` commands, `node network` and their workers. */
 export const clusterErrorsEn = {
   ...joinAddressErrorsEn,
   ...ownershipErrorsEn,
@@ -574,5 +579,3 @@ export const clusterErrorsEs = translateErrors(clusterErrorsEn, {
     'El nodo {node} no ha vuelto desde que se cambió {iface}. No se cambió ningún otro nodo. En su consola, deshaz en /etc/network/interfaces la diferencia que se muestra arriba y luego: ifreload -a',
   'network-not-so': 'El cambio se aplicó en {node}, pero {iface} tiene ahora otros ajustes: {now}.',
 })
-
-/** Refusals of `cluster join ADDRESS`. */

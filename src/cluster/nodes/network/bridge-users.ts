@@ -1,9 +1,10 @@
 /**
- * Finds the guests whose network depends on an interface of a node.
+ * Finds the guests that depend on one of a node's network interfaces, so that `node network` can warn about them or
+ * reject the change.
  *
- * Proxmox removes a bridge that guests use: their links go down, and their next start fails. A guest also depends on all
- * that is below its bridge, such as a VLAN, a bond and its ports. No call lists the users of a bridge, so the
- * configurations of the guests are read, also of those that are stopped.
+ * Proxmox lets you remove a bridge that guests still use. Their links go down and their next start fails. A guest also
+ * depends on everything below its bridge, such as a VLAN, a bond and the bond's ports. No API call lists the users of a
+ * bridge, so we read the guests' configurations, including those of stopped guests.
  */
 
 import { joinFirstNames } from '../../../core/cards/name-list.ts'
@@ -33,10 +34,11 @@ const texts = defineTexts({
   },
 })
 
+/** The bridges that each guest uses (`read`), and the guests whose configuration we couldn't get (`unread`). */
 export interface GuestBridges {
   read: { guest: Guest; bridges: string[] }[]
   unread: { guest: Guest; reason: Reason }[]
-  /** Why the list of guests may lack some. */
+  /** Set if the guest list may be incomplete, to the reason why. */
   hiddenReason: Reason | undefined
 }
 
@@ -49,7 +51,7 @@ export async function readGuestBridges(
   const hiddenReason = hidden.find(({ list }) => list === 'guests')?.reason
   const result: GuestBridges = { read: [], unread: [], hiddenReason }
 
-  // Each call to a node that does not answer takes seconds to fail, so its other guests are not tried.
+  // Each request to an unresponsive node takes seconds to fail, so skip its other guests after the first failure.
   const failureByNode = new Map<string, Unobserved>()
   await requestEach(guests.filter(isWanted), async (guest) => {
     const config = failureByNode.get(guest.node) ?? (await observe(proxmox.guestConfig(guest, options)))
@@ -64,29 +66,33 @@ export async function readGuestBridges(
   return result
 }
 
-function nameGuests(entries: readonly { guest: Guest }[], language: Language): string {
+function formatGuestNames(entries: readonly { guest: Guest }[], language: Language): string {
   const guests = entries.map(({ guest }) => guest).sort((a, b) => a.vmid - b.vmid)
   return joinFirstNames(guests.map(guestTitle), language)
 }
 
-/** @throws UserError `network-bridge-used`, or `network-guests-unread` if nothing shows that the bridge is unused */
+/**
+ * Throws unless we can confirm that no guest on the node uses the bridge.
+ * @throws UserError `network-bridge-used`, or `network-guests-unread` if we can't tell.
+ */
 export function refuseUsedBridge(
   { read, unread, hiddenReason }: GuestBridges,
   { node, iface }: { node: string; iface: string },
   language: Language,
 ): void {
   const users = read.filter(({ guest, bridges }) => guest.node === node && bridges.includes(iface))
-  if (users.length > 0) throw new UserError('network-bridge-used', { node, iface, guests: nameGuests(users, language) })
+  if (users.length > 0)
+    throw new UserError('network-bridge-used', { node, iface, guests: formatGuestNames(users, language) })
 
   const unreadHere = unread.filter(({ guest }) => guest.node === node)
   const reason = unreadHere[0]?.reason ?? hiddenReason
   if (!reason) return
 
-  const subjects = unreadHere.length > 0 ? nameGuests(unreadHere, language) : node
+  const subjects = unreadHere.length > 0 ? formatGuestNames(unreadHere, language) : node
   throw new UserError('network-guests-unread', { node, iface, subjects, reason: describeReason(reason, language) })
 }
 
-/** The warnings of a plan that removes the interface, or changes how it carries traffic. */
+/** Returns the warnings to show before the interface is removed or changed in a way that affects its traffic. */
 export function describeAffectedGuests(
   { read, unread }: GuestBridges,
   networks: readonly NodeNetwork[],
@@ -96,6 +102,7 @@ export function describeAffectedGuests(
   const warnings: string[] = []
 
   for (const { node, interfaces } of networks) {
+    // A bridge that the node doesn't list may be an SDN network, whose dependencies we can't see.
     const isUnlisted = (bridge: string): boolean => !interfaces.some((entry) => entry.iface === bridge)
     const onNode = read.filter(({ guest }) => guest.node === node)
     const groups = {
@@ -105,13 +112,13 @@ export function describeAffectedGuests(
     }
     for (const key of ['users', 'sdn', 'elsewhere'] as const) {
       if (groups[key].length === 0) continue
-      warnings.push(interpolate(strings[key], { node, iface, guests: nameGuests(groups[key], language) }))
+      warnings.push(interpolate(strings[key], { node, iface, guests: formatGuestNames(groups[key], language) }))
     }
   }
 
   if (unread[0]) {
     const reason = describeReason(unread[0].reason, language)
-    warnings.push(interpolate(strings.unread, { iface, guests: nameGuests(unread, language), reason }))
+    warnings.push(interpolate(strings.unread, { iface, guests: formatGuestNames(unread, language), reason }))
   }
   return warnings
 }

@@ -1,12 +1,12 @@
 /**
- * Plans the change of a bridge, bond or VLAN on one node, and refuses what could cut the node off.
+ * Plans a change to a bridge, bond or VLAN on one node for `node network`, and rejects changes that could disconnect
+ * the node.
  *
- * A network change cannot be undone from the chat once the node is unreachable. So an interface that carries the node's
- * management address or a link of corosync (the cluster's heartbeat) may be changed only if somebody is at the console.
- * That includes the layers below: if vmbr0 has the address and runs on bond0, then bond0 and its cards count too.
+ * Once a node is unreachable, we can't undo the change from the chat. An interface that carries the node's management
+ * address or a corosync link can therefore only be changed if someone is at the console. That includes the layers below
+ * it: if vmbr0 has the address and runs on bond0, then bond0 and its network cards are protected too.
  *
- * Proxmox saves changes as pending and applies all of them in one reload, so a node that has pending changes is
- * refused.
+ * We also reject a node that already has pending changes, because Proxmox would apply them together with ours.
  */
 import { UserError } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
@@ -27,19 +27,19 @@ import {
 export type NodeNetwork = { node: string } & Awaited<ReturnType<ProxmoxPort['hostNetwork']>>
 
 export interface InterfaceRequest {
-  /** Here `ports` also stands for the members of a bond, which Proxmox calls slaves. */
+  /** The desired settings. `ports` is also used for a bond's members, which Proxmox calls slaves. */
   settings: Omit<InterfaceChange, 'type' | 'slaves'>
-  /** Needed only for a new interface. */
+  /** Only required for a new interface. */
   type?: InterfaceChange['type'] | undefined
   remove: boolean
-  /** Somebody is at the console and can revert the change. */
+  /** Whether the user has confirmed that someone is at the console and can revert the change. */
   isAtConsole: boolean
 }
 
 /**
- * Plans the change of one interface on one node.
- * @param addresses the node's management address and those of its corosync links
- * @throws UserError if the change is not possible there, or could disconnect the node
+ * Validates a change to one interface on one node, and describes the interface before and after it.
+ * @param addresses The node's management address and its corosync link addresses.
+ * @throws UserError if the change isn't possible on this node, or could disconnect it.
  */
 export function planInterface(network: NodeNetwork, request: InterfaceRequest, addresses: readonly string[]) {
   const { node, interfaces } = network
@@ -126,6 +126,7 @@ function writeShellCommand(
 
 export const splitList = (text: string): string[] => text.split(/[\s,;]+/).filter(Boolean)
 
+/** Returns the addresses that each node must not lose: its management address and its corosync links. */
 export async function readAddresses(proxmox: ProxmoxPort, signal: AbortSignal): Promise<Map<string, string[]>> {
   const [{ members }, corosyncNodes] = await Promise.all([
     proxmox.clusterStatus({ signal }),

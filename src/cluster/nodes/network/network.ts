@@ -1,10 +1,10 @@
 /**
- * Describes, compares and converts the settings of a node's network interface, for the plan and the job of
- * `node network`.
+ * Describes, compares and converts the settings of a node's network interface, for the `node network` command and its
+ * worker.
  *
- * One setting has three names: ours (`ports`), that of Proxmox's API (`bridge_ports`) and that of
- * /etc/network/interfaces (`bridge-ports`). Interfaces are compared by their description, such as
- * `bridge, bridge-ports eno1, mtu 9000`, so the text that a person confirms is also what the job checks.
+ * Each setting has three names: ours (`ports`), the Proxmox API's (`bridge_ports`) and the one in
+ * /etc/network/interfaces (`bridge-ports`). We compare interfaces by their description, such as
+ * `bridge, bridge-ports eno1, mtu 9000`, so the job verifies exactly the text that the user confirmed.
  */
 import { z } from 'zod'
 import type { HostInterface } from '../../../proxmox/replies/network.ts'
@@ -12,7 +12,7 @@ import { omitUndefined } from '../../../proxmox/replies/parse.ts'
 
 const changeableTypes = ['bridge', 'bond', 'vlan'] as const
 
-/** Wanted settings of a network interface, named as in `HostInterface`. Those that are absent stay as they are. */
+/** The desired settings of an interface, named as in `HostInterface`. Omitted settings are left unchanged. */
 export const interfaceChange = z.strictObject({
   iface: z.string(),
   type: z.enum(changeableTypes),
@@ -33,7 +33,7 @@ export function isChangeable(type: string): type is InterfaceChange['type'] {
   return changeableTypes.some((changeableType) => changeableType === type)
 }
 
-/** Each setting with its parameter in the Proxmox API and its option in /etc/network/interfaces. */
+/** Maps each setting to its Proxmox API parameter and its option in /etc/network/interfaces. */
 const settingNames = [
   { key: 'ports', parameter: 'bridge_ports', option: 'bridge-ports' },
   { key: 'slaves', parameter: 'slaves', option: 'bond-slaves' },
@@ -51,7 +51,7 @@ const settingNames = [
 /** The description of an interface that does not exist. */
 export const noInterface = '–'
 
-/** Writes all settings of an interface in one line, to compare before and after. */
+/** Formats an interface's settings as one line, which we both display and compare. */
 export function describeInterface(current: HostInterface | undefined): string {
   if (!current) return noInterface
 
@@ -78,19 +78,22 @@ export function isChangeApplied(current: HostInterface | undefined, change: Inte
   return describeInterface(current) === describeInterface(withChange(current, change))
 }
 
-/** Whether the change can interrupt what passes through the interface. A comment or a first address cannot. */
+/**
+ * Returns whether the change can interrupt traffic through the interface. Changing a comment or adding a first address
+ * can't.
+ */
 export function affectsTraffic(current: HostInterface | undefined, change: InterfaceChange): boolean {
   if (!current) return false
 
-  // The address of a bridge without ports is the gateway of its guests.
+  // The address only matters on a bridge without ports, where it serves as the guests' gateway.
   const isGateway = current.type === 'bridge' && current.ports.length === 0 && current.cidr !== undefined
   const cidr = isGateway ? change.cidr : undefined
   return !isChangeApplied(current, { ...change, cidr, gateway: undefined, comments: undefined })
 }
 
-/** Builds the parameters with which the Proxmox API creates or updates the interface. */
+/** Builds the Proxmox API parameters that create or update the interface. */
 export function toApiParams(current: HostInterface | undefined, change: InterfaceChange) {
-  // An update keeps all settings that it does not name, but removes the addresses unless it repeats them.
+  // Resend the current addresses. An update keeps all other omitted settings, but removes omitted addresses.
   const addresses = omitUndefined({ cidr: current?.cidr, cidr6: current?.cidr6 })
   const values: Partial<HostInterface> = { ...addresses, ...omitUndefined(change) }
 
@@ -104,7 +107,7 @@ export function toApiParams(current: HostInterface | undefined, change: Interfac
   return params
 }
 
-/** Finds all interfaces that these addresses depend on, down to the network cards. */
+/** Returns the names of all interfaces that these addresses depend on, down to the network cards. */
 export function interfacesCarrying(interfaces: readonly HostInterface[], addresses: readonly string[]): Set<string> {
   const owners = interfaces.filter(({ cidr, cidr6 }) =>
     addresses.some((address) => cidr?.startsWith(`${address}/`) || cidr6?.startsWith(`${address}/`)),
@@ -113,7 +116,7 @@ export function interfacesCarrying(interfaces: readonly HostInterface[], address
   return withLowerInterfaces(interfaces, ownerNames)
 }
 
-/** These interfaces and all that they depend on. */
+/** Returns the given interface names plus everything below them, such as `vmbr0`, `bond0`, `eno1` and `eno2`. */
 export function withLowerInterfaces(interfaces: readonly HostInterface[], upperNames: readonly string[]): Set<string> {
   const names = new Set<string>()
 
@@ -125,7 +128,7 @@ export function withLowerInterfaces(interfaces: readonly HostInterface[], upperN
     for (const port of entry?.ports ?? []) addWithLowerInterfaces(port)
     for (const slave of entry?.slaves ?? []) addWithLowerInterfaces(slave)
 
-    // A VLAN names its parent either in a setting or in its own name, as in `eno1.50`.
+    // A VLAN specifies its parent either in a setting or in its own name, as in `eno1.50`.
     if (entry?.rawDevice !== undefined) addWithLowerInterfaces(entry.rawDevice)
     else if (name.includes('.')) addWithLowerInterfaces(name.slice(0, name.lastIndexOf('.')))
   }
