@@ -1,7 +1,9 @@
 /**
- * Shows planned changes of the HA configuration in two ways: as `before → after` fields for the person who confirms
- * them, and as the commands of Proxmox's CLI `ha-manager` that would do the same. The commands are only shown, never
- * run.
+ * Formats planned changes to the high availability (HA) configuration in two ways:
+ *
+ * - as `before → after` fields, such as `Max. restarts: 1 → 3`, for the user who confirms the changes
+ * - as the equivalent commands for Proxmox's `ha-manager` CLI, such as `ha-manager set vm:100 --max_restart 3`. These
+ *   are only displayed, never run.
  */
 import { interpolate } from '../../core/language.ts'
 import { type Field, forPrograms } from '../../core/message.ts'
@@ -12,35 +14,36 @@ import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChang
 import type { SavedDraft } from './drafts.ts'
 import { setDrainMarks } from './drain/drain-holds.ts'
 
-/** Gives the name of the guest with this HA id. Any other id stays as it is. */
+/** Returns the name of the guest with this HA ID, such as `vm:100`. Any other ID is returned unchanged. */
 export type NameOf = (id: string) => string
 
-/** What Proxmox gives to a new section. */
+/** Proxmox's default settings for a guest that is added to HA. */
 const defaultResource: ResourceSettings = { state: 'started', maxRestart: 1, maxRelocate: 1, failback: true }
 
-/** Whose words a card uses: those of affinity rules (Proxmox VE 9), or those of HA groups (earlier versions). */
+/** Which terms to use for labels: those of affinity rules (Proxmox VE 9) or of HA groups (earlier versions). */
 type Vocabulary = 'rules' | 'groups'
 
 /**
- * Lists each changed setting as `before → after`, or with only the new value if its section is new. Defaults, and the
- * settings of what is deleted, are details.
+ * Returns a field for each changed setting, as `before → after`, or with just the value for a new guest, rule or group.
+ * Default values, and the settings of something that is being deleted, are marked as details (shown in small print).
  */
 export function describeChanges(changes: readonly HaChange[], strings: Strings, nameOf: NameOf = (id) => id): Field[] {
   return changes.flatMap((change) => {
-    // If only one guest changes, the title of the plan already names it.
+    // Prefix the labels with the ID, unless only one guest changes, in which case the plan's title already names it.
     const prefix = changes.length > 1 || change.what !== 'resource' ? `${change.id}: ` : ''
     const describeIn = (vocabulary: Vocabulary): Field[] =>
       describeChange(change, vocabulary, strings, nameOf).map((field) => ({ ...field, name: prefix + field.name }))
 
-    // Earlier releases used the words of rules for groups too. Programs find a field by its name, so they keep those.
-    const released = describeIn('rules')
-    const shown = change.what === 'rule' ? released : describeIn('groups')
+    // Earlier releases used the rule terms for groups too. Scripts look fields up by name, so we still include those
+    // fields, but hide them in the chat with `forPrograms`.
+    const ruleFields = describeIn('rules')
+    const shownFields = change.what === 'rule' ? ruleFields : describeIn('groups')
     const isAmong = (fields: Field[], { name }: Field): boolean => fields.some((field) => field.name === name)
-    return [...shown, ...released.filter((field) => !isAmong(shown, field)).map(forPrograms)]
+    return [...shownFields, ...ruleFields.filter((field) => !isAmong(shownFields, field)).map(forPrograms)]
   })
 }
 
-/** Lists the settings of a group that Proxmox VE 9 will store as a rule once it has a guest. */
+/** Returns the fields for a draft: an empty group that only Quorum stores, because Proxmox VE 9 rules need a guest. */
 export function describeDraft({ name, ...settings }: SavedDraft, strings: Strings): Field[] {
   const fields = describeChange({ what: 'group', id: name, was: null, to: settings }, 'rules', strings, (id) => id)
   return fields.map((field) => ({ ...field, name: `${name}: ${field.name}` }))
@@ -57,7 +60,7 @@ function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strin
 
   const oldValues = describeSettings(change.was, vocabulary, strings)
   const newValues = describeSettings(change.to, vocabulary, strings)
-  const shortValues = wordForPeople(change, strings, nameOf)
+  const shortValues = describeReadably(change, strings, nameOf)
   const changedLabels = Object.keys({ ...oldValues, ...newValues }).filter((key) => oldValues[key] !== newValues[key])
 
   return changedLabels.map((label) => {
@@ -73,8 +76,8 @@ function describeChange(change: HaChange, vocabulary: Vocabulary, strings: Strin
   })
 }
 
-/** Returns what people see in place of some values, by label. */
-function wordForPeople({ what, was, to }: HaChange, strings: Strings, nameOf: NameOf): Record<string, string> {
+/** Returns more readable text to display instead of some values, such as `gains web1`, keyed by label. */
+function describeReadably({ what, was, to }: HaChange, strings: Strings, nameOf: NameOf): Record<string, string> {
   const { labels, wantedInWords } = strings.ha
   if (what === 'resource') {
     const newState = to ? wantedInWords[to.state] : strings.common.none
@@ -95,7 +98,7 @@ function wordForPeople({ what, was, to }: HaChange, strings: Strings, nameOf: Na
   return values
 }
 
-/** `gains pve3; loses pve1`, or an empty text if the members stay the same. */
+/** Summarizes a change of members, such as `gains pve3; loses pve1`. Returns `''` if they are the same. */
 function describeMembers(before: readonly string[], after: readonly string[], { ha }: Strings, nameOf: NameOf): string {
   const gained = after.filter((id) => !before.includes(id)).map(nameOf)
   const lost = before.filter((id) => !after.includes(id)).map(nameOf)
@@ -106,7 +109,7 @@ function describeMembers(before: readonly string[], after: readonly string[], { 
   return parts.join('; ')
 }
 
-/** Returns the displayed value of each setting by its label. */
+/** Returns the formatted value of each setting, keyed by its label. */
 function describeSettings(settings: HaChange['to'], vocabulary: Vocabulary, strings: Strings): Record<string, string> {
   if (!settings) return {}
   if ('state' in settings) return describeResourceSettings(settings, vocabulary, strings)
@@ -143,25 +146,25 @@ function describeResourceSettings(
   if (failback !== undefined) values[labels.failback] = failback ? common.yes : common.no
   if (group !== undefined) values[vocabulary === 'groups' ? labels.group : labels.prefers] = group
 
-  // The marks of drains are not the owner's text. `describeDrainEffects` says what their removal means.
-  const ownComment = setDrainMarks(comment, [])
-  if (ownComment !== '') values[labels.comment] = ownComment
+  // Show only the user's own text, without the marks that `node drain` adds. `describeDrainEffects` reports on those.
+  const userComment = setDrainMarks(comment, [])
+  if (userComment !== '') values[labels.comment] = userComment
   return values
 }
 
-/** Writes the `ha-manager` command that makes the same change. */
+/** Returns the `ha-manager` command that makes the same change. */
 export function shellCommand(change: HaChange): string {
   switch (change.what) {
     case 'resource':
-      return writeResourceCommand(change)
+      return formatResourceCommand(change)
     case 'group':
-      return writeGroupCommand(change)
+      return formatGroupCommand(change)
     case 'rule':
-      return writeRuleCommand(change)
+      return formatRuleCommand(change)
   }
 }
 
-function writeResourceCommand({ id, was: before, to: after }: ResourceChange): string {
+function formatResourceCommand({ id, was: before, to: after }: ResourceChange): string {
   if (!after) return `ha-manager remove ${id}`
 
   const options = [
@@ -185,17 +188,17 @@ function writeResourceCommand({ id, was: before, to: after }: ResourceChange): s
   return parts.join(' ')
 }
 
-function writeGroupCommand({ id, was: before, to: after, endsHolds }: GroupChange): string {
+function formatGroupCommand({ id, was: before, to: after, endsHolds }: GroupChange): string {
   if (!after) return `ha-manager groupremove ${id}`
 
   const parts = ['ha-manager', before ? 'groupset' : 'groupadd', id, `--nodes ${formatRankedNodes(after.nodes)}`]
   if (after.strict || before?.strict) parts.push(`--restricted ${Number(after.strict)}`)
   if (after.nofailback || before?.nofailback) parts.push(`--nofailback ${Number(after.nofailback)}`)
-  if (endsHolds) parts.push(writeCommentOption(endsHolds.comment))
+  if (endsHolds) parts.push(formatCommentOption(endsHolds.comment))
   return parts.join(' ')
 }
 
-function writeRuleCommand({ id, was: before, to: after, endsHolds }: RuleChange): string {
+function formatRuleCommand({ id, was: before, to: after, endsHolds }: RuleChange): string {
   if (!after) return `ha-manager rules remove ${id}`
 
   const type = after.kind === 'prefer' ? 'node-affinity' : 'resource-affinity'
@@ -208,10 +211,10 @@ function writeRuleCommand({ id, was: before, to: after, endsHolds }: RuleChange)
   } else {
     parts.push(`--affinity ${after.kind === 'apart' ? 'negative' : 'positive'}`)
   }
-  if (endsHolds) parts.push(writeCommentOption(endsHolds.comment))
+  if (endsHolds) parts.push(formatCommentOption(endsHolds.comment))
 
   return parts.join(' ')
 }
 
-const writeCommentOption = (comment: string): string =>
+const formatCommentOption = (comment: string): string =>
   comment === '' ? '--delete comment' : `--comment ${quoteForShell(comment)}`

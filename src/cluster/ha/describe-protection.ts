@@ -1,16 +1,16 @@
 /**
- * Words the faults of high availability (HA) that Proxmox's list of guest states does not show, for the cards that sum
- * up a cluster or a node.
+ * Describes faults in high availability (HA) that Proxmox's list of guest states doesn't reveal. Used in the status
+ * messages for a cluster or node.
  *
  * HA needs one manager in the cluster (pve-ha-crm) to decide on a recovery, and a service on each node (pve-ha-lrm) to
- * carry it out. If either is dead, Proxmox still lists the guests as `started`, although nothing would restart them.
+ * carry it out. If either is dead, Proxmox still lists the guests as `started`, even though nothing would restart them.
  */
 import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { describeReason, type Reason } from '../../core/observed.ts'
 
 export interface HaFault {
-  /** A part of a title. */
+  /** A short phrase for use in a title, such as "HA has no manager". */
   summary: string
   text: string
 }
@@ -47,14 +47,16 @@ const texts = defineTexts({
   },
 })
 
+/** Returns the HA IDs of the guests that are unprotected for this reason (`gap`). */
 export const listGuestsWithGap = ({ guests }: HaVerdict, gap: HaGap): string[] =>
   [...guests].filter(([, protection]) => hasGap(protection, gap)).map(([sid]) => sid)
 
+/** Returns why the state of a guest, the manager or a node's service is unknown, or `undefined` if all are known. */
 export const findUnknownReason = ({ guests, manager, lrms }: HaVerdict): Reason | undefined =>
   [...guests.values(), manager, ...lrms.values()].find((part) => part.verdict === 'unknown')?.reason
 
 export function listHaFaults(ha: HaVerdict, language: Language): HaFault[] {
-  // A node without quorum has only outdated timestamps.
+  // Without quorum, the node that we asked only has stale timestamps, so we can't tell which services are dead.
   if (listGuestsWithGap(ha, 'no-quorum').length > 0) return []
 
   const faults: HaFault[] = []

@@ -1,38 +1,39 @@
 /**
- * Stores HA groups that Proxmox VE 9 cannot hold. It has replaced groups with node affinity rules and refuses a rule
- * without guests. So a group that is created empty, or loses its last guest, lives in Redis as a "draft" until a guest
- * joins it.
+ * Stores the HA groups that Proxmox VE 9 can't store itself. That version replaced groups with node affinity rules, and
+ * rejects a rule without guests. So a group that is created empty, or loses its last guest, is kept in Redis as a
+ * "draft" until a guest joins it.
  */
 import { ClusterRecords } from '../../engine/store/cluster-records.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 
 /**
- * What Proxmox VE 9 cannot store of an HA group: it accepts no node affinity rule without guests, and has no failback
- * setting for a rule. While a rule of this name exists, the nodes and strictness of that rule count.
+ * The parts of an HA group that Proxmox VE 9 has no place for: the whole group while it has no guests, and its failback
+ * setting, which rules don't have. If a rule with this name exists, its nodes and strictness take precedence.
  */
 export interface GroupDraft {
   name: string
-  /** Highest priority first. */
+  /** The group's nodes, highest priority first. */
   nodes: { node: string; priority: number }[]
   strict: boolean
-  /** The rule meant all nodes except `nodes`, and will again. */
+  /** Set if the rule selected all nodes except `nodes`, so that it does so again when it is recreated. */
   avoidsNodes?: true | undefined
-  /** Guests that join get their failback disabled. @default false */
+  /** Whether failback is turned off for guests that join the group. Defaults to `false`. */
   nofailback?: boolean
 }
 
-/** A draft as this release stores it. */
+/** A draft as the current release stores it, always with `nofailback`. */
 export type SavedDraft = GroupDraft & { nofailback: boolean }
 
 export interface Drafts {
-  /** Sorted by name. */
+  /** Returns the cluster's drafts, sorted by name. */
   list(cluster: string): Promise<GroupDraft[]>
+  /** Saves a draft, replacing any with the same name. */
   keep(cluster: string, draft: GroupDraft): Promise<void>
   forget(cluster: string, name: string): Promise<void>
 }
 
-/** Stores the drafts in Redis, signed so that they cannot be forged. */
+/** Stores the drafts in Redis, signed so that they can't be forged. */
 export class RedisDrafts extends ClusterRecords<GroupDraft> implements Drafts {
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     super({
@@ -46,7 +47,7 @@ export class RedisDrafts extends ClusterRecords<GroupDraft> implements Drafts {
   }
 
   async keep(cluster: string, draft: GroupDraft): Promise<void> {
-    // A hash that an earlier release of Quorum has written may have an expiry, which would delete all drafts.
+    // An earlier release of Quorum may have set a TTL on the Redis hash. Remove it, or all drafts would expire.
     await this.removeExpiry(cluster)
     await this.save(cluster, draft)
   }

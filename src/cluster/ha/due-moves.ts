@@ -1,7 +1,9 @@
 /**
- * Finds the guests that HA (high availability) migrates by itself, because its rules no longer want them where they are.
+ * Predicts which guests high availability (HA) will migrate on its own because of its rules. For example, once a group
+ * is changed to prefer pve2, a member with failback that runs on pve1 is "due" to move there.
  *
- * A plan asks this of the configuration that it would make, and its job of the one that it has made.
+ * A command calls this with its planned changes to warn the user, and its job calls it after making the changes to find
+ * out which migrations to wait for. Guests are identified by their HA ID (`sid`), such as `vm:100`.
  */
 import type { HaSnapshot } from '../guests/ha-state.ts'
 import { type Affinities, findAppliedAffinity, listCompanions } from './affinity.ts'
@@ -10,17 +12,19 @@ import { type ClusterModel, type ManagedGuest, modelHa, openNodesOf } from './cl
 import { type PredictedMove, predictMoves } from './prediction/settle.ts'
 
 export interface DueMove extends PredictedMove {
-  /** The node affinity of the guest, or of one that it must be together with. */
+  /** The name of the guest's node affinity, or of the one it inherits from a guest that it is kept together with. */
   rule: string | undefined
 }
 
-/** Proxmox ignores a rule that has errors. */
+/**
+ * Returns the rules that HA would apply after the `pending` changes. Omits rules with errors, which Proxmox ignores.
+ */
 export function toEffectiveAffinities(snapshot: HaSnapshot, pending: readonly HaChange[]): Affinities {
   const rules = snapshot.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
   return applyChanges({ ...snapshot, rules }, pending).affinities
 }
 
-/** The guests that these changes name, those of a changed group, and those that must be together with any of them. */
+/** Returns the guests that the changes affect, directly or through a group, plus any kept together with them. */
 export function listConcernedSids(affinities: Affinities, changes: readonly HaChange[]): Set<string> {
   const changedSids = changes.flatMap((change) => {
     if (change.what === 'resource') return [change.id]
@@ -30,12 +34,13 @@ export function listConcernedSids(affinities: Affinities, changes: readonly HaCh
   return new Set(changedSids.flatMap((sid) => listCompanions(affinities, sid)))
 }
 
-/** Returns the model with the rules and HA guests that these changes make. No guest has moved yet. */
+/** Returns the model with its rules and HA guests updated by the changes. All guests stay on their current nodes. */
 export function applyChangesToModel(
   model: ClusterModel,
   snapshot: HaSnapshot,
   pending: readonly HaChange[],
 ): ClusterModel {
+  // Apply the changes on top of the current settings. `null` marks a deleted entry.
   const resources = new Map<string, ResourceSettings | null>(snapshot.managed.map((one) => [one.sid, one]))
   const groups = new Map<string, { nofailback: boolean } | null>(snapshot.groups?.map((one) => [one.group, one]))
   for (const change of pending) {
@@ -47,7 +52,7 @@ export function applyChangesToModel(
   const managed = [...resources].flatMap(([sid, resource]): ManagedGuest[] => {
     if (!resource) return []
 
-    // Before Proxmox VE 9 failback is a setting of the guest's group.
+    // Before Proxmox VE 9, failback is a setting of the guest's group.
     const group = groups.get(resource.group ?? '')
     const failback = group ? !group.nofailback : resource.failback !== false
     return [{ ...currentBySid.get(sid), sid, wanted: resource.state, maxRelocate: resource.maxRelocate, failback }]
@@ -56,9 +61,9 @@ export function applyChangesToModel(
 }
 
 /**
- * Returns the migrations of these guests. The snapshot does not tell the scheduler, so each has all the targets that
- * the rules prefer equally.
- * @param pending the changes that the snapshot does not show yet
+ * Predicts which of these guests HA will migrate. The snapshot doesn't say which scheduler HA uses, so each move lists
+ * all the targets that the rules prefer equally.
+ * @param pending the changes that aren't in the snapshot yet
  */
 export function findDueMoves(snapshot: HaSnapshot, sids: ReadonlySet<string>, pending: readonly HaChange[]): DueMove[] {
   const model = applyChangesToModel(modelHa(snapshot), snapshot, pending)

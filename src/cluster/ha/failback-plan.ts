@@ -1,12 +1,12 @@
 /**
- * Plans how guests return to the nodes where they ran before a failure.
+ * Plans the migrations that return guests to the nodes where they ran before a failure.
  *
- * When a node fails, Proxmox's high availability (HA) restarts its guests elsewhere. It brings them back only if a rule
- * prefers that node, so the others need a migration. For example, web1 was recovered on pve2; once pve1 is online
- * again, the plan moves it there, unless somebody has moved or deleted it since.
+ * When a node fails, Proxmox's high availability (HA) restarts its guests elsewhere. It only moves them back if a rule
+ * prefers that node, so we have to migrate the others. For example, if web1 was recovered on pve2 and pve1 is online
+ * again, the plan moves it back to pve1, unless someone has moved or deleted it in the meantime.
  *
- * The checks are those for the end of a drain (drain-return.ts), plus the rules that tie guests to each other. Every
- * guest that does not move is listed with its reason.
+ * We run the same checks as at the end of a drain (`drain-return.ts`), and also check the rules that keep guests
+ * together or apart. Every guest that we don't migrate is listed with a reason.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { allowedNodes, effectsOfMove } from './affinity.ts'
@@ -16,18 +16,21 @@ import { planReturn } from './drain/drain-return.ts'
 import type { MoveFromNode } from './drain/planned-move.ts'
 import type { MigrationFacts } from './migration.ts'
 
-/** A guest that ran on `home` before a failure, and is not there now. */
+/** A guest that ran on the node `home` before a failure and isn't there now. */
 export interface AwayGuest {
   sid: string
   name: string
   home: string
-  /** When the incident began that has displaced it. */
+  /** The start of the incident that displaced the guest. */
   awaySinceMs: number
-  /** What has happened to it after the failure. `replaced`: another guest has its VMID. */
+  /** What has happened to the guest since the failure. `replaced` means that another guest now has its VMID. */
   since: 'unchanged' | 'moved' | 'deleted' | 'replaced'
 }
 
-/** The reasons that a drain does not have. */
+/**
+ * The reasons for not migrating a guest, beyond those of a drain. `byItself` means that HA will move it back anyway,
+ * `bounces` that HA would move it away again, and `forbidden` that a strict rule doesn't allow its home node.
+ */
 export type FailbackReason =
   | Exclude<AwayGuest['since'], 'unchanged'>
   | 'homeOffline'
@@ -40,18 +43,19 @@ export type FailbackReason =
   | 'together'
   | 'localDisk'
 
-/** The reasons that involve no other guest. */
-type OwnReason = Exclude<FailbackReason, 'apart' | 'together'>
+/** The reasons that don't involve another guest. */
+type SingleGuestReason = Exclude<FailbackReason, 'apart' | 'together'>
 
-/** A guest that is not migrated. `others` are the HA ids of the guests that a rule ties it to. */
+/** A guest that we don't migrate. `others` lists the HA IDs of the guests that a rule ties it to. */
 export type LeftGuest = Pick<AwayGuest, 'sid' | 'name' | 'home'> &
-  ({ reason: OwnReason } | { reason: 'apart' | 'together'; others: string } | { stay: StayingGuest })
+  ({ reason: SingleGuestReason } | { reason: 'apart' | 'together'; others: string } | { stay: StayingGuest })
 
 interface Failback {
   moves: MoveFromNode[]
   left: LeftGuest[]
 }
 
+/** Splits the displaced guests into those to migrate back (`moves`) and those left where they are (`left`). */
 export function planFailback(
   facts: MigrationFacts,
   awayGuests: readonly AwayGuest[],
@@ -59,6 +63,7 @@ export function planFailback(
 ): Failback {
   const { model } = facts
   const left: LeftGuest[] = []
+  // Rule out the guests that have changed since the failure, or whose home node can't take them.
   const candidates: AwayGuest[] = []
   for (const guest of awayGuests) {
     const reason = findReasonToSkip(model, guest, drainedNodes)
@@ -66,6 +71,7 @@ export function planFailback(
     else candidates.push(guest)
   }
 
+  // For each home node, let `planReturn` check its memory, the node affinities and any obstacles to the migration.
   const possibleMoves: MoveFromNode[] = []
   for (const home of new Set(candidates.map((guest) => guest.home))) {
     const guests = candidates.filter((guest) => guest.home === home)
@@ -80,21 +86,21 @@ export function planFailback(
     }
   }
 
-  const byRules = applyResourceRules(model, possibleMoves)
-  return { moves: byRules.moves, left: [...left, ...byRules.left] }
+  const afterRules = applyResourceRules(model, possibleMoves)
+  return { moves: afterRules.moves, left: [...left, ...afterRules.left] }
 }
 
 function findReasonToSkip(
   { nodes }: ClusterModel,
   { home, since }: AwayGuest,
   drainedNodes: readonly string[],
-): OwnReason | undefined {
+): SingleGuestReason | undefined {
   if (since !== 'unchanged') return since
   if (!listUpNodes(nodes).includes(home)) return 'homeOffline'
   return drainedNodes.includes(home) ? 'homeDrained' : undefined
 }
 
-/** `planReturn` lists no guest that HA fails back by itself. */
+/** Converts the reason from `planReturn`. If there is none, HA fails the guest back on its own. */
 function explainStay({ affinities }: ClusterModel, guest: AwayGuest, stay: StayingGuest | undefined): LeftGuest {
   if (!stay) return { ...guest, reason: 'byItself' }
   if (stay.why === 'local-disk') return { ...guest, reason: 'localDisk' }
@@ -105,7 +111,10 @@ function explainStay({ affinities }: ClusterModel, guest: AwayGuest, stay: Stayi
   return { ...guest, reason: isAllowed ? 'bounces' : 'forbidden' }
 }
 
-/** A local disk without a replica was added after the failure. Copying it can take hours, so a person decides on that. */
+/**
+ * Returns whether the move would copy a local disk that has no replica on the target, which means that it was added
+ * after the failure. Such a copy can take hours, so we leave that decision to the user.
+ */
 function copiesWholeDisk({ guests }: ClusterModel, { sid, target, localDisks }: MoveFromNode): boolean {
   if (!localDisks) return false
 
@@ -113,22 +122,26 @@ function copiesWholeDisk({ guests }: ClusterModel, { sid, target, localDisks }: 
   return !replicas.some(({ node }) => node === target)
 }
 
-/** HA refuses a move to a guest that must be apart, and takes along those that must be together. */
+/**
+ * Drops the moves that conflict with rules between guests. HA refuses to move a guest next to one that it must be apart
+ * from, and would drag along any guest that it must be together with.
+ */
 function applyResourceRules({ affinities, managed }: ClusterModel, possibleMoves: readonly MoveFromNode[]): Failback {
-  const places: Record<string, string> = {}
+  const nodeBySid: Record<string, string> = {}
   for (const { sid, node } of managed) {
-    if (node !== undefined) places[sid] = node
+    if (node !== undefined) nodeBySid[sid] = node
   }
 
-  // HA does not take along a guest that it ignores.
+  // HA doesn't move a guest in the `ignored` state along with the others.
   const ignoredSids = new Set(managed.filter(({ wanted }) => wanted === 'ignored').map(({ sid }) => sid))
 
   const failback: Failback = { moves: [], left: [] }
   for (const move of possibleMoves) {
     const { sid, name, target: home } = move
-    const { blocking, along } = effectsOfMove(affinities, sid, home, places)
+    const { blocking, along } = effectsOfMove(affinities, sid, home, nodeBySid)
     const isReturningToo = (other: string): boolean =>
-      places[other] === home || possibleMoves.some((candidate) => candidate.sid === other && candidate.target === home)
+      nodeBySid[other] === home ||
+      possibleMoves.some((candidate) => candidate.sid === other && candidate.target === home)
     const staying = along.filter((other) => !isReturningToo(other) && !ignoredSids.has(other))
 
     if (move.ha && blocking.length > 0) {
@@ -137,7 +150,7 @@ function applyResourceRules({ affinities, managed }: ClusterModel, possibleMoves
       failback.left.push({ sid, name, home, reason: 'together', others: staying.join(', ') })
     } else {
       failback.moves.push(move)
-      places[sid] = home
+      nodeBySid[sid] = home
     }
   }
   return failback

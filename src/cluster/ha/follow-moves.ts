@@ -1,10 +1,11 @@
 /**
- * Follows the migrations with which HA (high availability) answers a change of its configuration.
+ * Waits for the migrations that high availability (HA) starts after a job has changed its configuration.
  *
- * Proxmox starts no task for such a change. In its next round, the manager finds a running guest on a node that the rules no longer
- * prefer, and migrates it. So the prediction tells which guests are due, and the status tells where they have gone.
+ * Proxmox returns no task for such a change. Instead, in its next round the HA manager notices that a running guest is
+ * on a node that the rules no longer prefer, and migrates it. So we predict which guests are due to move, and poll the
+ * HA status to see where they end up.
  *
- * HA repeats a failed migration without end, so the first failure ends the wait for that guest.
+ * HA retries a failed migration forever, so we stop waiting for a guest after its first failure.
  */
 
 import { hasFailed } from '../../core/evidence/task-exit.ts'
@@ -14,26 +15,28 @@ import { readHa, sidOf, vmidOfSid } from '../guests/ha-state.ts'
 import type { HaChange } from './changes.ts'
 import { findDueMoves, listConcernedSids, toEffectiveAffinities } from './due-moves.ts'
 
-/** An idle HA needs some rounds of 10 s to take up a guest. */
+/**
+ * How long to wait for the first migration to start. If HA was idle, it needs several 10 s rounds to pick up a guest.
+ */
 const beginTimeoutMs = 60_000
-/** No other job changes HA meanwhile, so a longer migration is left to itself. */
+/** How long to wait for the migrations to finish. We give up then, because no other job can change HA while we wait. */
 export const followTimeoutMs = 30 * 60_000
 
-interface Place {
+interface GuestLocation {
   sid: string
   name: string
   node: string
-  /** HA is migrating it, or has yet to begin. */
+  /** Whether HA is migrating the guest, or is expected to start doing so. */
   isDue: boolean
   state: string
 }
 
-export type FollowedMove = Place & { from: string }
+export type FollowedMove = GuestLocation & { from: string }
 
 const isMoving = (state: string): boolean => state === 'migrate' || state === 'relocate'
 
-/** Reads where HA has the guests that these changes concern. */
-async function readPlaces(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<Place[]> {
+/** Fetches the current node and HA state of each guest that these changes affect. */
+async function readLocations(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<GuestLocation[]> {
   const snapshot = await readHa(proxmox, proxmox.pace.signal('plan'))
   const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
   const entries = new Map(snapshot.entries.map((entry) => [entry.sid, entry]))
@@ -49,12 +52,13 @@ async function readPlaces(proxmox: ProxmoxPort, changes: readonly HaChange[]): P
   })
 }
 
-export async function readDueMoves(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<Place[]> {
+/** Returns the guests that HA is moving or will move, after the changes were made. Pure deletions cause no moves. */
+export async function readDueMoves(proxmox: ProxmoxPort, changes: readonly HaChange[]): Promise<GuestLocation[]> {
   if (changes.every(({ to }) => !to)) return []
-  return (await readPlaces(proxmox, changes)).filter(({ isDue }) => isDue)
+  return (await readLocations(proxmox, changes)).filter(({ isDue }) => isDue)
 }
 
-/** Waits until these guests run where they stay. One that `isDue` afterwards has not got there. */
+/** Waits until these guests have settled, and returns where they are. Any that is still `isDue` didn't get there. */
 export async function followMoves(
   {
     proxmox,
@@ -63,25 +67,29 @@ export async function followMoves(
     readStopRequest,
   }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'job' | 'pollUntil' | 'readStopRequest'>,
   changes: readonly HaChange[],
-  due: readonly Place[],
+  due: readonly GuestLocation[],
 ): Promise<FollowedMove[]> {
   const sources = new Map(due.map(({ sid, node }) => [sid, node]))
   let moves: FollowedMove[] = []
 
+  /** Updates `moves`. Returns `undefined` if we are still waiting for some guest, but none is migrating right now. */
   async function readProgress(): Promise<'ended' | 'moving' | undefined> {
-    const [places, tasks] = await Promise.all([readPlaces(proxmox, changes), proxmox.clusterTasks()])
-    moves = places.filter(({ sid }) => sources.has(sid)).map((place) => ({ ...place, from: sources.get(place.sid)! }))
+    const [locations, tasks] = await Promise.all([readLocations(proxmox, changes), proxmox.clusterTasks()])
+    moves = locations
+      .filter(({ sid }) => sources.has(sid))
+      .map((location) => ({ ...location, from: sources.get(location.sid)! }))
 
     const failedVmids = tasks
       .filter((task) => /^(?:q|vz)migrate$/.test(task.type) && task.starttime >= job.ordered.at && hasFailed(task))
       .map(({ id }) => Number(id))
-    const open = moves.filter(
+    const unfinished = moves.filter(
       ({ sid, isDue, state }) => (isDue || state === 'starting') && !failedVmids.includes(vmidOfSid(sid)),
     )
-    if (open.length === 0 || (await readStopRequest())) return 'ended'
-    return open.some(({ state }) => isMoving(state)) ? 'moving' : undefined
+    if (unfinished.length === 0 || (await readStopRequest())) return 'ended'
+    return unfinished.some(({ state }) => isMoving(state)) ? 'moving' : undefined
   }
 
+  // Wait briefly for a migration to start, and only then much longer for all of them to finish.
   if ((await pollUntil(readProgress, { intervalMs: 2000, timeoutMs: beginTimeoutMs })) === 'moving') {
     const hasEnded = async (): Promise<true | undefined> => (await readProgress()) === 'ended' || undefined
     await pollUntil(hasEnded, { intervalMs: 2000, timeoutMs: followTimeoutMs })

@@ -1,11 +1,13 @@
 /**
- * Plans for the `ha group` commands, which save and delete a ranked list of nodes for some HA guests.
+ * Builds the plans for the `ha group` commands. An HA group is a ranked list of the nodes on which high availability
+ * (HA) should run some guests, such as `pve1:2,pve2:1`. It is stored in one of three ways:
  *
- * A group is stored in one of three ways. Before Proxmox VE 9 it is a native group. From version 9 on, which is when
- * `snapshot.rules` exists, it is a node affinity rule, and `nofailback` (do not move back to a preferred node) becomes
- * a setting of each guest. Version 9 refuses a rule without guests, so Quorum keeps an empty group in Redis as a draft.
+ * - Before Proxmox VE 9, as a native group.
+ * - Since version 9 (when `snapshot.rules` exists), as a node affinity rule. `nofailback` (don't move back to a
+ *   preferred node) then becomes a setting of each guest.
+ * - As a "draft" in Redis while it is empty, because version 9 rejects a rule without guests.
  *
- * Changes to Proxmox are returned as a job for the queue. A change that concerns only a draft is an immediate action.
+ * A plan that changes Proxmox queues a job. One that only changes a draft is an action that runs immediately.
  */
 import { type CommandStrings, type Plan, type PlanContext, planAction, planJob } from '../../core/command.ts'
 import { listMismatches, UserError } from '../../core/errors.ts'
@@ -45,7 +47,7 @@ import { avoidsNodesError, refuseLossOfMeaning } from './rule-meaning.ts'
 
 type Context = Omit<PlanContext<unknown, CommandStrings>, 'translate'>
 
-/** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
+/** The `ha-config` worker. It is passed in because files in `src/` may not import workers. */
 interface ConfigWorker {
   job(payload: ConfigPayload): JobRequest
 }
@@ -54,6 +56,7 @@ interface ConfigPayload {
   changes: HaChange[]
   savedDrafts?: SavedDraft[]
   deletedDrafts?: string[]
+  /** The job waits for this guest and those in `alsoAwaits` to start. `group` is only used in the result's title. */
   awaits?: { sid: string; name: string; state: 'started' }
   alsoAwaits?: { sid: string; name: string }[]
   group?: string
@@ -71,7 +74,7 @@ export async function readGroupFacts(context: Context): Promise<GroupFacts> {
   return { ...context, snapshot, groups: listGroups(snapshot, drafts), strings: services.strings[caller.language] }
 }
 
-/** The arguments as they were typed. A setting that is not given stays as it is. */
+/** The arguments as the user typed them. An omitted setting keeps its current value. */
 interface GroupArguments {
   nodes?: string | undefined
   guests?: string | undefined
@@ -79,7 +82,10 @@ interface GroupArguments {
   nofailback?: boolean | undefined
 }
 
-/** Plans to save `currentGroup` with the typed settings. @throws UserError if Proxmox would refuse or ignore the result */
+/**
+ * Plans saving `currentGroup` with the user's settings. Listed guests that HA doesn't manage yet are added to HA.
+ * @throws UserError if Proxmox would reject or ignore the resulting group
+ */
 export async function planSavingGroup(
   worker: ConfigWorker,
   facts: GroupFacts,
@@ -102,15 +108,22 @@ export async function planSavingGroup(
   }
   if (snapshot.rules && group.sids.length === 0) return planSavingDraft(facts, group)
 
+  // Compute and validate the changes.
   const newMembers = await readNewMembers(facts, addedGuests)
-  const computeChanges = (assumed: HaSnapshot): HaChange[] =>
-    (assumed.rules ? computeRuleChanges : computeNativeChanges)({ snapshot: assumed, groups }, group, args)
+  const computeChanges = (snapshotWithMembers: HaSnapshot): HaChange[] =>
+    (snapshotWithMembers.rules ? computeRuleChanges : computeNativeChanges)(
+      { snapshot: snapshotWithMembers, groups },
+      group,
+      args,
+    )
   const changes = withoutUnchanged(withNewMembers(snapshot, newMembers, computeChanges))
   const isUnchanged = changes.length === 0 && group.nofailback === currentGroup.nofailback
+  // `withMetGoal` lets a pasted block of commands treat this error as "already done".
   if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name }).withMetGoal()
   refuseLossOfMeaning(changes)
   refuseConflicts(snapshot, changes, group.name)
 
+  // Build the job's payload. On Proxmox VE 9, it also stores a draft for each group whose rule changes.
   const otherDrafts = draftsAfter(groups, changes).filter(({ name }) => name !== group.name)
   const savedDrafts = snapshot.rules ? [...otherDrafts, toDraft(group)] : []
 
@@ -124,6 +137,7 @@ export async function planSavingGroup(
     payload.group = group.name
   }
 
+  // Build the warnings and fields that the user sees.
   const memberWarnings = await checkNewMembers(facts, newMembers, group, changes)
   const plan = planChanges(snapshot, changes, strings, [...memberWarnings, ...listWarnings(facts, group)])
   if (newMembers.length > 0) plan.fields = summarizeChanges(snapshot, changes, strings)
@@ -141,9 +155,11 @@ export async function planSavingGroup(
   })
 }
 
-/** Lists the arguments that a group does not match. It may have more guests than those that were typed. */
+/**
+ * Returns the names of the arguments that an existing group doesn't match. It may have more guests than were listed.
+ */
 export function listGroupDifferences(facts: GroupFacts, group: NodeGroup, args: GroupArguments): string[] {
-  const describe = (nodes: readonly RankedNode[]): string =>
+  const toComparable = (nodes: readonly RankedNode[]): string =>
     nodes
       .map(({ node, priority }) => `${node.toLowerCase()}:${priority}`)
       .sort()
@@ -155,21 +171,24 @@ export function listGroupDifferences(facts: GroupFacts, group: NodeGroup, args: 
       const guests = findNamedGuests(facts.snapshot, args.guests ?? '', facts.cluster)
       return guests.every((guest) => group.sids.includes(sidOf(guest)))
     } catch (error) {
-      // An unknown guest is no member, and must not replace the caller's own refusal.
+      // An unknown guest isn't a member. Don't let that error replace the one that the caller is about to throw.
       if (error instanceof UserError) return false
       throw error
     }
   }
 
   return listMismatches({
-    nodes: !group.avoidsNodes && describe(typedNodes) === describe(group.nodes),
+    nodes: !group.avoidsNodes && toComparable(typedNodes) === toComparable(group.nodes),
     guests: hasTypedGuests(),
     restricted: args.restricted === group.strict,
     nofailback: args.nofailback === group.nofailback,
   })
 }
 
-/** @throws UserError `ha-bad-group-nodes` */
+/**
+ * Parses a list of nodes with optional priorities, such as `pve1:2,pve2:1`.
+ * @throws UserError `ha-bad-group-nodes`
+ */
 export function parseGroupNodes(typedNodes: string): RankedNode[] {
   const nodes = parseNodes(typedNodes.toLowerCase())
   if (!nodes) throw new UserError('ha-bad-group-nodes', { given: typedNodes, arg: 'nodes' })
@@ -183,7 +202,10 @@ function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): Ra
   )
 }
 
-/** Failback is disabled before the rule changes and enabled after it, so that HA moves no guest by a half-made setting. */
+/**
+ * Returns the changes that save the group as a Proxmox VE 9 rule. Failback is turned off before the rule changes and on
+ * after it, so that HA never moves a guest based on half-applied settings.
+ */
 export function computeRuleChanges(
   { snapshot, groups }: Pick<GroupFacts, 'snapshot' | 'groups'>,
   group: NodeGroup,
@@ -200,6 +222,7 @@ export function computeRuleChanges(
     else changes.unshift(change)
   }
 
+  // A drain turns failback off temporarily. Keep its record of that, unless the user has now set failback explicitly.
   return reconcileDrainHolds({ snapshot, groups }, changes, nofailback === undefined ? [] : group.sids)
 }
 
@@ -228,6 +251,7 @@ function planSavingDraft(facts: GroupFacts, group: NodeGroup): Plan {
   const values = { group: group.name, nodes: describeGroupNodes(group, strings) }
   const planFields = describeDraft(toDraft(group), strings)
   const warnings = listWarnings(facts, group)
+  // Nothing is sent to Proxmox yet, so `--explain` shows what would be sent for a placeholder guest.
   const exampleChanges = saveAsRule(snapshot, { ...group, sids: ['vm:ID'] })
 
   return planAction({
@@ -244,7 +268,7 @@ function planSavingDraft(facts: GroupFacts, group: NodeGroup): Plan {
   })
 }
 
-/** Plans to delete a group. If it has guests, people must confirm; the guests stay in HA. */
+/** Plans the deletion of a group. If it has guests, the user must confirm, and the guests stay under HA. */
 export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group: NodeGroup): Plan {
   const { snapshot, cluster, strings } = facts
   if (snapshot.rules && group.sids.length === 0) return planDeletingDraft(facts, group)
@@ -276,7 +300,7 @@ function deleteRule({ snapshot, groups }: GroupFacts, { name, sids }: NodeGroup)
   return [{ what: 'rule', id: name, was: ruleSettings(rule), to: null }, ...withoutUnchanged(failbackChanges)]
 }
 
-/** Proxmox deletes a group only after all guests have left it. */
+/** Removes all guests from the group first, because Proxmox only deletes an empty group. */
 function deleteNativeGroup({ snapshot }: GroupFacts, { name, sids, ...settings }: NodeGroup): HaChange[] {
   const departures = sids.map((sid) => changeResource(snapshot, sid, { group: undefined }))
   return [...departures, { what: 'group', id: name, was: settings, to: null }]
@@ -294,13 +318,13 @@ function planDeletingDraft({ services, cluster, strings }: GroupFacts, { name }:
   })
 }
 
-/** Words the nodes that a group means: `pve1:2 pve2:1`, or `all except pve3`. */
+/** Formats the group's nodes, such as `pve1:2 pve2:1` or `all except pve3`. */
 export function describeGroupNodes({ nodes, avoidsNodes }: NodeGroup, { ha }: Strings): string {
   const list = formatRankedNodes(nodes, ' ')
   return avoidsNodes ? interpolate(ha.groups.allExcept, { nodes: list }) : list
 }
 
-/** Lists guests like this: `web (vm:100), db (vm:101)`. */
+/** Formats guests as `web (vm:100), db (vm:101)`. */
 export function nameGuests({ guests }: HaSnapshot, sids: readonly string[]): string {
   const names = new Map(guests.map((guest) => [sidOf(guest), guest.name]))
   return sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', ')

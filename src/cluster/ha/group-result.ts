@@ -1,6 +1,9 @@
 /**
- * Words the result of a job that has changed an HA group or its members: which group the guests are in, and where each
- * of them runs now. It reads the same on all versions, although Proxmox stores groups in two ways.
+ * Describes the result of a job that changed an HA group or its members: which group the guests are in, and where each
+ * of them runs now. For example: "web1 is in HA group prod and runs on pve2 (migrated from pve1)".
+ *
+ * The text is the same on all versions, although Proxmox VE 9 stores a group as a rule and earlier versions as a native
+ * group.
  */
 import { joinFirstNames, shortenList } from '../../core/cards/name-list.ts'
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
@@ -62,7 +65,8 @@ const texts = defineTexts({
 
 const maxLines = 10
 
-interface Place {
+/** Where a guest is after the job. `from` is its previous node if `kind` is `moved`, and empty otherwise. */
+interface GuestLocation {
   sid: string
   name: string
   kind: keyof typeof texts.en.lines
@@ -71,8 +75,9 @@ interface Place {
 }
 
 /**
- * Returns the title and the summary of the card, or nothing if the changes are not about a group.
- * @param snapshot read after HA has applied the changes
+ * Returns the title and summary for the job's chat message, or `{}` if the changes aren't about a group.
+ * @param snapshot the HA state, read after HA has applied the changes
+ * @param moves the migrations that the changes caused
  */
 export function describeGroupResult(
   snapshot: HaSnapshot,
@@ -83,36 +88,41 @@ export function describeGroupResult(
   const removesGuest = changes.some(({ what, to }) => what === 'resource' && !to)
   if (removesGuest) return {}
 
-  const words = texts[getLanguage(strings)]
-  // On Proxmox VE 9 the failback of a group is stored with its guests, so only the draft names the group.
+  const localized = texts[getLanguage(strings)]
+  // Find the group that was saved. On Proxmox VE 9 its failback is stored on its guests, so if only that changed, the
+  // name appears only in the saved draft (Quorum's own record of the group).
   const changesOnlyGuests = changes.every(({ what }) => what === 'resource')
   const draftName = changesOnlyGuests ? savedDrafts.at(-1)?.name : undefined
   const savedName = changes.flatMap(findSavedGroup).at(-1) ?? draftName
   const storedName = savedName && findStoredName(snapshot, savedName)
   const group = toAffinities(snapshot).nodeAffinities.find(({ name }) => name === storedName)
 
+  // Report on the guests that joined or left, or on all members if the group's own settings changed.
   const changesSettings = changes.some((change) => change.id === savedName && changesGroupSettings(change))
   const concernsAll = changesSettings || draftName !== undefined
   const sids = new Set([...changes.flatMap(listMovedMembers), ...(concernsAll ? (group?.sids ?? []) : [])])
-  const places = listPlaces(snapshot, sids, moves)
+  const locations = listLocations(snapshot, sids, moves)
   const fields: Field[] = group ? [{ name: strings.ha.labels.group, value: describeNodeEffect(group, strings) }] : []
   fields.push(...describeFailback(changes, strings))
 
-  const [only] = places
-  if (only && places.length === 1) {
-    const values = { name: only.name, place: interpolate(words[only.kind], { ...only }) }
-    fields.push(...describeOwnSettings(only.sid, changes, strings))
-    if (group) return { title: interpolate(words.joined, { ...values, group: group.name }), summary: { fields } }
-    return { title: interpolate(words.left, values), summary: { fields } }
+  // If exactly one guest is affected, make the title about that guest rather than the group.
+  const [firstGuest] = locations
+  if (firstGuest && locations.length === 1) {
+    const values = { name: firstGuest.name, place: interpolate(localized[firstGuest.kind], { ...firstGuest }) }
+    fields.push(...describeGuestSettings(firstGuest.sid, changes, strings))
+    if (group) return { title: interpolate(localized.joined, { ...values, group: group.name }), summary: { fields } }
+    return { title: interpolate(localized.left, values), summary: { fields } }
   }
   if (!group) return {}
 
-  if (places.length > 0) fields.unshift({ name: strings.ha.labels.guests, value: describePlaces(places, strings) })
-  return { title: interpolate(words.saved, { group: group.name }), summary: { fields } }
+  if (locations.length > 0)
+    fields.unshift({ name: strings.ha.labels.guests, value: describeLocations(locations, strings) })
+  return { title: interpolate(localized.saved, { group: group.name }), summary: { fields } }
 }
 
 /**
- * Returns the name of the group that a change saves or lets a guest join. A group that only loses guests is left out.
+ * Returns the name of the group that a change saves or adds a guest to, if any. A group that only loses guests doesn't
+ * count.
  */
 function findSavedGroup(change: HaChange): string[] {
   if (change.what === 'group') return change.to ? [change.id] : []
@@ -127,6 +137,7 @@ function findSavedGroup(change: HaChange): string[] {
   return changesGroupSettings(change) || to.sids.some((sid) => !members.has(sid)) ? [id] : []
 }
 
+/** Returns whether the change affects anything about a group or rule other than its list of guests. */
 function changesGroupSettings({ what, was, to }: HaChange): boolean {
   if (what === 'resource') return false
   return !areEqual(was && { ...was, sids: [] }, to && { ...to, sids: [] })
@@ -139,7 +150,11 @@ function listMovedMembers(change: HaChange): string[] {
   return (change.to ?? change.was)?.kind === 'prefer' ? listChangedMembers(change) : []
 }
 
-function listPlaces(snapshot: HaSnapshot, sids: ReadonlySet<string>, moves: readonly FollowedMove[]): Place[] {
+function listLocations(
+  snapshot: HaSnapshot,
+  sids: ReadonlySet<string>,
+  moves: readonly FollowedMove[],
+): GuestLocation[] {
   const { guests, managed, entries } = snapshot
   const haStates = new Map(entries.map(({ sid, state }) => [sid, state]))
   const ignoredSids = new Set(managed.filter(({ state }) => state === 'ignored').map(({ sid }) => sid))
@@ -149,33 +164,37 @@ function listPlaces(snapshot: HaSnapshot, sids: ReadonlySet<string>, moves: read
   return guests
     .filter((guest) => sids.has(sidOf(guest)))
     .sort((a, b) => a.vmid - b.vmid)
-    .map((guest): Place => {
+    .map((guest): GuestLocation => {
       const sid = sidOf(guest)
       const move = movesBySid.get(sid)
-      const place = { sid, name: guest.name || sid, node: move?.node ?? guest.node, from: '' }
+      const location = { sid, name: guest.name || sid, node: move?.node ?? guest.node, from: '' }
 
-      if (offlineNodes.includes(place.node)) return { ...place, kind: 'offline' }
-      if (ignoredSids.has(sid)) return { ...place, kind: 'ignored' }
-      if (move?.isDue) return { ...place, kind: 'stuck' }
-      if (move && move.from !== move.node) return { ...place, kind: 'moved', from: move.from }
+      if (offlineNodes.includes(location.node)) return { ...location, kind: 'offline' }
+      if (ignoredSids.has(sid)) return { ...location, kind: 'ignored' }
+      if (move?.isDue) return { ...location, kind: 'stuck' }
+      if (move && move.from !== move.node) return { ...location, kind: 'moved', from: move.from }
 
-      // The cluster's list of guests lags some seconds behind a start or a stop that HA reports.
+      // Prefer HA's state, because the cluster's guest list lags a few seconds behind a start or stop.
       const haState = haStates.get(sid)
       const isStopped = haState === 'stopped' || (haState !== 'started' && isSwitchedOff(guest))
-      return { ...place, kind: isStopped ? 'stopped' : 'runs' }
+      return { ...location, kind: isStopped ? 'stopped' : 'runs' }
     })
 }
 
-function describePlaces(places: readonly Place[], strings: Strings): string {
+/** Returns one line per situation, such as `Running on pve1: web1, db1`. */
+function describeLocations(locations: readonly GuestLocation[], strings: Strings): string {
   const language = getLanguage(strings)
-  const lines = [...groupBy(places, ({ kind, from, node }) => `${kind} ${from} ${node}`).values()].map((same) => {
-    const names = same.map(({ name }) => name)
-    return interpolate(texts[language].lines[same[0]!.kind], { ...same[0]!, names: joinFirstNames(names, language) })
+  const lines = [...groupBy(locations, ({ kind, from, node }) => `${kind} ${from} ${node}`).values()].map((similar) => {
+    const names = similar.map(({ name }) => name)
+    return interpolate(texts[language].lines[similar[0]!.kind], {
+      ...similar[0]!,
+      names: joinFirstNames(names, language),
+    })
   })
   return shortenList(lines, language, maxLines).join('\n')
 }
 
-/** Says whether the guests fail back, if the job has changed that in the same way for all of them. */
+/** Returns a failback field if the job changed that setting, and changed it to the same value everywhere. */
 function describeFailback(changes: readonly HaChange[], { ha, common }: Strings): Field[] {
   const newValues = new Set<boolean>()
   for (const { what, was, to } of changes) {
@@ -188,11 +207,11 @@ function describeFailback(changes: readonly HaChange[], { ha, common }: Strings)
   return [{ name: ha.labels.failback, value: newValues.has(true) ? common.yes : common.no }]
 }
 
-/** Lists what else has changed for one guest. Its group and its failback are shown already. */
-function describeOwnSettings(sid: string, changes: readonly HaChange[], strings: Strings): Field[] {
-  const ownChanges = changes.filter(({ what, id }) => what === 'resource' && id === sid)
+/** Returns the other settings that changed for one guest. Its group and failback are already shown. */
+function describeGuestSettings(sid: string, changes: readonly HaChange[], strings: Strings): Field[] {
+  const guestChanges = changes.filter(({ what, id }) => what === 'resource' && id === sid)
   const { prefers, group, failback } = strings.ha.labels
-  return describeChanges(ownChanges, strings).filter(
+  return describeChanges(guestChanges, strings).filter(
     ({ name, weight }) => weight !== 'detail' && ![prefers, group, failback].some((label) => label === name),
   )
 }

@@ -1,12 +1,12 @@
 /**
- * Lets people work with HA groups in the same way on every version of Proxmox.
+ * Lets users work with HA groups in the same way on every version of Proxmox.
  *
- * A group is a ranked list of the nodes on which high availability (HA) should run some guests. Proxmox VE 9 has
- * replaced groups with node affinity rules, which differ in three ways: a rule lists its guests, it cannot be empty,
- * and failback (moving a guest back to a preferred node) is set on each guest. Quorum stores what a rule cannot hold as
+ * A group is a ranked list of the nodes on which high availability (HA) should run some guests. Proxmox VE 9 replaced
+ * groups with node affinity rules, which differ in three ways: a rule lists its guests, it can't be empty, and failback
+ * (moving a guest back to a preferred node) is set on each guest. Quorum stores whatever a rule can't hold in Redis, as
  * a "draft".
  *
- * `snapshot.rules` exists only on clusters with rules. The functions here compute changes; they send nothing.
+ * `snapshot.rules` only exists on clusters that use rules. The functions here only compute changes, and send nothing.
  */
 
 import { UserError } from '../../core/errors.ts'
@@ -31,18 +31,21 @@ import { leaveRules } from './rule-members.ts'
 export interface NodeGroup {
   name: string
   nodes: RankedNode[]
-  /** Called `restricted` in a group and `strict` in a rule. */
+  /** Whether guests may only run on the group's nodes. Called `restricted` in a group and `strict` in a rule. */
   strict: boolean
-  /** The group means all nodes except `nodes`. Only a rule can do that. */
+  /** Set if the group selects all nodes except `nodes`. Only a rule can do that. */
   avoidsNodes?: true | undefined
-  /** On Proxmox VE 9 this is what joining guests get; each member can differ. */
+  /** Whether failback is off. On Proxmox VE 9, this is applied to guests as they join, and members can differ. */
   nofailback: boolean
   sids: string[]
-  /** A drain has disabled its failback, and Proxmox has since made it a rule and moved that setting to its guests. */
+  /**
+   * Whether `node drain` turned the group's failback off, and an upgrade has since converted the group to a rule and
+   * moved that setting to its guests.
+   */
   isHeldByDrain?: boolean
 }
 
-/** All groups of a cluster, sorted by name. */
+/** Returns all groups of a cluster, sorted by name. */
 export function listGroups(snapshot: HaSnapshot, drafts: readonly GroupDraft[]): NodeGroup[] {
   const groups = snapshot.rules ? listRulesAndDrafts(snapshot, drafts) : listNativeGroups(snapshot)
   return groups.sort((a, b) => a.name.localeCompare(b.name))
@@ -57,7 +60,7 @@ function listNativeGroups({ groups = [], managed }: HaSnapshot): NodeGroup[] {
 }
 
 function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly GroupDraft[]): NodeGroup[] {
-  // A drain disables failback only for its duration, so that does not count.
+  // Ignore guests whose failback is only off for the duration of a drain, which leaves a mark in their comment.
   const neverFailsBack = (sid: string): boolean =>
     snapshot.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
 
@@ -83,18 +86,18 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly GroupDraft[])
   return [...groupsWithGuests, ...emptyGroups]
 }
 
-/** The group with this name. The upgrade to Proxmox VE 9 renames the group NAME to `ha-group-NAME`. */
+/** Finds a group by name. Also tries `ha-group-NAME`, which is what the upgrade to Proxmox VE 9 renames it to. */
 export function findGroup(groups: readonly NodeGroup[], typedName: string): NodeGroup | undefined {
   return groups.find(({ name }) => name === typedName) ?? groups.find(({ name }) => name === ruleOfGroup(typedName))
 }
 
-/** The name under which the rule or group `name` is stored, or would be created. */
+/** Returns the name under which the rule or group `name` is stored, or `name` itself if there is no such rule. */
 export function findStoredName({ rules = [] }: Pick<HaSnapshot, 'rules'>, name: string): string {
   return [name, ruleOfGroup(name)].find((candidate) => rules.some(({ rule }) => rule === candidate)) ?? name
 }
 
 /**
- * Finds a group by its exact name, or else by ignoring case if that leaves only one.
+ * Finds a group by its exact name, or else case-insensitively if that gives a single match.
  * @throws UserError `ha-no-group`
  */
 export function requireGroup(groups: readonly NodeGroup[], typedName: string): NodeGroup {
@@ -108,7 +111,8 @@ export function requireGroup(groups: readonly NodeGroup[], typedName: string): N
 }
 
 /**
- * Returns the name of the group that `group:` or its alias `prefer:` asks for, or `none`, if either is given.
+ * Resolves the `group:` argument or its alias `prefer:` to a group name or `none`. Returns `undefined` if neither is
+ * given.
  * @throws UserError `twice`, `ha-no-group`
  */
 export function readGroupArgument(
@@ -120,7 +124,10 @@ export function readGroupArgument(
   return group.toLowerCase() === 'none' ? 'none' : requireGroup(groups, group).name
 }
 
-/** Decides the failback of a guest that joins a group, or leaves all, so that Proxmox VE 9 behaves like older versions. */
+/**
+ * Returns the failback setting for a guest that joins `newGroup`, or leaves its group if that is `undefined`. This
+ * makes Proxmox VE 9 behave like older versions, where failback belongs to the group.
+ */
 export function failbackAfterJoining(
   resource: HaResource,
   groups: readonly NodeGroup[],
@@ -132,23 +139,30 @@ export function failbackAfterJoining(
   if (newGroup?.nofailback || newGroup?.isHeldByDrain) return false
 
   if (hasDrainMark(resource.comment)) return resource.failback
+  // Turn failback back on if it was only off because of the group that the guest is leaving.
   return currentGroup?.nofailback || currentGroup?.isHeldByDrain || resource.failback
 }
 
-/** @throws UserError `ha-not-managed` */
+/**
+ * Returns the guest's HA settings.
+ * @throws UserError `ha-not-managed`
+ */
 export function requireResource(snapshot: HaSnapshot, sid: string): HaResource {
   const resource = snapshot.managed.find((managed) => managed.sid === sid)
   if (!resource) throw new UserError('ha-not-managed', { sid, guest: vmidOfSid(sid), ...wordUnmanaged(snapshot) })
   return resource
 }
 
-/** A change of some HA settings of a guest. @throws UserError `ha-not-managed` */
+/**
+ * Builds a change that overrides some of a guest's HA settings.
+ * @throws UserError `ha-not-managed`
+ */
 export function changeResource(snapshot: HaSnapshot, sid: string, settings: Partial<ResourceSettings>): HaChange {
   const current = toResourceSettings(requireResource(snapshot, sid), snapshot.rules !== undefined)
   return { what: 'resource', id: sid, was: current, to: { ...current, ...settings } }
 }
 
-/** Before Proxmox VE 9: saves the group, then lets its guests name it. */
+/** Returns the changes for before Proxmox VE 9: save the group, then assign each guest to it. */
 export function saveAsNativeGroup(
   snapshot: HaSnapshot,
   { name, sids, nodes, strict, nofailback }: NodeGroup,
@@ -162,7 +176,10 @@ export function saveAsNativeGroup(
   ]
 }
 
-/** Proxmox VE 9: takes the guests out of other node affinity rules, since each may have only one, then saves the rule. */
+/**
+ * Returns the changes for Proxmox VE 9: remove the guests from other node affinity rules, because a guest can only have
+ * one, then save the rule.
+ */
 export function saveAsRule({ rules = [] }: HaSnapshot, group: NodeGroup): HaChange[] {
   const { name, sids, nodes, strict, avoidsNodes } = group
   const departures = leaveRules(rules, sids, ({ type, rule }) => type === 'node-affinity' && rule !== name)
@@ -180,7 +197,10 @@ export function toDraft({ name, nodes, strict, avoidsNodes, nofailback }: SavedD
   return draft
 }
 
-/** The drafts to store with these changes, so that a group outlives the rule that Proxmox VE 9 deletes with its last guest. */
+/**
+ * Returns the drafts to store with these changes, so that a group survives when its rule is deleted with its last
+ * guest.
+ */
 export function draftsAfter(groups: readonly NodeGroup[], changes: readonly HaChange[]): SavedDraft[] {
   return changes.flatMap(({ what, id, was, to }) => {
     if (what !== 'rule') return []

@@ -1,13 +1,14 @@
 /**
- * The shared definition of `ha migrate` and `ha relocate`, which ask Proxmox's high availability (HA) manager to move a
- * guest. A migration moves a running VM live. A relocation stops the guest and starts it on the other node.
+ * The shared implementation of `ha migrate` and `ha relocate`, which ask Proxmox's high availability (HA) manager to
+ * move a guest. A migration moves a running VM live, while a relocation stops the guest and starts it on the other
+ * node.
  *
- * Proxmox only queues the request, and the manager later drops one that it cannot fulfil without telling the caller. So
- * the plan checks beforehand what would stop the move: the guest's HA state, the target node, the affinity rules, and
- * disks or devices that cannot follow. It also warns if HA would move the guest straight back ("failback"), and asks
- * for confirmation if that second migration has an obstacle, because HA checks for none.
+ * Proxmox only queues the request, and the manager silently drops it later if it can't be carried out. So we check up
+ * front for everything that would prevent the move: the guest's HA state, the target node, the affinity rules, and
+ * disks or devices that can't follow. We also warn if HA would move the guest straight back ("failback"), and ask for
+ * confirmation if that second migration could fail, because HA doesn't check it.
  *
- * Planning only reads. The worker `ha-move` sends the request.
+ * Nothing is changed here. The `ha-move` worker sends the request.
  */
 import { z } from 'zod'
 import {
@@ -49,9 +50,9 @@ interface MovePayload {
   how: 'migrate' | 'relocate'
   from: string
   target: string
-  /** Guests that HA moves with it, because a rule keeps them together. */
+  /** The guests that HA moves along with this one, because a rule keeps them together. */
   along: string[]
-  /** HA may move it on from the target at once, so the job waits to see that. */
+  /** Set if HA may immediately move the guest off the target again, so that the job waits to see whether it does. */
   failsBack?: true
 }
 
@@ -59,9 +60,9 @@ interface MoveText {
   summary: string
   title: Template<'guest' | 'node'>
   running: Template<'guest' | 'node'>
-  /** A warning that says what the move means for a VM. */
+  /** A warning that explains the effect of the move on a VM. */
   vm?: Template<'node'>
-  /** The same for a container. */
+  /** The same warning for a container. */
   ct: Template<'node'>
 }
 
@@ -69,19 +70,19 @@ interface MoveCommandDefinition {
   how: MovePayload['how']
   aliases: Aliases
   text: Bilingual<MoveText>
-  /** Free-text wordings that also lead to this command. */
+  /** Free-text phrases that also trigger this command. */
   phrases: Phrases
   examples: readonly Example[]
 }
 
-/** The worker `ha-move`. It is passed in because files in src/ may not import workers. */
+/** The `ha-move` worker. It is passed in because files in `src/` may not import workers. */
 interface MoveWorker {
   job(payload: MovePayload): JobRequest
 }
 
 type ManagedGuest = ReturnType<typeof findManaged>
 
-/** Builds one of the two commands from its texts and its kind of move. */
+/** Builds `ha migrate` or `ha relocate` from its texts and its kind of move. */
 export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinition): Command {
   const { how, aliases, text, phrases, examples } = definition
 
@@ -102,13 +103,14 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
 
     async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
       const strings = services.strings[caller.language]
-      const wording = { strings, language: caller.language }
+      const localization = { strings, language: caller.language }
       const snapshot = await readHa(proxmox, signal)
       refuseWithoutQuorum(snapshot, cluster)
 
       const guest = findManaged(snapshot, args.guest, cluster)
       const { sid, name, vmid, title } = guest
       const node = findNode(snapshot.nodes, args.node, cluster).name
+      // Reject a move that the manager would drop, that a rule forbids, or that a disk or device prevents.
       const { sourceNode } = checkManagerAccepts(snapshot, guest, node)
 
       const affinities = toEffectiveAffinities(snapshot, [])
@@ -119,12 +121,13 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       const movedSids = [sid, ...along]
       const payload: MovePayload = { sid, name, how, from: sourceNode, target: node, along }
       const facts = await readMigrationFacts(proxmox, (candidate) => movedSids.includes(sidOf(candidate)), signal)
-      refuseObstacles(facts, payload, wording)
+      refuseObstacles(facts, payload, localization)
 
+      // Predict whether HA will move the guest back. We can't if a rule has settings that we don't recognize.
       const unknownRules = listUnknownRules(affinities, movedSids)
       const moveBack = unknownRules.length === 0 ? predictMoveBack(snapshot, movedSids, node) : undefined
       const movesBackAtOnce = moveBack?.when === 'at-once'
-      const hindrances = movesBackAtOnce ? findHindrancesOfMoveBack(facts, movedSids, moveBack, wording) : []
+      const moveBackObstacles = movesBackAtOnce ? findMoveBackObstacles(facts, movedSids, moveBack, localization) : []
       if (movesBackAtOnce || unknownRules.length > 0) payload.failsBack = true
 
       const fields = [{ name: strings.labels.node, value: `${sourceNode} → ${node}` }]
@@ -135,7 +138,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
       else if (vmWarning) warnings.push(interpolate(vmWarning, { node }))
       if (moveBack) warnings.push(warnOfMoveBack(moveBack, caller.language))
-      for (const hindrance of hindrances) warnings.push(translate('moveBackHindered', hindrance))
+      for (const obstacle of moveBackObstacles) warnings.push(translate('moveBackHindered', obstacle))
       for (const { name: rule, unknownKeys } of unknownRules)
         warnings.push(translate('unknownRule', { rule, keys: unknownKeys.join(', '), node }))
 
@@ -149,14 +152,17 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
         warnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
-      if (stopsRunningGuest(snapshot, payload) || hindrances.length > 0) plan.risk = 'endangers'
+      if (stopsRunningGuest(snapshot, payload) || moveBackObstacles.length > 0) plan.risk = 'endangers'
 
       return planJob(worker.job(payload), plan)
     },
   })
 }
 
-/** @throws UserError if the HA manager would drop the request */
+/**
+ * Checks the HA state of the guest and the target node, and returns the node that the guest is on now.
+ * @throws UserError if the HA manager would drop the request
+ */
 function checkManagerAccepts(snapshot: HaSnapshot, guest: ManagedGuest, node: string): { sourceNode: string } {
   const values = { name: guest.name, guest: guest.vmid, node }
   if (disarmedState(snapshot)) throw new UserError('ha-is-disarmed', values)
@@ -177,26 +183,26 @@ function checkManagerAccepts(snapshot: HaSnapshot, guest: ManagedGuest, node: st
   return { sourceNode: entry.node }
 }
 
-/** HA does not move a companion that it ignores, or one that is on the target already. */
+/** Returns the guests that really move along. HA skips those that it ignores or that are already on the target. */
 function listMovedCompanions(snapshot: HaSnapshot, { along }: MoveEffects, target: string): string[] {
   const nodeBySid = mapGuestsToNodes(snapshot)
   const isIgnored = (sid: string) => snapshot.managed.some((other) => other.sid === sid && other.state === 'ignored')
   return along.filter((sid) => nodeBySid[sid] !== target && !isIgnored(sid))
 }
 
-/** Returns the rules of these guests that have keys which Quorum does not know. */
+/** Returns the enabled rules of these guests that have keys that Quorum doesn't recognize. */
 function listUnknownRules({ nodeAffinities, resourceAffinities }: Affinities, sids: readonly string[]) {
   const rules = [...nodeAffinities, ...resourceAffinities].filter(({ disabled }) => !disabled)
   return rules.filter((rule) => rule.unknownKeys.length > 0 && rule.sids.some((sid) => sids.includes(sid)))
 }
 
-interface Wording {
+interface Localization {
   strings: Strings
   language: Language
 }
 
-/** The values of a text that says why a guest cannot migrate to a node. */
-type Hindrance = {
+/** The placeholder values for a message that explains why a guest can't migrate to a node. */
+type ObstacleDescription = {
   name: string
   guest: number
   key: string
@@ -204,66 +210,76 @@ type Hindrance = {
   why: string
 }
 
-/** Returns the first obstacle that is certain. HA copies local disks without being asked. */
-function findHindrance(
+/** Describes the first definite obstacle to the migration, if any. Local disks are allowed, because HA copies them. */
+function describeFirstObstacle(
   facts: MigrationFacts,
   guest: ModelGuest,
   target: string,
-  wording: Wording,
-): Hindrance | undefined {
+  localization: Localization,
+): ObstacleDescription | undefined {
   const obstacle = findObstacles(facts, guest, target, { isAllowed: true }).find(({ why }) => why !== 'unknown')
   if (!obstacle) return undefined
 
   const values = { name: guest.name, guest: vmidOfSid(guest.sid), key: obstacle.key, node: target }
   const text =
-    obstacle.why === 'cpu' ? sharedText[wording.language].lacksCpu : wording.strings.hosts.stays[obstacle.why]
+    obstacle.why === 'cpu' ? sharedText[localization.language].lacksCpu : localization.strings.hosts.stays[obstacle.why]
   return { ...values, why: interpolate(text, values) }
 }
 
-/** @throws UserError `ha-cannot-move` if the guest, or one that moves with it, cannot get to the target or start there */
-function refuseObstacles(facts: MigrationFacts, { sid, along, how, target }: MovePayload, wording: Wording): void {
+/**
+ * Throws if the guest, or one that moves along with it, can't get to the target or can't start there.
+ * @throws UserError `ha-cannot-move`
+ */
+function refuseObstacles(
+  facts: MigrationFacts,
+  { sid, along, how, target }: MovePayload,
+  localization: Localization,
+): void {
   const movedGuests = facts.model.guests.filter((guest) => guest.sid === sid || along.includes(guest.sid))
 
   for (const guest of movedGuests) {
+    // A relocation stops the guest first, so the limits of a live migration don't apply.
     const duringMove = { ...guest, running: guest.running && how === 'migrate' }
-    const hindrance = findHindrance(facts, duringMove, target, wording)
-    if (hindrance) throw new UserError('ha-cannot-move', hindrance)
+    const obstacle = describeFirstObstacle(facts, duringMove, target, localization)
+    if (obstacle) throw new UserError('ha-cannot-move', obstacle)
   }
 }
 
 /**
- * Returns for each running guest what hinders HA's own migration after the move. That migration is live even after a
- * relocation, and starts from the CPU of the node that the user has asked for.
+ * Returns the first obstacle, if any, for each running guest that HA would move back. That migration is live even after
+ * a relocation, and the guest then has the CPU of the node that the user asked for.
  */
-function findHindrancesOfMoveBack(
+function findMoveBackObstacles(
   facts: MigrationFacts,
   sids: readonly string[],
   { from, targets }: MoveBack,
-  wording: Wording,
-): Hindrance[] {
+  localization: Localization,
+): ObstacleDescription[] {
   const { snapshot } = facts
   const guests = snapshot.ha.guests.filter((guest) => sids.includes(sidOf(guest)))
   const arrivedGuests = guests.map((guest) => modelGuest({ ...guest, node: from }, snapshot))
 
   return arrivedGuests
     .filter(({ running }) => running)
-    .flatMap((guest) => targets.flatMap((target) => findHindrance(facts, guest, target, wording) ?? []).slice(0, 1))
+    .flatMap((guest) =>
+      targets.flatMap((target) => describeFirstObstacle(facts, guest, target, localization) ?? []).slice(0, 1),
+    )
 }
 
-/** HA stops a running guest to relocate it, and to migrate a container. */
+/** Returns whether the move causes downtime. HA stops a running guest to relocate it, and to migrate a container. */
 function stopsRunningGuest({ guests }: HaSnapshot, { sid, along, how }: MovePayload): boolean {
   const movedSids = [sid, ...along]
   const runningGuests = guests.filter((guest) => movedSids.includes(sidOf(guest)) && guest.status !== 'stopped')
   return runningGuests.some(({ kind }) => how === 'relocate' || kind === 'lxc')
 }
 
-/** Maps each guest under HA to its node, or to the one that it is migrating to. */
+/** Maps each HA guest to its node or, if it is migrating, to its destination. */
 function mapGuestsToNodes({ entries, manager }: HaSnapshot): Record<string, string> {
   const haGuests = entries.filter(({ type }) => type === 'service')
   return Object.fromEntries(haGuests.map(({ sid = '', node }) => [sid, manager?.services[sid]?.target ?? node]))
 }
 
-/** @throws UserError if an affinity rule keeps the guest, or one that moves with it, away from the node */
+/** Throws a user error if an affinity rule keeps the guest, or one that moves along with it, off the target node. */
 function refuseByRules(
   { groups = [] }: HaSnapshot,
   effects: MoveEffects,
@@ -279,7 +295,9 @@ function refuseByRules(
   if (blocking) throw new UserError('ha-is-blocked', { ...values, sid: blocking.sid, rule: blocking.rule })
 }
 
-/** The type leaves out `vm`, because `translate` takes only the texts that both commands have. */
+/**
+ * Merges a command's texts with the shared ones. The type omits `vm`, as `translate` only takes keys that both have.
+ */
 function addSharedText(
   { summary, ...strings }: Omit<MoveText, 'vm'>,
   shared: typeof sharedText.en,
@@ -288,7 +306,7 @@ function addSharedText(
   return { summary, args: shared.args, strings: { ...shared.strings, ...strings }, errors }
 }
 
-/** `vm migrate` includes these too, because it leaves the plan for an HA guest to `ha migrate`. */
+/** The errors of both commands. `vm migrate` includes them too, because it delegates to `ha migrate` for HA guests. */
 export const haMoveErrors = defineTexts({
   en: {
     'ha-group-restricted': {

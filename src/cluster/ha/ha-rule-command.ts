@@ -1,11 +1,11 @@
 /**
- * The shared definition of `ha together` and `ha apart`, which differ only in their texts and the kind of rule.
+ * The shared implementation of `ha together` and `ha apart`, which differ only in their texts and the kind of rule.
  *
- * Both save a resource affinity rule, which Proxmox has from version 9 on. For example, `ha apart 100 101` creates the
- * rule `apart-100-101`, and high availability (HA) then keeps these two guests on different nodes. If a rule of that
- * name and kind exists, its guests are replaced.
+ * Both save a resource affinity rule, a feature of Proxmox VE 9 and later. For example, `ha apart 100 101` creates the
+ * rule `apart-100-101`, and high availability (HA) then keeps those two guests on different nodes. If a rule with that
+ * name and kind already exists, its guests are replaced.
  *
- * The plan refuses a rule that contradicts others. It only reads; the worker `ha-config` makes the change.
+ * We reject a rule that contradicts other rules. Nothing is changed here: the `ha-config` worker makes the change.
  */
 import { z } from 'zod'
 import { type Aliases, type Command, defineCommand, type Example, type Phrases, planJob } from '../../core/command.ts'
@@ -30,14 +30,14 @@ import { type HaChange, ruleSettings, withoutUnchanged } from './changes.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
 import { withFailoverCheck } from './failover/check-change.ts'
 
-/** Whether HA keeps the guests of a rule on one node or on different nodes. Proxmox calls this positive or negative affinity. */
+/** Whether HA keeps the guests on one node or on different nodes. Proxmox calls this positive or negative affinity. */
 type RuleKind = 'together' | 'apart'
 
 interface RuleCommandDefinition {
   kind: RuleKind
   aliases: Aliases
   text: Bilingual<RuleText>
-  /** Free-text wordings that also lead to this command. */
+  /** Free-text phrases that also trigger this command. */
   phrases: Phrases
   examples: readonly Example[]
 }
@@ -45,13 +45,13 @@ interface RuleCommandDefinition {
 interface RuleText {
   summary: string
   title: Template<'sids'>
-  /** The title while the job runs. */
+  /** The title to show while the job is running. */
   running: Template<'rule'>
-  /** A warning that says what HA does once the rule exists. */
+  /** A warning that explains what HA will do once the rule exists. */
   effect: Template<never>
 }
 
-/** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
+/** The `ha-config` worker. It is passed in because files in `src/` may not import workers. */
 interface ConfigWorker {
   job(payload: { changes: HaChange[] }): JobRequest
 }
@@ -77,6 +77,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
       const { args, proxmox, cluster, translate, services, caller, signal } = context
       const [snapshot, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
       refuseWithoutQuorum(snapshot, cluster)
+      // The cluster only has rules once all its nodes run version 9 and Proxmox has converted the old HA groups.
       if (!snapshot.rules && version.major >= 9) throw new UserError('ha-groups-not-migrated')
       if (!snapshot.rules)
         throw new UserError('ha-since-nine', { version: version.version, ...wordForNodes(snapshot.nodes) })
@@ -95,12 +96,13 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
         running: translate('running', { rule }),
         ...plan,
       })
+      // Add warnings if the new rule would cause a risky migration or leave a guest unable to fail over.
       return withFailoverCheck(context, jobPlan)
     },
   })
 }
 
-/** Turns typed names and VMIDs into sorted HA ids, such as `vm:100`. */
+/** Resolves the names and VMIDs that the user typed to sorted HA IDs, such as `vm:100`. Rejects templates. */
 function resolveGuestSids(snapshot: HaSnapshot, typedGuests: string, cluster: string): string[] {
   const guests = findNamedGuests(snapshot, typedGuests, cluster)
 
@@ -116,7 +118,10 @@ function buildDefaultName(kind: RuleKind, sids: readonly string[]): string {
   return [kind, ...vmids].join('-').slice(0, maxDefaultNameLength)
 }
 
-/** @throws UserError if the name belongs to a rule of another kind, or if the rule already has exactly these guests */
+/**
+ * Returns the change that creates or updates the rule.
+ * @throws UserError if the name belongs to a rule of another kind, or if the rule already has exactly these guests
+ */
 function computeChanges(
   snapshot: HaSnapshot,
   { kind, rule, sids }: { kind: RuleKind; rule: string; sids: string[] },
@@ -133,8 +138,8 @@ function computeChanges(
 }
 
 /**
- * Proxmox refuses to keep more guests apart than its HA manager knows nodes. A new manager learns the nodes during its first
- * minute, so this refusal is temporary.
+ * Throws a "try again" error if a newly started HA manager doesn't know enough nodes yet. Proxmox refuses to keep more
+ * guests apart than the manager knows nodes, and the manager only discovers them during its first minute.
  */
 function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSnapshot, guestCount: number): void {
   if (!manager) return

@@ -1,8 +1,8 @@
 /**
- * Translates a change that was planned with HA groups for a cluster that has rules by now.
+ * Translates a change that was planned for HA groups, for a cluster that has switched to affinity rules since.
  *
- * Proxmox migrates its groups by itself when the last node runs version 9, which can be in the middle of a job. For
- * example, "add vm:100 with the group prod" then means "add vm:100, and list it in the rule ha-group-prod".
+ * Proxmox converts groups to rules automatically once the last node runs version 9, which can happen in the middle of a
+ * job. For example, "add vm:100 with the group prod" then becomes "add vm:100, and list it in the rule ha-group-prod".
  */
 import { UserError } from '../../core/errors.ts'
 import type { HaSnapshot } from '../guests/ha-state.ts'
@@ -24,7 +24,10 @@ export function involvesGroup(change: HaChange): change is GroupChange | Resourc
   return change.was?.group !== undefined || change.to?.group !== undefined
 }
 
-/** What is still to be written, or why it cannot be. A change of a group in the list is for its draft. */
+/**
+ * Returns the changes that still have to be written, or an error if the change no longer applies. A `group` change in
+ * the result is meant for the group's draft (Quorum's record of a group without guests), not for Proxmox.
+ */
 export function translateToRules(
   snapshot: HaSnapshot,
   drafts: readonly GroupDraft[],
@@ -35,9 +38,10 @@ export function translateToRules(
 
   const { id, was, to } = change
   const group = to?.group === undefined ? undefined : findGroup(groups, to.group)
-  // The migration drops the groups that have no guests.
+  // The group may be gone, because the conversion drops groups that have no guests.
   if (to?.group !== undefined && !group) return new UserError('ha-no-group', { group: to.group })
 
+  // Apart from its group, the guest must have either the planned old settings or, if already written, the new ones.
   const resource = snapshot.managed.find(({ sid }) => sid === id)
   const otherSettings = resource ? toResourceSettings(resource, false) : null
   const isAsPlanned = [was, to].some((settings) =>
@@ -58,12 +62,13 @@ export function translateToRules(
 function translateGroup(snapshot: HaSnapshot, groups: NodeGroup[], change: GroupChange): HaChange[] | UserError {
   const { id, was, to } = change
   const group = findGroup(groups, id)
+  // A group without guests has no rule, so there is at most a draft to save.
   if (!group || group.sids.length === 0) {
     const draft = group ? { nodes: group.nodes, strict: group.strict, nofailback: group.nofailback } : null
     return to ? withoutUnchanged([{ ...change, was: draft }]) : []
   }
 
-  // A group is deleted only after its guests have left it.
+  // Fail if someone else changed the nodes or strictness, or if a group that we were to delete still has guests.
   const isAsPlanned = [was, to].some(
     (settings) => settings?.strict === group.strict && areEqual(settings.nodes, group.nodes),
   )
