@@ -1,11 +1,11 @@
 /**
- * Finds what prevents the migration of a guest to another node, and runs a migration as a job step.
+ * Works out what would prevent a guest from migrating to another node, and runs a migration as a job step.
  *
- * The search begins with the guest's start blockers: what it needs and another node lacks, such as a storage or a
- * bridge. A migration overcomes some of them, because it can copy local disks. A live migration adds others: mapped
- * devices, and a CPU of type `host` if the target lacks one of its features.
+ * We start from the guest's "start blockers": things that it needs and the other node doesn't have, such as a storage
+ * or a bridge. A migration overcomes some of these, because it can copy local disks. A live migration adds new
+ * obstacles, such as mapped devices, or the CPU type `host` if the target's CPU is missing a feature.
  *
- * After a crash, `migrateGuest` finds the task that it has started and waits for it, instead of starting a second one.
+ * After a crash, `migrateGuest` finds the task that it had started and waits for it, instead of starting a second one.
  */
 import { requestEach } from '../../core/parallel.ts'
 import { shellOptions } from '../../core/shell.ts'
@@ -25,13 +25,17 @@ import { hasLostStorage } from '../storage/lost-storages.ts'
 import { type ClusterModel, type ModelGuest, modelCluster } from './cluster-model.ts'
 
 export interface MigrationFacts {
+  /** The cluster's state at the time of the request. Unrelated to the guest snapshots in `withSnapshots`. */
   snapshot: PlacementFacts
   model: ClusterModel
   /** The VMIDs of the guests that have both local disks and snapshots. */
   withSnapshots: ReadonlySet<number>
 }
 
-/** Proxmox's own check of a migration is not used: it needs the privilege to migrate, and plans are made with the read token. */
+/**
+ * Fetches what `findObstacles` needs for the guests that `isWanted` selects. We can't use Proxmox's own precondition
+ * check, because it requires the privilege to migrate and plans are made with a read-only token.
+ */
 export async function readMigrationFacts(
   proxmox: Proxmox,
   isWanted: (guest: Guest) => boolean,
@@ -48,11 +52,14 @@ export async function readMigrationFacts(
   return { snapshot, model: modelCluster(snapshot), withSnapshots }
 }
 
-/** The attached disks that a migration copies. Of a replicated one it copies only the changes, but needs `localDisks` too. */
+/**
+ * Returns the attached disks that a migration copies. This includes replicated disks: only their changes are copied,
+ * but they still require the `localDisks` option.
+ */
 export const localDisksOf = (snapshot: PlacementFacts, vmid: number): Disk[] =>
   parseConfig(snapshot.configs.get(vmid) ?? {}).disks.filter((disk) => isLocalDisk(disk, snapshot))
 
-/** Something that prevents a migration. `key` is the drive or device. */
+/** Something that prevents a migration. `key` is the configuration key of the drive or device, such as `scsi0`. */
 export interface Obstacle {
   why:
     | (typeof reasonByBlocker)[keyof typeof reasonByBlocker]
@@ -80,8 +87,8 @@ const reasonByBlocker = {
 } as const
 
 /**
- * Everything that prevents the migration of a guest to one node.
- * @param copy whether disks on local storages may be copied, and to which storage. Default: the one of the same name
+ * Returns everything that would prevent the guest from migrating to `target`.
+ * @param copy whether local disks may be copied, and to which storage (by default, the one with the same name)
  */
 export function findObstacles(
   { snapshot, withSnapshots }: MigrationFacts,
@@ -99,10 +106,12 @@ export function findObstacles(
     const why = findMigrationReason(blocker)
     if (why !== undefined) obstacles.push({ why, key: blocker.values.key, storage: blocker.values.storage })
   }
+  // Start blockers don't cover unused disks, but a migration has to move the local ones too.
   for (const { key, storage } of unusedDisks) {
     if (isLocalStorage(storage, snapshot) && !hasTargetStorage(storage))
       obstacles.push({ why: 'storage', key, storage })
   }
+  // The remaining checks only apply to a live migration.
   if (!isLive) return obstacles
 
   for (const { key, storage } of guest.lostDrives?.filter(({ cdrom }) => !cdrom) ?? []) {
@@ -121,7 +130,10 @@ export function findObstacles(
     return findStorageOnNode(snapshot.ha.storages, target, copy.storage ?? storage) !== undefined
   }
 
-  /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
+  /**
+   * Returns the obstacle that a start blocker causes, or `undefined` if it doesn't affect a migration. Unlike a
+   * recovery by HA, a migration can move a template and copy local disks.
+   */
   function findMigrationReason({
     code,
     isLate,
@@ -129,7 +141,7 @@ export function findObstacles(
     values: { key, storage },
   }: StartBlocker): Obstacle['why'] | undefined {
     if (code === 'ha-template') return undefined
-    // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
+    // Proxmox doesn't check snippets when it migrates, and many admins keep a copy of them on each node.
     if (code === 'ha-snippet') return undefined
     if (code === 'ha-bridge' && !guest.running) return undefined
     if (key === cloudInit?.key && isLocalStorage(storage, snapshot) && hasTargetStorage(storage)) return undefined
@@ -139,7 +151,7 @@ export function findObstacles(
     if (hasLostStorage(snapshot.storageFaults, target, copy.storage ?? storage)) return 'storage-lost'
     if (!hasTargetStorage(storage)) return 'storage'
 
-    // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
+    // Thin LVM can't export snapshots, and while a VM is running they can only reach the target through replication.
     const isThinLvm = findStorageOnNode(snapshot.ha.storages, guest.node, storage)?.type === 'lvmthin'
     if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'
     if (copy.isAllowed) return undefined
@@ -147,11 +159,11 @@ export function findObstacles(
   }
 }
 
-/** How a guest that HA does not manage is migrated. */
+/** The options for migrating a guest that HA doesn't manage. */
 export interface Migration {
   target: string
   running: boolean
-  /** Disks on local storages are copied, to `storage` if it is given. */
+  /** Whether to copy the disks on local storage. They go to `storage` if that is set. */
   localDisks: boolean
   storage?: string | undefined
 }
@@ -161,11 +173,14 @@ const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage
     ? { online: running || undefined, 'with-local-disks': localDisks || undefined, targetstorage: storage }
     : { restart: running || undefined, 'target-storage': storage }
 
-/** The shell command that makes the same migration. */
+/** Returns the equivalent `qm migrate` or `pct migrate` command. */
 export const formatMigrationCommand = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
   `${guestCliName(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
 
-/** Migrates a guest in the step `move`. @throws UserError if Proxmox refuses, or if the task fails */
+/**
+ * Migrates a guest as the job step `move`, and waits for the task to finish.
+ * @throws UserError if Proxmox rejects the request or the task fails
+ */
 export const migrateGuest = (
   context: WithSteps<'move'>,
   guest: GuestRef,

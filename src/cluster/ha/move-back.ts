@@ -1,9 +1,9 @@
 /**
- * Predicts and describes what high availability (HA) does right after a move that a user has asked for.
+ * Predicts and explains when high availability (HA) undoes a move that the user asked for.
  *
- * HA carries out a move to a node that the guest's rule or group ranks lower. If failback is enabled, it then migrates
- * the guest again, to a node that is ranked higher. `ha migrate` and `ha relocate` warn of that in their plan, and
- * their worker explains it on the finished card.
+ * Say web1's group prefers pve1, and the user runs `ha migrate web1 pve2`. HA carries out the move, but if failback is
+ * enabled, it then migrates web1 straight back to pve1. `ha migrate` and `ha relocate` warn about this in advance, and
+ * their worker explains it in the job's result.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
@@ -12,26 +12,27 @@ import { isStartedState, modelHa } from './cluster-model.ts'
 import { predictMoves } from './prediction/settle.ts'
 
 export interface MoveBack {
-  /** The node that the user has asked for. */
+  /** The node that the user asked for, which HA moves the guest away from. */
   from: string
-  /** HA chooses one of these nodes. */
+  /** The nodes that HA will choose from. */
   targets: string[]
   cause: 'group' | 'rule' | 'avoidingRule'
   /** The name of the group or rule. */
   rule: string
-  /** The guests whose failback causes it. Those that must be together with them follow. */
+  /** The guests whose failback setting causes the move. Any guests that are kept together with them follow. */
   sids: string[]
-  /** HA moves only guests that it keeps running. */
+  /** When the move happens. HA only fails back guests that it keeps running, so a stopped guest moves once started. */
   when: 'at-once' | 'once-started'
 }
 
-/** Returns the migration that HA makes by itself once these guests, which move together, have arrived on `node`. */
+/** Predicts the migration that HA will make on its own once these guests have arrived on `node`, if any. */
 export function predictMoveBack(
   snapshot: HaSnapshot,
   movedSids: readonly string[],
   node: string,
 ): MoveBack | undefined {
   const model = modelHa(snapshot)
+  // Simulate the guests as having arrived and being started, and see what HA would do.
   const managed = model.managed.map((guest) =>
     movedSids.includes(guest.sid) ? { ...guest, node, wanted: 'started' } : guest,
   )
@@ -59,20 +60,20 @@ function findCause({ groups = [] }: HaSnapshot, { name, avoidsNodes }: NodeAffin
   return avoidsNodes ? 'avoidingRule' : 'rule'
 }
 
-/** Builds the plan's warning. */
+/** Builds the warning that is shown before the move. */
 export function warnOfMoveBack(moveBack: MoveBack, language: Language): string {
   const { from: node, targets, cause, rule, when } = moveBack
   const text = when === 'at-once' ? texts[language].planned[cause] : texts[language].onceStarted[cause]
   return `${interpolate(text, { rule, node, preferred: targets.join(', ') })} ${adviseToKeep(moveBack, language)}`
 }
 
-/** Builds the finished card's warning, for a guest that HA has already moved on to `node`. */
+/** Builds the warning for the job's result, after HA has already moved the guest on to `guest.node`. */
 export function explainMoveBack(moveBack: MoveBack, guest: { name: string; node: string }, language: Language): string {
   const explanation = interpolate(texts[language].done[moveBack.cause], { ...guest, target: moveBack.from })
   return `${explanation} ${adviseToKeep(moveBack, language)}`
 }
 
-/** Failback is a setting of the group before Proxmox VE 9, and of each guest since. */
+/** Suggests how to turn failback off. It is a setting of the group before Proxmox VE 9, and of each guest since. */
 function adviseToKeep({ from: node, cause, rule, sids }: MoveBack, language: Language): string {
   const { keep, keepGroup } = texts[language]
   if (cause === 'group') return interpolate(keepGroup, { node, group: rule })

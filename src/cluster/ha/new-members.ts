@@ -1,7 +1,9 @@
 /**
- * Adds to high availability (HA) the guests that are named for a group and that HA does not manage yet, because Proxmox
- * takes no others into a group. They get the defaults and the checks of `ha add`, but a stopped guest stays stopped:
- * nobody expects a new group to start one.
+ * Adds guests to high availability (HA) when a user lists them for an HA group, because Proxmox only accepts HA-managed
+ * guests in a group.
+ *
+ * These new members get the same defaults and checks as with `ha add`, except that a stopped guest stays stopped, since
+ * nobody expects saving a group to start it.
  */
 import type { CommandStrings, PlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -19,7 +21,10 @@ import type { NodeGroup } from './groups.ts'
 
 type Context = Omit<PlanContext<unknown, CommandStrings>, 'translate'> & { snapshot: HaSnapshot }
 
-/** @throws UserError `ha-too-many-guests`, and as `readGuest` */
+/**
+ * Fetches the details of those listed guests that HA doesn't manage yet.
+ * @throws UserError `ha-too-many-guests`, or any error of `readGuest`
+ */
 export function readNewMembers(
   { proxmox, cluster, signal, snapshot }: Context,
   named: readonly Guest[],
@@ -32,7 +37,10 @@ export function readNewMembers(
 export const chooseHaState = ({ state }: GuestFacts): 'started' | 'stopped' =>
   state.status === 'stopped' ? 'stopped' : 'started'
 
-/** Computes the changes of a group as if HA managed its new members already, and then makes their changes additions. */
+/**
+ * Runs `computeChanges` as if HA already managed the new members, then turns their changes into additions
+ * (`was: null`).
+ */
 export function withNewMembers(
   snapshot: HaSnapshot,
   members: readonly GuestFacts[],
@@ -52,11 +60,15 @@ export function withNewMembers(
   const isAddition = ({ what, id }: HaChange): boolean => what === 'resource' && members.some(({ sid }) => sid === id)
   const additions = changes.filter(isAddition).map((change) => ({ ...change, was: null }))
   const others = changes.filter((change) => !isAddition(change))
-  // A rule names its guests, whereas before Proxmox VE 9 a guest names its group. What is named must exist first.
+  // Create first whatever is referred to. A rule refers to its guests, but before Proxmox VE 9 a guest refers to its
+  // group.
   return snapshot.rules ? [...additions, ...others] : [...others, ...additions]
 }
 
-/** Returns the warnings about them. @throws UserError if one could not start on another node */
+/**
+ * Returns the warnings about adding these guests to HA.
+ * @throws UserError if one of them couldn't start on another node
+ */
 export async function checkNewMembers(
   context: Context,
   members: readonly GuestFacts[],
@@ -71,13 +83,13 @@ export async function checkNewMembers(
     readStartFacts(proxmox, configs, signal),
     readVoters(proxmox, { signal }),
   ])
-  const addition = { snapshot, changes, startFacts, failback: !group.nofailback }
-  const warningsOfEach = await requestEach(members, (member) => checkNewGuest(context, member, addition))
+  const checkOptions = { snapshot, changes, startFacts, failback: !group.nofailback }
+  const warningsPerGuest = await requestEach(members, (member) => checkNewGuest(context, member, checkOptions))
 
   const { ha } = services.strings[caller.language]
   const warnings = [
     interpolate(ha.groups.addsToHa, { guests: members.map(({ guest }) => guest.name).join(', ') }),
-    ...nameWarnings(members, warningsOfEach),
+    ...nameWarnings(members, warningsPerGuest),
     ...warnOfTooFewNodes(snapshot, voters, caller.language),
   ]
   if (disarmedState(snapshot) !== undefined) warnings.push(ha.warnings.disarmed)

@@ -1,10 +1,12 @@
 /**
- * Decides whether a node may be stopped. It only lists the objections; each command decides which of them it refuses
- * and which it lets a person confirm.
+ * Checks whether it is safe to stop a node. We only list the objections here, and each command decides which of them
+ * are errors and which the user may confirm.
  *
- * Three things can suffer beyond the node itself. The other nodes need quorum, a majority of the cluster's votes, to
- * start or change anything. Ceph, the storage that spans the nodes, needs enough copies of its data. And high
- * availability (HA) needs a node for each guest that it would move.
+ * Stopping a node can harm three things besides the node itself:
+ *
+ * - Quorum: the other nodes need a majority of the cluster's votes to start or change anything.
+ * - Ceph, which needs enough copies of its data on the other nodes.
+ * - High availability (HA), which needs a target node for each guest that it would move.
  */
 
 import { hasSecondNode } from '../../core/evidence/second-node.ts'
@@ -24,13 +26,15 @@ import { type LossKind, type NodeImpact, type Prediction, predictNodeLoss } from
 import { predictQuorum } from './prediction/quorum-outcome.ts'
 
 /**
- * - `only-node`: there is no other node, so there is no quorum or redundancy to keep.
+ * A reason not to stop a node:
+ *
+ * - `only-node`: there is no other node, so there is no quorum or redundancy to preserve.
  * - `quorum-lost`: the other nodes have too few votes.
- * - `quorum-unknown`: the votes cannot be read, or the expected ones were lowered by hand to a number that the API does not show.
- * - `ceph-unsafe`: Ceph would stop or have no redundancy left, or cannot be read.
- * - `ceph-degraded`: Ceph lacks redundancy already, even if this node makes that no worse.
- * - `ha-unsettled`: HA has a guest, on any node, that it is recovering or will not move.
- * - `ha-no-target`: no node may receive a guest that HA would move.
+ * - `quorum-unknown`: the votes can't be read, or an admin lowered the expected votes to a number that the API hides.
+ * - `ceph-unsafe`: Ceph would stop or have no redundancy left, or its state can't be read.
+ * - `ceph-degraded`: Ceph is already short of redundancy, even if stopping this node doesn't make that worse.
+ * - `ha-unsettled`: HA is recovering a guest or refusing to move one, on any node.
+ * - `ha-no-target`: a guest that HA would move has no node to go to.
  */
 export type Objection =
   | 'only-node'
@@ -43,7 +47,7 @@ export type Objection =
 
 interface HaService {
   sid: string
-  /** The HA manager's state of the guest. */
+  /** The guest's state according to the HA manager. */
   state?: string | undefined
 }
 
@@ -51,7 +55,7 @@ export interface StopFacts {
   voters: Voters
   cephLoss: CephLoss
   services: readonly HaService[]
-  /** What happens to each guest on the node. It is empty if the caller migrates them first. */
+  /** What would happen to each guest on the node. Empty if the caller migrates the guests away first. */
   predictions: readonly Prediction[]
 }
 
@@ -76,11 +80,11 @@ export function findQuorumObjections(node: string, voters: Voters): Objection[] 
   return [outcome === 'lost' ? 'quorum-lost' : 'quorum-unknown']
 }
 
-/** HA moves no guest in `error` or `freeze`, and is still looking for a node for one in `fence` or `recovery`. */
+/** Returns whether HA won't move the guest (`error`, `freeze`) or is still finding it a node (`fence`, `recovery`). */
 export const isUnsettled = ({ state = '' }: HaService): boolean =>
   ['error', 'freeze', 'fence', 'recovery'].includes(state)
 
-/** What it means if a node stops, and what speaks against it. */
+/** The predicted effects of stopping a node, and the objections to doing so. */
 export interface NodeStop {
   impact: NodeImpact
   cephLoss: CephLoss
@@ -94,8 +98,10 @@ export function judgeStop(model: ClusterModel, cephLoss: CephLoss, loss: { node:
 }
 
 /**
- * The facts for the loss of a node, or of its way to a storage. The watcher needs a minute to confirm that a storage is
- * lost, so the nodes are asked about those that the guests need. Ceph has checks of its own.
+ * Fetches the facts needed to predict the loss of a node, or of its connection to a storage.
+ *
+ * Quorum's background watcher takes a minute to confirm that a storage is lost, so we also ask the nodes directly about
+ * the shared storages that the guests use. Ceph is skipped, because it has its own checks.
  */
 export async function readLossFacts(
   proxmox: Proxmox,
@@ -125,7 +131,10 @@ export async function readNodeStop(
   return { snapshot, ...judgeStop(modelCluster(snapshot), cephLoss, loss) }
 }
 
-/** Reads the cluster and Ceph once for the loss of each of the nodes. A guest whose configuration is not read is unknown. */
+/**
+ * Evaluates the stop of each node separately, from a single read of the cluster and Ceph. The outcome is unknown for
+ * guests whose configuration `needsConfig` doesn't ask for.
+ */
 export async function readEachNodeStop(
   proxmox: Proxmox,
   { nodes, kind }: { nodes: readonly string[]; kind: LossKind },
@@ -141,7 +150,10 @@ export async function readEachNodeStop(
   return { snapshot, stops: nodes.map((node, index) => judgeStop(model, cephLosses[index]!, { node, kind })) }
 }
 
-/** The last check before the command, since a plan may be hours old. @throws UserError `ceph-unsafe` */
+/**
+ * Checks Ceph once more right before the node is stopped, because the plan may be hours old.
+ * @throws UserError `ceph-unsafe`
+ */
 export async function requireCephAllowsStop(
   proxmox: Proxmox,
   node: string,

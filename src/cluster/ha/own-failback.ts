@@ -1,4 +1,7 @@
-/** The refusal of `failback:` in `ha add` and `ha set`. Before Proxmox VE 9 a guest has no such setting of its own. */
+/**
+ * Rejects the `failback:` argument of `ha add` and `ha set` on clusters before Proxmox VE 9, where failback is a
+ * setting of the HA group rather than of each guest.
+ */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts } from '../../core/language.ts'
 import { formatRankedNodes } from './affinity.ts'
@@ -21,7 +24,10 @@ export const failbackErrors = defineTexts({
 
 const failbackError = createErrorFactory(failbackErrors.en)
 
-/** @throws UserError `ha-no-failback`, which suggests the command that changes the group */
+/**
+ * Always throws, with a hint that suggests the command to change the group's failback instead.
+ * @throws UserError `ha-no-failback`
+ */
 export function refuseOwnFailback(group: NodeGroup | undefined, { failback }: { failback: boolean }): never {
   throw failbackError('ha-no-failback', {
     group: group?.name ?? 'GROUP',

@@ -1,18 +1,19 @@
 /**
- * Reads on which node HA has a guest, and whether it is still moving it. The HA status names only the present node; the
- * target of a move is in the manager's own status, so both are read.
+ * Fetches which node a high availability (HA) guest is on, and whether HA is still moving it. This takes two requests,
+ * because the HA status only has the current node, while the target of a move is in the manager's status.
  */
 import type { ProxmoxPort } from '../../core/ports.ts'
 
 interface HaPlace {
   node: string
-  /** The node that the guest is being moved to, or else its present one. */
+  /** The node that the guest is being moved to, or its current node if it isn't moving. */
   heading: string
   state: string
-  /** HA has nothing left to do for the guest. */
+  /** Whether HA has nothing left to do for the guest. */
   settled: boolean
 }
 
+/** Returns where the guest with this HA ID (such as `vm:100`) is, or `undefined` if the HA status doesn't list it. */
 export async function readHaPlace(proxmox: ProxmoxPort, sid: string): Promise<HaPlace | undefined> {
   const [entries, manager] = await Promise.all([proxmox.haStatus(), proxmox.managerStatus()])
   const entry = entries.find((candidate) => candidate.type === 'service' && candidate.sid === sid)
@@ -22,7 +23,7 @@ export async function readHaPlace(proxmox: ProxmoxPort, sid: string): Promise<Ha
   const isMoving = state === 'migrate' || state === 'relocate'
   const target = isMoving ? manager.services[sid]?.target : undefined
 
-  // After a move "starting" means that the new node has not confirmed it yet.
+  // `starting` doesn't count as settled: after a move, it means that the new node hasn't confirmed the guest yet.
   const settled = ['started', 'stopped', 'disabled'].includes(entry.state ?? '')
   return { node: entry.node, heading: target ?? entry.node, state, settled }
 }

@@ -1,7 +1,8 @@
 /**
- * Computes how the HA affinity rules change when guests join or leave them. In Proxmox VE 9 a rule lists its
- * guests, so moving a guest from one node affinity to another edits both rules, and may delete the first or create the
- * second.
+ * Computes how high availability (HA) affinity rules change when guests join or leave them.
+ *
+ * In Proxmox VE 9, a rule lists its guests and can't be empty. Moving a guest from one node affinity to another
+ * therefore edits both rules, and may delete the old one or create the new one.
  */
 import { UserError } from '../../core/errors.ts'
 import type { HaRule } from '../../proxmox/port.ts'
@@ -12,8 +13,8 @@ import { refuseUnknownKeys } from './rule-meaning.ts'
 type Rule = Omit<HaRule, 'disabled' | 'errors'>
 
 /**
- * Computes the changes that remove guests from rules, by default from all. A rule with too few guests left is deleted, because
- * Proxmox would refuse it.
+ * Returns the changes that remove the guests from the rules that `shouldLeave` selects (by default, all). A rule that
+ * would have too few guests left is deleted, because Proxmox would reject it.
  * @throws UserError `ha-unknown-keys`
  */
 export function leaveRules(
@@ -36,10 +37,11 @@ export function leaveRules(
 }
 
 /**
- * Computes the changes to rules that add guests to the node affinity `name` and remove them from their present one. Before
- * Proxmox VE 9 there are none, because the guest itself names its group.
- * @param drafts node affinities without guests, which Proxmox cannot store: they are created with the first guest
- * @param name without one, the guests only leave their present node affinity
+ * Returns the rule changes that move the guests from their current node affinity to the one called `name`. Before
+ * Proxmox VE 9 there are none, because each guest specifies its own group.
+ * @param drafts the empty node affinities that Quorum stores because Proxmox can't. The first guest turns one into a
+ *   rule.
+ * @param name if `undefined`, the guests only leave their current node affinity
  * @throws UserError `ha-no-rule` if there is no such rule, draft or group
  */
 export function joinNodeAffinity(

@@ -1,13 +1,13 @@
 /**
- * Finds the nodes among which Proxmox's HA manager chooses for a guest, by taking the same steps as its
- * `select_service_node`. The manager's scheduler then picks one of them by load.
+ * Predicts which nodes Proxmox's HA manager will consider for a guest, by mirroring its `select_service_node`:
  *
- * The manager begins with the online nodes of the highest priority. From those it drops the nodes on which the start
- * has failed, and the nodes of guests that must be apart from this one. If none is left, it does not try a lower
- * priority, and the guest gets no node. If guests that must be together with it ("companions") are on one of the
- * remaining nodes, that node wins.
+ * 1. Start with the online nodes that have the highest priority for the guest.
+ * 2. Remove the nodes on which its start has failed, and those with a guest that it must be kept apart from. If none
+ *    remain, the guest gets no node, because the manager doesn't fall back to a lower priority.
+ * 3. If guests that it must be kept together with ("companions") are on a remaining node, that node wins.
  *
- * For example, two guests that must be apart and both prefer `pve2,pve3` cannot fail over, even if pve1 is empty.
+ * The manager's scheduler then picks among the result by load. Because of step 2, two guests that must be apart and
+ * both prefer `pve2,pve3` can't fail over, even if pve1 is empty.
  */
 import {
   type Affinities,
@@ -20,8 +20,8 @@ import {
 } from './affinity.ts'
 
 /**
- * Returns the nodes that a guest occupies for the rules: none if it is stopped, and both ends of a migration, with the
- * target last.
+ * Returns the nodes that a guest occupies as far as the rules are concerned: none if it is stopped, and both the source
+ * and the target (in that order) while it is migrating.
  */
 export type FindOccupiedNodes = (sid: string) => readonly string[]
 
@@ -29,10 +29,10 @@ export class NodeSelector {
   readonly #affinities: Affinities
   readonly #online: readonly string[]
   readonly #findOccupiedNodes: FindOccupiedNodes
-  /** Thousands of guests can share one node affinity, so its nodes are ranked only once. */
+  /** Caches the preferred nodes per node affinity, because thousands of guests can share one. */
   readonly #preferredNodes = new Map<NodeAffinity | undefined, string[]>()
 
-  /** @param online the nodes that may receive guests */
+  /** @param online the nodes that can receive guests */
   constructor(affinities: Affinities, online: readonly string[], findOccupiedNodes: FindOccupiedNodes) {
     this.#affinities = affinities
     this.#online = online.toSorted()
@@ -48,13 +48,14 @@ export class NodeSelector {
     const companionNodes = this.#listCompanionNodes(sid).filter((node) => nodes.includes(node))
     if (companionNodes.length === 0) return nodes
 
-    // The sort is stable, so the first name wins among nodes with equally many companions.
+    // Pick the node with the most companions. The sort is stable, so a tie goes to the first node by name.
     const countOn = (node: string): number => companionNodes.filter((other) => other === node).length
     return nodes.toSorted((a, b) => countOn(b) - countOn(a)).slice(0, 1)
   }
 
   /**
-   * Returns whether HA leaves a guest without failback on this node. Such a guest ignores priorities and companions.
+   * Returns whether HA would leave a guest without failback on this node. Priorities don't matter for such a guest, and
+   * it doesn't follow its companions.
    */
   isAcceptable(sid: string, node: string): boolean {
     const isAllowed = this.#online.includes(node) && allowedNodes(this.#affinities, sid, [node]).length > 0
@@ -73,7 +74,7 @@ export class NodeSelector {
     return listSeparatedSids(this.#affinities, sid).flatMap(this.#findOccupiedNodes)
   }
 
-  /** Lists one node for each companion that runs. A companion that is migrating counts on its target. */
+  /** Returns the node of each running companion, with duplicates. A migrating companion counts as on its target. */
   #listCompanionNodes(sid: string): string[] {
     const companions = listCompanions(this.#affinities, sid).filter((other) => other !== sid)
     return companions.flatMap((companion) => this.#findOccupiedNodes(companion).slice(-1))

@@ -1,15 +1,18 @@
 /**
- * Orders the writes of a job so that HA (high availability) never manages a guest without the group that it is to have.
+ * Orders a job's writes so that high availability (HA) never starts a guest before the guest is in its intended group.
  *
- * Before Proxmox VE 9 one request adds a guest and names its group. From version 9 on the group is a rule, which
- * Proxmox accepts only for guests that are HA resources already. Between those two requests HA could start the guest on
- * any node. So the guest is added with the state `ignored`, in which HA does not touch it, and gets its requested state
- * after the rule. A guest that is started and put into a group by one command keeps its old state for as long.
+ * Before Proxmox VE 9, a single request adds a guest and sets its group. Since version 9 the group is a rule, and
+ * Proxmox only accepts guests in a rule that are already HA resources. Between those two requests, HA could start the
+ * guest on any node. So we split the guest's change in two:
+ *
+ * 1. Add the guest with the state `ignored`, in which HA leaves it alone. An existing guest keeps its old state
+ *    instead.
+ * 2. Once the rule has been written, set the requested state.
  */
 import type { HaChange, ResourceChange } from './changes.ts'
 import { isStartedState } from './cluster-model.ts'
 
-/** A change of a guest that is written in two parts, before and after its rule. */
+/** A guest's change that is split into two writes: `first` before its rule is written, and `last` after. */
 export interface StagedChange {
   planned: ResourceChange
   first: ResourceChange
@@ -17,7 +20,9 @@ export interface StagedChange {
   group: string
 }
 
+/** Returns the changes that have to be split: those that activate a guest before a later change adds it to a rule. */
 export function listStagedChanges(changes: readonly HaChange[]): StagedChange[] {
+  // For each guest that joins a node affinity rule, record the rule and the position of that change.
   const joins = new Map<string, { group: string; index: number }>()
   for (const [index, { what, id, was, to }] of changes.entries()) {
     if (what !== 'rule' || to?.kind !== 'prefer') continue
@@ -35,12 +40,20 @@ export function listStagedChanges(changes: readonly HaChange[]): StagedChange[] 
     const isStarted = !isStartedState(state) && isStartedState(planned.to.state)
     if (!isTakenOver && !isStarted) return []
 
-    const meanwhile = { ...planned.to, state }
-    return { planned, first: { ...planned, to: meanwhile }, last: { ...planned, was: meanwhile }, group: join.group }
+    const interimSettings = { ...planned.to, state }
+    return {
+      planned,
+      first: { ...planned, to: interimSettings },
+      last: { ...planned, was: interimSettings },
+      group: join.group,
+    }
   })
 }
 
-/** Returns the changes as they are written. Each planned change keeps its position, which numbers the job's steps. */
+/**
+ * Returns the writes in the order to send them, with the second halves of split changes at the end. Each planned change
+ * keeps its index, because the job numbers its steps by it.
+ */
 export function stageChanges(changes: readonly HaChange[]): HaChange[] {
   const staged = listStagedChanges(changes)
   const inPlace = changes.map((change) => staged.find(({ planned }) => planned === change)?.first ?? change)

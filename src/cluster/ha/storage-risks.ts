@@ -1,13 +1,13 @@
 /**
- * Finds the weaknesses of storages that show only when something fails.
+ * Finds storage weaknesses that only become apparent when something fails. There are two kinds:
  *
- * Proxmox's high availability (HA) restarts a guest on another node without checking that its disks are there. So a
- * disk is a risk if its storage is local, is limited to other nodes, lacks a replica, or is down on a node that HA may
- * choose.
+ * - Proxmox's high availability (HA) restarts a guest on another node without checking that its disks are there. A disk
+ *   is therefore a risk if its storage is local, restricted to other nodes, not replicated, or down on a node that HA
+ *   may choose.
+ * - The data itself is at risk if a local storage has no redundancy, such as a ZFS pool on a single disk. If we can't
+ *   read a node's disks, we report that instead of assuming that they are safe.
  *
- * The data itself is at risk if a local storage has no redundancy, such as a ZFS pool on a single disk. A node whose
- * disks cannot be read is reported as such, not as safe. A "section" is the entry of one storage in Proxmox's
- * storage.cfg.
+ * A "section" is one storage's entry in Proxmox's `storage.cfg`.
  */
 
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -27,12 +27,12 @@ import { allowedNodesIn } from './affinity.ts'
 
 type RiskTexts = Strings['storage']['risks']
 
-/** A problem that HA or a disk failure would cause. */
+/** A problem that a failover or disk failure would cause. `code` selects the message, and `values` fills it in. */
 export type StorageRisk = {
   [Code in keyof RiskTexts]: { code: Code; storage: string; values: ValuesOf<Placeholders<RiskTexts[Code]>> }
 }[keyof RiskTexts]
 
-/** The type `StorageRisk` has checked the values against the text. */
+/** Formats a risk's message. The `StorageRisk` type already guarantees that the values match the placeholders. */
 export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks } }: Strings): string =>
   interpolateUnchecked(risks[code], values)
 
@@ -45,7 +45,7 @@ export const readStorageRisks = async (
   signal: AbortSignal,
 ) => (await storageRisks(proxmox, snapshot, [section], signal)).filter(({ storage }) => storage === section.storage)
 
-/** The risks of these storages, for the HA guests of the cluster and for the data itself. */
+/** Returns the risks of these storages, both for the cluster's HA guests and for the data itself. */
 export async function storageRisks(
   proxmox: Proxmox,
   snapshot: HaSnapshot,
@@ -59,14 +59,14 @@ export async function storageRisks(
   return (await Promise.all(risks)).flat()
 }
 
-/** A disk of an HA guest that is not available on some nodes where HA may start the guest. */
+/** A disk of an HA guest that isn't available on some of the nodes where HA may start the guest. */
 interface MissingDisk {
   code: 'local' | 'unreplicated' | 'limited' | 'unreached'
   storage: string
-  /** Those nodes, as text. */
+  /** The nodes on which the disk is missing, such as `pve2, pve3`. Empty for `local`. */
   nodes: string
   guest: string
-  /** The node on which the guest is now. */
+  /** The node that the guest is on now. */
   node: string
 }
 
@@ -81,7 +81,7 @@ async function readHaRisks(
 
   const guests = await readConfigs(proxmox, withoutOfflineNodes(managed, snapshot.nodes), signal)
   const configs = guests.map(({ config }) => config)
-  // The sections may have a change that is only planned.
+  // Use the caller's `sections` instead of the stored configuration, because they may include a planned change.
   const facts = {
     ...(await readStartFacts(proxmox, configs, signal)),
     storages: [...sections],
@@ -96,7 +96,7 @@ async function readHaRisks(
   return mergeGuests(missingDisks)
 }
 
-/** The disks of a guest that are missing on some of the `targets`: by the configuration, or because a storage is down. */
+/** Returns the guest's disks that are missing on some of the `targets`, by configuration or because of an outage. */
 function findMissingDisks(
   guest: Guest,
   config: GuestConfig,
@@ -120,7 +120,7 @@ function findMissingDisks(
   })
 }
 
-/** One risk for all guests with the same problem on the same storage. */
+/** Combines all guests that have the same problem on the same storage into one risk. */
 function mergeGuests(missing: readonly MissingDisk[]): StorageRisk[] {
   const groups = groupBy(missing, (disk) => `${disk.code} ${disk.storage} ${disk.nodes}`)
 
@@ -133,7 +133,9 @@ function mergeGuests(missing: readonly MissingDisk[]): StorageRisk[] {
   })
 }
 
-/** Disks without redundancy. Proxmox reports this for ZFS pools and for volume groups with several disks. */
+/**
+ * Checks the local storages for missing redundancy. Proxmox only reports enough for ZFS pools and LVM volume groups.
+ */
 export async function redundancyRisks(
   proxmox: Proxmox,
   sections: readonly StorageConfig[],
@@ -162,6 +164,7 @@ async function readDiskRisks(
     if (type === 'zfspool' && options.pool !== undefined) {
       const [pool = ''] = options.pool.split('/')
       const { state, vdevs } = await proxmox.zfsPool(node, pool, { signal })
+      // A top-level vdev that is a plain disk, rather than a mirror or RAID-Z, has no redundancy.
       const hasBareDisk = vdevs.some(({ isDisk }) => isDisk)
       const code = vdevs.length === 1 ? 'single' : 'striped'
       if (hasBareDisk) risks.push({ code, storage, values: { ...place, pool, count: vdevs.length } })
@@ -185,7 +188,7 @@ async function readDiskRisks(
   }
 }
 
-/** Finds risks that Proxmox does not mention: nodes that cannot reach a disk now, and storages without redundancy. */
+/** Returns the risks for one guest that Proxmox doesn't mention: storages that are down or have no redundancy. */
 export async function readGuestStorageRisks(
   proxmox: Proxmox,
   { facts, storages, targets }: { facts: GuestFacts; storages: readonly StorageConfig[]; targets: readonly string[] },

@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish messages and user errors about high availability (HA). `src/text/en.ts` and `es.ts` include
+ * them. `{name}` is a placeholder, and in an error, `says` states the problem and `hint` suggests the next step.
+ */
 import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
@@ -5,7 +9,7 @@ import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
 
 export const haEn = {
-  /** The state of a guest in HA, by Proxmox's name for it. */
+  /** A guest's current HA state, keyed by Proxmox's name for it. */
   states: {
     queued: 'queued: the HA manager has not picked it up yet',
     starting: 'starting',
@@ -28,7 +32,7 @@ export const haEn = {
     ignore: 'ignored: HA is disarmed',
     'not found': 'no longer exists',
   },
-  /** The requested state of a guest. */
+  /** A guest's requested HA state. */
   wanted: {
     started: 'started',
     enabled: 'started',
@@ -36,7 +40,7 @@ export const haEn = {
     disabled: 'disabled',
     ignored: 'ignored',
   },
-  /** What people see of it on a plan. */
+  /** The requested state as it is displayed in the chat when a plan changes it. */
   wantedInWords: {
     started: 'started',
     enabled: 'started',
@@ -60,7 +64,7 @@ export const haEn = {
     unsaid: 'armed while HA manages guests',
   },
   onlyNode: 'There is only one node, so no other node can take over its guests.',
-  /** What happens to HA guests when their node is shut down or rebooted, by shutdown policy. */
+  /** What happens to HA guests when their node is shut down or rebooted, for each shutdown policy. */
   policies: {
     conditional: {
       shutdown: 'guests stop, then start on other nodes about a minute later',
@@ -79,13 +83,13 @@ export const haEn = {
       reboot: 'VMs migrate live first, containers restart on other nodes; all return afterwards',
     },
   },
-  /** A shorter wording of a reboot, for where it stands right after that of a shutdown. */
+  /** Shorter versions of the `reboot` texts, for use directly after the `shutdown` text. */
   rebootComparedToShutdown: {
     freeze: 'the same',
     failover: 'the same, unless the node is back within that minute',
     migrate: 'the same',
   },
-  /** The steps in the web interface of Proxmox. */
+  /** The equivalent steps in Proxmox's web interface. */
   clicks: {
     open: 'Select "Datacenter" in the tree on the left, then "HA"',
     resource: {
@@ -119,7 +123,7 @@ export const haEn = {
     unknownKeys:
       'Rule {rule} has settings that Quorum does not know ({keys}), so its effect may differ from what is shown. Change it in Proxmox.',
   },
-  /** What a node affinity does. */
+  /** Descriptions of what a node affinity does. */
   effects: {
     preferring: { loose: 'prefers {nodes}', strictly: 'only on {nodes}' },
     avoiding: { loose: 'avoids {nodes}', strictly: 'never on {nodes}' },
@@ -509,7 +513,7 @@ export const haErrorsEn = {
   },
 } as const
 
-/** Only the text, where the hint is the same command in both languages. */
+/** The Spanish errors. A plain string translates only `says`, for errors whose hint is a command in both languages. */
 export const haErrorsEs = translateErrors(haErrorsEn, {
   'ha-not-under': '{name} no tiene HA.',
   'ha-too-many-guests': {

@@ -1,8 +1,10 @@
 /**
- * Writes a planned change to the configuration of HA (high availability), and reads whether it is there.
+ * Writes planned changes to the high availability (HA) configuration, and checks whether they have been written. Each
+ * change creates, updates or deletes one "section": a guest's HA settings, a rule or a group.
  *
- * A change that involves a group is first tried as it was planned. If the cluster turns out to have rules by then, its
- * translation counts instead. That may be several requests; after a crash only the missing ones are sent.
+ * Proxmox VE 9 converts groups to rules automatically, which can happen between planning a change and writing it. So we
+ * first try a change that involves a group as planned. If that is rejected and the cluster now has rules, we write the
+ * equivalent rule changes instead. That can take several requests, and after a crash only the missing ones are sent.
  */
 
 import { UserError } from '../../core/errors.ts'
@@ -31,31 +33,40 @@ import { refuseLossOfMeaning } from './rule-meaning.ts'
 interface Job {
   payload: { changes: readonly HaChange[] }
   proxmox: ProxmoxWriterPort
-  /** Without them, only what Proxmox has is compared. */
+  /** Quorum's store of groups without guests. If omitted, we only compare against what Proxmox has. */
   drafts?: Drafts
 }
 
+/** Returns whether the configuration already reflects the change, or its translation to rules. */
 export async function isWritten(job: Job, change: HaChange): Promise<boolean> {
   const { settings, comment } = await readSection(job.proxmox, change)
   const remaining = await readTranslation(job, change)
+  // A change with `endsHolds` isn't complete until it has removed the mark that `node drain` left in the comment.
   const isMarkLeft = 'endsHolds' in change && hasDrainMark(comment)
   if (remaining === 'not-needed') return areEqual(settings, change.to) && !isMarkLeft
   return Array.isArray(remaining) && remaining.length === 0
 }
 
-/** Of several changes of one section, only the last still shows. */
+/**
+ * Returns whether all changes are written. Only the last change to each section is checked, as it overwrites the
+ * others.
+ */
 export async function areAllWritten(job: Job, changes: readonly HaChange[]): Promise<boolean> {
   const lastChanges = new Map(changes.map((change) => [`${change.what}/${change.id}`, change]))
   const areWritten = await requestEach([...lastChanges.values()], (change) => isWritten(job, change))
   return areWritten.every(Boolean)
 }
 
-/** @throws UserError `ha-changed-meanwhile`, `ha-no-group` */
+/**
+ * Writes one change, falling back to its translation if the cluster has switched from groups to rules.
+ * @throws UserError `ha-changed-meanwhile`, `ha-no-group`
+ */
 export async function writeChange(job: Required<Job>, change: HaChange): Promise<void> {
   const { proxmox, drafts } = job
   try {
     await writeSection(proxmox, change)
   } catch (error) {
+    // Only fall back if we know that the first attempt had no effect.
     const isRefused = error instanceof UserError || (error instanceof PveError && !error.mayHaveTakenEffect)
     const remaining = isRefused ? await readTranslation(job, change) : 'not-needed'
     if (remaining === 'not-needed') throw error
@@ -68,26 +79,32 @@ export async function writeChange(job: Required<Job>, change: HaChange): Promise
   }
 }
 
+/**
+ * Returns the rule changes that are still missing for this change, or an error if it no longer applies. Returns
+ * `not-needed` if the change involves no group or the cluster still has groups.
+ */
 async function readTranslation(
   { payload, proxmox, drafts }: Job,
   change: HaChange,
 ): Promise<HaChange[] | UserError | 'not-needed'> {
   if (!involvesGroup(change) || (await proxmox.haAffinities()).groups) return 'not-needed'
 
-  const [snapshot, kept = []] = await Promise.all([
+  const [snapshot, storedDrafts = []] = await Promise.all([
     readHa(proxmox, proxmox.pace.signal('plan')),
     drafts?.list(proxmox.cluster),
   ])
-  if (change.what === 'group') return translateToRules(snapshot, kept, change)
+  if (change.what === 'group') return translateToRules(snapshot, storedDrafts, change)
 
-  // A group that this job has just saved is dropped by the migration if it has no guest yet.
-  const ownGroups = payload.changes.flatMap(({ what, id, to }) =>
+  // Treat the groups that this job saves as drafts, because the conversion drops a group that has no guests yet.
+  const jobGroups = payload.changes.flatMap(({ what, id, to }) =>
     what === 'group' && to ? { name: findStoredName(snapshot, id), ...to } : [],
   )
-  return translateToRules(snapshot, [...ownGroups, ...kept], change)
+  return translateToRules(snapshot, [...jobGroups, ...storedDrafts], change)
 }
 
-/** Reads the current settings of a section, and the digest with which Proxmox detects concurrent changes. */
+/**
+ * Fetches a section's current settings (`null` if it doesn't exist), and the digest for detecting concurrent changes.
+ */
 async function readSection(
   proxmox: ProxmoxWriterPort,
   { what, id, was, to }: HaChange,
@@ -107,7 +124,10 @@ async function readSection(
   return { settings: group ? groupSettings(group) : null, comment: group?.comment, digest: group?.digest }
 }
 
-/** @throws UserError `ha-changed-meanwhile` if the section has changed since the plan, and as `refuseLossOfMeaning` */
+/**
+ * Writes a change after checking that the section still has the settings that the plan was based on.
+ * @throws UserError `ha-changed-meanwhile`, or any error of `refuseLossOfMeaning`
+ */
 async function writeSection(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
   const { settings, digest } = await readSection(proxmox, change)
   if (!areEqual(settings, change.was)) throw new UserError('ha-changed-meanwhile', { what: change.id })
@@ -128,7 +148,7 @@ function writeResource(proxmox: ProxmoxWriterPort, change: ResourceChange, diges
 
   const optionalKeys = ['group', 'comment'] as const
   const deletedKeys = optionalKeys.filter((key) => before[key] !== undefined && after[key] === undefined)
-  // Proxmox lets a resource name a group that does not exist, but refuses an update that repeats that name.
+  // Don't resend an unchanged group. A resource may refer to a deleted group, but Proxmox rejects an update naming it.
   if (group === before.group) params.group = undefined
   return proxmox.updateHaResource(id, { ...params, delete: deletedKeys.join(',') || undefined, digest })
 }
@@ -148,12 +168,14 @@ function toRuleParams({ kind, sids, nodes, strict, avoidsNodes }: RuleSettings) 
     return { type: 'resource-affinity', affinity: kind === 'apart' ? 'negative' : 'positive', resources }
   }
 
-  // Versions that cannot avoid nodes refuse the key `affinity` in a node affinity rule, so `positive` is never sent.
+  // Never send `affinity: 'positive'`, because versions that can't avoid nodes reject that key in a node affinity rule.
   const affinity = avoidsNodes ? 'negative' : undefined
   return { type: 'node-affinity', nodes: formatRankedNodes(nodes), strict, affinity, resources }
 }
 
-/** Builds the parameters that set a comment. An empty text deletes the comment, and no text leaves it as it is. */
+/**
+ * Builds the parameters that set a comment. An empty string deletes the comment, and `undefined` leaves it unchanged.
+ */
 export const toCommentParams = (comment: string | undefined): { delete: string } | { comment: string | undefined } =>
   comment === '' ? { delete: 'comment' } : { comment }
 

@@ -1,6 +1,6 @@
 /**
- * Reads the figures with which the command `capacity` says how full a cluster is and whether more VMs fit. It reads no
- * guest's configuration, so the number of requests does not grow with the number of guests.
+ * Fetches the figures that the `capacity` command uses to report how full a cluster is and whether more VMs fit. We
+ * don't read any guest's configuration, so the number of requests doesn't grow with the number of guests.
  */
 
 import { isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
@@ -14,26 +14,27 @@ import { type ClusterModel, modelCluster } from '../cluster-model.ts'
 
 export interface CapacityFacts {
   nodes: readonly Node[]
-  /** The nodes that are off on purpose. */
+  /** The spare nodes, which are powered off on purpose. */
   spares?: readonly string[]
-  /** Without templates, which never run. */
+  /** All guests except templates, which never run. */
   guests: readonly Guest[]
   storages: readonly StorageOnNode[]
   storageConfigs: readonly StorageConfig[]
+  /** The online nodes that shouldn't receive guests, such as those in maintenance mode. */
   closed: ClosedNodes
-  /** What `impact` predicts with, but without the guests' configurations: each counts as able to start anywhere. */
+  /** The same model that `impact` uses, except that every guest is assumed to be able to start on any node. */
   model: ClusterModel
   zfsCaches: ZfsCaches
 }
 
-/** The nodes that are online, but whose memory is unknown. */
+/** Returns the nodes that are online but haven't reported their memory. */
 export const listUnmeasuredNodes = (nodes: readonly Node[]): string[] =>
   nodes.filter((node) => !hasLeftCluster(node) && !hasStatistics(node)).map(({ name }) => name)
 
 export const hasKnownSize = ({ status, used, total }: StorageOnNode): boolean =>
   status === 'available' && used !== undefined && total !== undefined
 
-/** A paused or frozen guest keeps its memory. */
+/** Returns whether the guest is using memory on its node, which includes paused and frozen guests. */
 export const holdsMemory = (guest: Guest): boolean => !isSwitchedOff(guest)
 
 export async function readCapacityFacts(
