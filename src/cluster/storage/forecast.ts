@@ -1,8 +1,8 @@
 /**
- * Forecasts when a storage will be full, from the usage history that Proxmox keeps.
+ * Forecasts when a storage will be full, based on the usage history that Proxmox keeps.
  *
- * A straight line is fitted through the last two weeks. For example, a storage with 100 GiB free that has grown by 5
- * GiB a day fills in 20 days. With less than two days of history there is no forecast.
+ * We fit a straight line through the last two weeks of samples. For example, a storage with 100 GiB free that has been
+ * growing by 5 GiB a day will be full in 20 days. With less than two days of history, we make no forecast.
  */
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { formatDay } from '../../core/time.ts'
@@ -11,20 +11,20 @@ import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { StorageSample } from '../../proxmox/replies/storage.ts'
 
-/** When a storage will be full if it keeps growing as it did lately. `steady`: not within a year. */
+/** When a storage will be full at its recent growth rate. `steady` means that it won't fill up within a year. */
 export type Forecast =
   | { kind: 'fills'; fullAtMs: number; daysLeft: number; bytesPerDay: number }
   | { kind: 'full' | 'steady' }
   | { kind: 'unknown'; reason: 'short-history' | 'unreadable' }
 
 const daySeconds = 86_400
-/** Two weeks even out backups that are written and pruned every week. */
+/** How much history we use. Two weeks smooths out backups that are written and pruned on a weekly cycle. */
 const windowSeconds = 14 * daySeconds
-/** A shorter history shows the first guests being installed, which is no trend. */
+/** How much history we need. A shorter one would mistake the installation of the first guests for a trend. */
 const minHistorySeconds = 2 * daySeconds
 const horizonDays = 365
 
-/** Forecasts one storage from Proxmox's own statistics, with one request. For a shared storage any online node will do. */
+/** Fetches a storage's history in one request and returns its forecast. For shared storage, any online node works. */
 export async function readForecast(
   proxmox: Pick<Proxmox, 'storageHistory'>,
   { node, storage }: { node: string; storage: string },
@@ -37,7 +37,7 @@ export async function readForecast(
   }
 }
 
-/** @param history oldest first */
+/** Computes the forecast from usage samples, which must be sorted oldest first. */
 export function forecastFrom(history: readonly StorageSample[]): Forecast {
   const newest = history.at(-1)
   if (!newest) return { kind: 'unknown', reason: 'short-history' }
@@ -55,7 +55,7 @@ export function forecastFrom(history: readonly StorageSample[]): Forecast {
   return { kind: 'fills', fullAtMs, daysLeft, bytesPerDay }
 }
 
-/** The slope of the least-squares line through the samples. */
+/** Returns the slope of the least-squares line through the samples. */
 function fitBytesPerSecond(samples: readonly StorageSample[]): number {
   const mean = (term: (sample: StorageSample) => number): number =>
     samples.reduce((sum, sample) => sum + term(sample), 0) / samples.length
@@ -84,7 +84,7 @@ const texts = defineTexts({
   },
 })
 
-/** A part of a sentence, to follow the name or the usage of the storage. */
+/** Formats the forecast as a sentence fragment that can follow the storage's name or usage. */
 export function describeForecast(forecast: Forecast, locale: Locale): string {
   const strings = texts[locale.language]
   if (forecast.kind === 'unknown') return strings[forecast.reason]

@@ -1,22 +1,24 @@
 /**
- * Tells whether Proxmox leaves volumes out of the list of a storage, which it does without an error.
+ * Detects whether our API token can see all volumes on a storage. Proxmox silently omits those that it can't see, so an
+ * empty list of backups doesn't prove that there are none.
  *
- * `Datastore.Allocate` on the storage shows everything. Without it, disks and backups need privileges on their guest, and
- * snippets and LUNs are never listed (`check_volume_access` in Storage.pm). Even the acting token is a mere auditor of
- * the other storages when its role is given on some only.
+ * A token with `Datastore.Allocate` on the storage sees everything. Without it, disks and backups require privileges on
+ * their guest, and snippets and LUNs are never listed (see `check_volume_access` in Storage.pm). This can affect even
+ * the token that Quorum makes changes with: if its role is only granted on some storages, it has just read access to
+ * the others.
  */
 import type { StorageOnNode } from '../../proxmox/port.ts'
 import { getPrivilegeCoverage, type TokenRights } from '../access/rights.ts'
 
-/** The volumes that a reader looks for. */
+/** The volumes that the caller is looking for. */
 export interface VolumeSearch {
-  /** By default, all types that the storage is configured for. */
+  /** The content type, such as `backup`. Defaults to all types that the storage is configured for. */
   content?: string | undefined
-  /** By default, those of all guests and of none. */
+  /** The guest that owns the volumes. If omitted, includes all guests' volumes and those without an owner. */
   vmid?: number | undefined
 }
 
-/** Whoever may list a storage sees these. */
+/** Returns whether volumes of this type are visible to anyone who may list the storage. */
 export const isOpenContent = (content: string): boolean => ['iso', 'vztmpl', 'import'].includes(content)
 
 const privilegesByContent: Readonly<Record<string, { onGuest: string; onStorage: string }>> = {
@@ -25,7 +27,10 @@ const privilegesByContent: Readonly<Record<string, { onGuest: string; onStorage:
   rootdir: { onGuest: 'VM.Config.Disk', onStorage: 'Datastore.Audit' },
 }
 
-/** A privilege that the token lacks to see all those volumes, such as `VM.Backup (/vms)`, if there is one. */
+/**
+ * Returns a privilege that the token is missing to see all matching volumes, such as `VM.Backup (/vms)`, or `undefined`
+ * if it can see them all.
+ */
 export function findPrivilegeToSeeVolumes(
   permissions: TokenRights['permissions'],
   storage: Pick<StorageOnNode, 'storage' | 'type' | 'content'>,
@@ -42,6 +47,7 @@ export function findPrivilegeToSeeVolumes(
   const types = storage.type.startsWith('iscsi') ? ['lun'] : searchedTypes
   for (const type of types.filter((type) => !isOpenContent(type))) {
     const needed = privilegesByContent[type]
+    // Snippets and LUNs need `Datastore.Allocate`, but don't matter when we only want one guest's volumes.
     if (!needed && vmid === undefined) return `Datastore.Allocate (${storagePath})`
     if (!needed) continue
 
@@ -51,7 +57,10 @@ export function findPrivilegeToSeeVolumes(
   return undefined
 }
 
-/** A role on a single guest replaces the inherited ones, so each such path counts as well. */
+/**
+ * Returns the permission paths that cover all guests. A role on a single guest replaces the inherited roles, so each
+ * such path has to be checked too.
+ */
 function listGuestPaths(permissions: TokenRights['permissions']): string[] {
   return ['/vms/{vmid}', ...Object.keys(permissions).filter((path) => path.startsWith('/vms/'))]
 }

@@ -1,9 +1,9 @@
 /**
- * Finds ISO images on the storages of a cluster.
+ * Finds ISO images on a cluster's storages.
  *
- * People type a file name such as `debian.iso`, but a VM needs the volume id, `local:iso/debian.iso`. An image on a
- * local storage exists only on that node, while one on a shared storage serves every node that has the storage. So the
- * same name can lead to different volumes, or to none, depending on the node.
+ * Users type a file name such as `debian.iso`, but a VM needs the volume ID, `local:iso/debian.iso`. An image on local
+ * storage only exists on that node, whereas one on shared storage is available to every node that has the storage.
+ * Depending on the node, the same name can therefore resolve to different volumes, or to none.
  */
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
@@ -18,14 +18,14 @@ export interface Iso {
 
 export const getFileName = ({ volid }: Pick<Iso, 'volid'>): string => volid.slice(volid.lastIndexOf('/') + 1)
 
-/** Whether this is the file name or volume id of an image. */
+/** Returns whether `typedName` is the image's file name or volume ID, ignoring case. */
 export const isIsoNamed = (image: Pick<Iso, 'volid'>, typedName: string): boolean =>
   [image.volid, getFileName(image)].some((name) => name.toLowerCase() === typedName.toLowerCase())
 
 const filterIsoStorages = (storages: readonly StorageOnNode[]) =>
   storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
 
-/** The ISO images that a node can use, shared storages first. */
+/** Lists the ISO images that a node can use, with those on shared storage first. */
 export async function isosOn(
   proxmox: Proxmox,
   storages: readonly StorageOnNode[],
@@ -42,8 +42,8 @@ export async function isosOn(
 }
 
 /**
- * The image with this file name or volume id.
- * @throws UserError `no-such-iso`, `no-such-iso-near`
+ * Returns the image with this file name or volume ID.
+ * @throws UserError `no-such-iso`, or `no-such-iso-near` with suggestions if there are similar names.
  */
 export function findIso(images: readonly Iso[], typedName: string, node: string): Iso {
   const match = images.find((image) => isIsoNamed(image, typedName))
@@ -55,7 +55,7 @@ export function findIso(images: readonly Iso[], typedName: string, node: string)
   throw new UserError('no-such-iso', { given: typedName, node })
 }
 
-/** The nodes that can use an image of this name. Storages that cannot be read are skipped. */
+/** Returns the nodes that can use an image with this name. Skips storages that can't be read. */
 export async function nodesWithIso(
   proxmox: Proxmox,
   storages: readonly StorageOnNode[],
@@ -64,13 +64,13 @@ export async function nodesWithIso(
   const { volumes } = await readVolumes(proxmox, filterIsoStorages(storages), { content: 'iso' })
   const matches = volumes.filter(({ volume }) => isIsoNamed(volume, typedName))
 
-  // A shared storage was read through one node, but every node that has it can use the image.
+  // A shared storage is only listed through one node, but every node that has the storage can use the image.
   const hasImage = (candidate: StorageOnNode) => matches.some(({ storage }) => isSameStorage(storage, candidate))
   const usable = filterIsoStorages(storages).filter(hasImage)
   return [...new Set(usable.map(({ node }) => node))].sort()
 }
 
-/** The image with the VirtIO drivers for Windows. Storages that cannot be read are skipped. */
+/** Finds the ISO with the VirtIO drivers for Windows on a node's storages. Skips storages that can't be read. */
 export async function findDrivers(
   proxmox: Proxmox,
   storages: readonly StorageOnNode[],
@@ -88,12 +88,15 @@ const driversIsoPattern = /[:/]virtio-win[^/]*\.iso$/i
 
 export const isDriversIso = (volid: string): boolean => driversIsoPattern.test(volid)
 
-/** `virtio-win.iso`, which is the stable version, else the one with the highest version in its name. */
+/** Picks `virtio-win.iso` (the stable release) if present, or else the drivers ISO with the highest version. */
 export const pickDriversIso = (volids: readonly string[]): string | undefined =>
   volids.find((volid) => volid.endsWith('/virtio-win.iso')) ??
   volids.filter(isDriversIso).toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
 
-/** Windows cannot be installed on the default hardware. A form or an offer shows the suggestion, so it can be corrected. */
+/**
+ * Guesses the Windows hardware preset from an ISO name such as `Win11_24H2.iso`, because Windows can't be installed on
+ * the default hardware. The user is shown the suggestion and can correct it.
+ */
 export function suggestPreset(fileName: string): 'windows-10' | 'windows-11' | undefined {
   if (/win(?:dows)?[ _-]?11/i.test(fileName)) return 'windows-11'
   return /^win|windows|_win_|_x64fre/i.test(fileName) ? 'windows-10' : undefined

@@ -1,13 +1,15 @@
 /**
- * Checks a LUN, a disk that a storage array offers over iSCSI, before an LVM volume group is created on it.
+ * Checks a LUN (a disk that a storage array provides over iSCSI) before we create an LVM volume group on it.
  *
- * Proxmox uses an array in two layers: an iSCSI storage lists the LUNs, and an LVM storage names one of them as its
- * `base`. A request with a `base` overwrites the start of a LUN that has no LVM yet, even if it fails afterwards. The
- * API shows neither what a LUN holds nor on which LUN a group is. So a group that exists is added without `base`, which
- * writes to no disk, and every other request needs the consent to erase the LUN. Proxmox itself refuses a LUN that
- * belongs to another group.
+ * Proxmox uses an array in two layers: an iSCSI storage lists the LUNs, and an LVM storage specifies one of them as its
+ * `base`. If that LUN has no LVM data yet, a request with `base` overwrites its beginning, even if the request later
+ * fails. The API doesn't show what a LUN contains, or which LUN a volume group is on. So there are two cases:
  *
- * A node does not list a LUN on which it has an active logical volume, so the LUN of an existing group may not show.
+ * - If the volume group already exists, we add it without `base`, which doesn't write to any disk.
+ * - Otherwise the user must agree to erase the LUN. Proxmox itself rejects a LUN that belongs to another group.
+ *
+ * A node doesn't list a LUN on which it has an active logical volume, so an existing group's LUN may be missing from
+ * the list.
  */
 
 import { UserError } from '../../core/errors.ts'
@@ -16,22 +18,27 @@ import type { Proxmox, StorageConfig, VolumeGroup } from '../../proxmox/port.ts'
 import { findPrivilegeToSeeVolumes } from './hidden-volumes.ts'
 import type { StorageParams } from './storage-params.ts'
 
-/** A LUN, and what is known about its contents. */
+/** A LUN and what we know about its contents. */
 export interface Lun {
   volid: string
-  /** In bytes: of the volume group if that exists, and otherwise of the LUN. */
+  /** The size in bytes of the volume group if it exists, or else of the LUN. */
   size: number
-  /** `ours`: the volume group exists, so the LUN is not touched. `unproved`: the LUN is erased, and may contain data. */
+  /**
+   * `ours`: the volume group exists, so the LUN is left alone. `unproved`: the LUN may hold data, and will be erased.
+   */
   holds: 'ours' | 'unproved'
 }
 
 export interface LunReaders {
   proxmox: Proxmox
-  /** Must use the acting token, because Proxmox gives the read token an empty list of LUNs. */
+  /** Must use the token that can make changes, because the read-only token always gets an empty list of LUNs. */
   volumes: Pick<Proxmox, 'storageContents' | 'permissions'>
 }
 
-/** @throws UserError `no-such-base`, `no-such-lun`, `list-hidden`, `lun-in-use`, `vg-elsewhere` */
+/**
+ * Checks that the LUN `base` can be used for the volume group `vg`, and reports whether that would erase it.
+ * @throws UserError `no-such-base`, `no-such-lun`, `list-hidden`, `lun-in-use`, `vg-elsewhere`
+ */
 export async function inspectLun(
   { proxmox, volumes }: LunReaders,
   { base, vg, node, signal }: { base: string; vg: string; node: string; signal?: AbortSignal },
@@ -72,24 +79,25 @@ export async function inspectLun(
 }
 
 /**
- * A node's list of disks leaves out iSCSI LUNs, so a group on a listed disk is on none. Marked as shared, a local group
- * such as `pve` would let HA start guests on nodes that lack their disks.
+ * Returns a local disk that the volume group is on, if any. A node's disk list excludes iSCSI LUNs, so a match means
+ * that the group is local. If a local group such as `pve` were marked as shared, HA could start guests on nodes that
+ * don't have their disks.
  */
 function findLocalDisk(group: VolumeGroup, localDisks: readonly { devpath: string }[]): string | undefined {
   return group.disks.find(({ device }) => localDisks.some(({ devpath }) => devpath === device))?.device
 }
 
-/** The parameters to send to Proxmox. They have a `base` only if the LUN is to be erased. */
+/** Returns the parameters to send to Proxmox, which only include `base` if the LUN is meant to be erased. */
 export function paramsForLun(params: StorageParams, lun: Pick<Lun, 'holds'> | undefined): StorageParams {
   const { base: _, ...withoutBase } = params
   return lun?.holds === 'unproved' ? params : withoutBase
 }
 
-/** Whether this storage is a volume group on a LUN of the iSCSI storage `array`. */
+/** Returns whether the storage is a volume group on one of the LUNs of the iSCSI storage `array`. */
 export const isOnLunOf = (array: string, { options }: Pick<StorageConfig, 'options'>): boolean =>
   options.base?.startsWith(`${array}:`) === true
 
-/** The shared volume groups that may be on a LUN of `array` without naming it. Proxmox cannot show whether they are. */
+/** Returns the shared volume groups that have no `base`. They might be on `array`, but Proxmox can't tell us. */
 export function listGroupsPerhapsOn(array: string, sections: readonly StorageConfig[]): StorageConfig[] {
   if (sections.find(({ storage }) => storage === array)?.type !== 'iscsi') return []
   return sections.filter(({ type, shared, options }) => type === 'lvm' && shared && options.base === undefined)

@@ -1,10 +1,10 @@
 /**
- * Decides whether a download must be unpacked, and whether Proxmox can do that. `storage download` and blueprints use
- * it.
+ * Decides whether a download such as `installer.iso.bz2` has to be decompressed, and whether Proxmox can do that. Used
+ * by `storage download` and by blueprints.
  *
- * Proxmox saves whatever bytes it gets under the name that it is given, and no VM boots from a packed image. With the
- * parameter `compression` it unpacks the file first, but only for the content type `iso` and only four formats. It
- * verifies a checksum before it unpacks, so the checksum is that of the packed file.
+ * Proxmox saves whatever bytes it receives under the given name, and a VM can't boot from a compressed image. With the
+ * `compression` parameter it decompresses the file first, but only for the content type `iso` and only in four formats.
+ * It verifies the checksum before decompressing, so the checksum must be that of the compressed file.
  */
 import { isVersionAtLeast, type Version } from '../../proxmox/replies/cluster.ts'
 import { decodeIfValid, detectContentType } from './download.ts'
@@ -12,7 +12,10 @@ import { decodeIfValid, detectContentType } from './download.ts'
 export const compressions = ['gz', 'lzo', 'zst', 'bz2'] as const
 export type Compression = (typeof compressions)[number]
 
-/** The first releases with libpve-storage-perl 8.0.3, which added `compression`, and 8.2.6, which added bzip2. */
+/**
+ * The first Proxmox VE release that supports each format. These ship libpve-storage-perl 8.0.3, which added
+ * `compression`, and 8.2.6, which added bzip2.
+ */
 const firstVersions: Record<Compression, { major: number; minor: number }> = {
   gz: { major: 8, minor: 1 },
   lzo: { major: 8, minor: 1 },
@@ -22,7 +25,7 @@ const firstVersions: Record<Compression, { major: number; minor: number }> = {
 
 const compressionAliases: Readonly<Record<string, Compression>> = { gzip: 'gz', bzip2: 'bz2', zstd: 'zst' }
 
-/** Matches all endings of a packed file together, so that `a.tar.gz` is an archive and not a file packed with gzip. */
+/** Matches all trailing compression and archive extensions at once, so that `a.tar.gz` isn't taken for plain gzip. */
 const packedEndings = /(?:\.(?:gz|gzip|lzo|zst|zstd|bz2|bzip2|xz|lzma|lz4|lz|z|zip|7z|rar|tar|tgz|tbz2?|txz|tzst))+$/i
 
 const endingsByMimeType: Readonly<Record<string, string>> = {
@@ -36,24 +39,28 @@ const endingsByMimeType: Readonly<Record<string, string>> = {
   '7z-compressed': '7z',
 }
 
+/**
+ * How a download is handled. `unpacked` means that Proxmox will decompress it. In the last three cases it can't: the
+ * file is a disk image, the format is unsupported, or Proxmox is too old. `ending` is the file extension.
+ */
 export type Unpacking =
   | { kind: 'not-packed' }
   | { kind: 'unpacked'; compression: Compression }
   | { kind: 'packed-disk' | 'unknown-packing'; ending: string }
   | { kind: 'needs-newer-version'; ending: string; needed: string }
 
-/** Returns `bz2` for `a.iso.bz2`, and undefined if the name is not that of a packed file. */
+/** Returns the compression extension, such as `bz2` for `a.iso.bz2`, or `undefined` if there is none. */
 const findPackedEnding = (name: string): string | undefined => packedEndings.exec(name)?.[0].slice(1).toLowerCase()
 
 const withoutPackedEnding = (name: string): string => name.replace(packedEndings, '')
 
-/** Returns the name on the storage, such as `a.iso` for `a.iso.bz2`. A container template stays packed. */
+/** Returns the file's name on the storage, such as `a.iso` for `a.iso.bz2`. Container templates stay compressed. */
 export const toStoredName = (name: string): string =>
   detectContentType(name) === 'vztmpl' ? name : withoutPackedEnding(name)
 
 /**
- * Decides how a file gets from a URL to a storage.
- * @param name the file name from `chooseFileName`. Its ending tells the packing if the URL does not.
+ * Decides whether the file at `url` needs decompressing, and whether this Proxmox version can do it.
+ * @param name The file name from `chooseFileName`. We use its extension if the URL doesn't reveal the compression.
  */
 export function decideUnpacking(url: URL, name: string, version: Version): Unpacking {
   const content = detectContentType(toStoredName(name))
@@ -69,27 +76,25 @@ export function decideUnpacking(url: URL, name: string, version: Version): Unpac
   const compression = compressions.find((known) => known === ending) ?? compressionAliases[ending]
   if (compression === undefined) return { kind: 'unknown-packing', ending }
 
-  const first = firstVersions[compression]
-  if (isVersionAtLeast(version, first)) return { kind: 'unpacked', compression }
-  return { kind: 'needs-newer-version', ending, needed: `${first.major}.${first.minor}` }
+  const minVersion = firstVersions[compression]
+  if (isVersionAtLeast(version, minVersion)) return { kind: 'unpacked', compression }
+  return { kind: 'needs-newer-version', ending, needed: `${minVersion.major}.${minVersion.minor}` }
 }
 
-/**
- * Returns the file that a URL names. Some sites have it elsewhere than at the end: `/a.iso.gz/download`, `?f=a.iso.gz`.
- */
+/** Returns the file name in a URL. It isn't always at the end, as in `/a.iso.gz/download` or `?f=a.iso.gz`. */
 function findSourceName(url: URL): string {
   const segments = url.pathname.split('/').map(decodeIfValid)
   const last = segments.at(-1) ?? ''
-  const namesImage = (part: string): boolean => detectContentType(withoutPackedEnding(part)) !== undefined
-  return [last, ...url.searchParams.values(), ...segments].find(namesImage) ?? last
+  const isImageName = (part: string): boolean => detectContentType(withoutPackedEnding(part)) !== undefined
+  return [last, ...url.searchParams.values(), ...segments].find(isImageName) ?? last
 }
 
-/** Returns the ending of the packing that a web server announces for a file, or undefined if it announces none. */
+/** Returns the compression extension implied by a web server's file name or media type, or `undefined` if none is. */
 export function findAnnouncedPacking({ filename = '', mime = '' }: { filename?: string; mime?: string }) {
   const ending = findPackedEnding(filename)
   if (ending !== undefined) return ending
 
-  // Servers often send a wrong media type, so it counts only if the file name says nothing.
+  // Servers often send the wrong media type, so only use it if the file name is inconclusive.
   if (detectContentType(filename) !== undefined) return undefined
   const subtype = /^application\/(?:x-)?([\w-]+)/.exec(mime.toLowerCase())?.[1] ?? ''
   return Object.hasOwn(endingsByMimeType, subtype) ? endingsByMimeType[subtype] : undefined

@@ -1,29 +1,30 @@
 /**
- * Compares storages with each other and with wanted settings.
+ * Compares storages with each other, and with the settings that a user asked for.
  *
- * Proxmox allows two storages with different names on the same data, such as one NFS export that was added twice. A
- * check of who uses a volume, or of what fails together, must then cover both names.
+ * Proxmox allows two storages with different names to point to the same data, for example when an NFS export is added
+ * twice. Any check of who uses a volume, or of what fails together, then has to cover both names.
  */
 import { dataKeys, type StorageParams, type StorageSettings } from './storage-params.ts'
 
 interface StorageLocation {
   type: string
-  /** The keys are those of the Proxmox API. */
+  /** The storage's options, keyed by their names in the Proxmox API. */
   options: StorageParams
 }
 
-/** Whether two storages have the same data: deleting a file on one deletes it on both. */
+/** Returns whether two storages point to the same data, so that deleting a file on one deletes it on both. */
 export function hasSameData(a: StorageLocation, b: StorageLocation): boolean {
   if (a.type !== b.type) return false
 
   const locatingKeys = dataKeys(a.type) ?? Object.keys(a.options)
-  // The name locates a volume group. A storage has a `base` only if the group was created together with it.
+  // Ignore `base` if either side omits it. A volume group is identified by its name, and a storage only has a `base` if
+  // the group was created along with it.
   const isOmittedBase = (key: string) =>
     key === 'base' && (a.options.base === undefined || b.options.base === undefined)
   return locatingKeys.every((key) => isOmittedBase(key) || a.options[key] === b.options[key])
 }
 
-/** The name of a storage, followed by the names of all others with the same data. */
+/** Returns `name`, followed by the names of all other storages that point to the same data. */
 export function listNamesWithSameData(
   sections: readonly (StorageLocation & { storage: string })[],
   name: string,
@@ -37,13 +38,13 @@ export function listNamesWithSameData(
 
 interface CurrentSettings {
   content: readonly string[]
-  /** A storage without this list is on all nodes. */
+  /** If omitted, the storage is enabled on all nodes. */
   nodes?: readonly string[]
   shared: boolean
   disabled: boolean
 }
 
-/** Has a key only for each setting that changes. */
+/** Contains only the settings that change. */
 export type ChangedSettings = { [Name in keyof StorageSettings]: Exclude<StorageSettings[Name], undefined> }
 
 export function changedSettings(current: CurrentSettings, wanted: StorageSettings): ChangedSettings {
@@ -60,7 +61,7 @@ export function changedSettings(current: CurrentSettings, wanted: StorageSetting
 const hasSameItems = (a: readonly string[], b: readonly string[]): boolean =>
   a.toSorted().join(',') === b.toSorted().join(',')
 
-/** The settings of an existing storage that differ from these parameters, as `storage update` takes them: `nodes:pve1`. */
+/** Lists the parameters that differ from an existing storage, as `storage update` arguments such as `nodes:pve1`. */
 export function listDifferences(current: CurrentSettings, { content, nodes, shared }: StorageParams): string[] {
   const wanted = {
     content: String(content).split(','),

@@ -1,6 +1,6 @@
 /**
- * Tells which storages fail together, in an outage or when a drill cuts a node off from one. More than one name can
- * be affected: losing an iSCSI storage also loses the LVM storages that are built on its disks (LUNs).
+ * Works out which storages fail together, either in a real outage or when a drill deliberately disconnects a node from
+ * one. For example, losing an iSCSI storage also takes down the LVM storages built on its disks (LUNs).
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Resources, StorageConfig } from '../../proxmox/port.ts'
@@ -9,18 +9,18 @@ import { isOnLunOf, listGroupsPerhapsOn } from './lun.ts'
 import { listNamesWithSameData } from './storage-compare.ts'
 import { isCephType } from './storage-types.ts'
 
-/** A storage that a node loses in a drill, with its state before. */
+/** A storage that a drill disconnects from a node, and its state beforehand. */
 export interface StorageCut {
   storage: string
-  /** All storages that become unavailable, this one first. */
+  /** All storages that become unavailable, starting with this one. */
   gone: string[]
-  /** False for a local disk of the node. */
+  /** False if the storage is a local disk of the node. */
   shared: boolean
-  /** Nodes that can use it now. */
+  /** The nodes that can currently use the storage. */
   reachedBy: string[]
 }
 
-/** A storage, others with the same data, and those that are or may be on a LUN of one of them. */
+/** Returns the storage, any others with the same data, and any that are or may be on one of their LUNs. */
 export function listStoragesLostWith(sections: readonly StorageConfig[], storage: string): string[] {
   const withSameData = listNamesWithSameData(sections, storage)
   const onTheirLuns = sections.filter((section) => withSameData.some((name) => isOnLunOf(name, section)))
@@ -30,10 +30,12 @@ export function listStoragesLostWith(sections: readonly StorageConfig[], storage
   ]
 }
 
-/** A storage, and all others that are or may be on the same NAS or array. */
+/** Returns the storage and all others that are or may be on the same NAS or array. */
 export function listStoragesOfSameServer(sections: readonly StorageConfig[], storage: string): string[] {
+  /** Returns keys that identify a storage's possible servers. Storages that share a key are grouped together. */
   function listServers({ storage: name, type, shared, options }: StorageConfig): string[] {
     if (isCephType({ type })) return [`monitors ${options.monhost}`]
+    // 3260 is the default iSCSI port. A storage without a server gets a key of its own.
     if (type !== 'lvm') return [options.server ?? options.portal?.replace(/:3260$/, '') ?? `storage ${name}`]
 
     const arrays = sections.filter(

@@ -1,4 +1,4 @@
-/** What storages of each type can do, from the Proxmox documentation. */
+/** The capabilities of each storage type, according to the Proxmox documentation. */
 
 import type { GuestRef, Version } from '../../proxmox/port.ts'
 import type { StorageConfig } from '../../proxmox/replies/storage.ts'
@@ -11,7 +11,7 @@ const typesWithSnapshots: ReadonlySet<string> = new Set(['btrfs', 'lvmthin', 'rb
 const typesWithImageFiles: ReadonlySet<string> = new Set(['cifs', 'dir', 'glusterfs', 'nfs'])
 const thinTypes: ReadonlySet<string> = new Set(['btrfs', 'dir', 'glusterfs', 'lvmthin', 'nfs', 'rbd'])
 
-/** Whether all nodes access the same data. With `possible`, that depends on the storage's setting `shared`. */
+/** Returns whether all nodes see the same data. `possible` means that it depends on the storage's `shared` setting. */
 export function sharingSupport(type: string): 'always' | 'possible' | 'never' {
   if (optionallySharedTypes.has(type)) return 'possible'
   return localOnlyTypes.has(type) ? 'never' : 'always'
@@ -19,19 +19,23 @@ export function sharingSupport(type: string): 'always' | 'possible' | 'never' {
 
 export const canHoldDisks = (type: string): boolean => !fileOnlyTypes.has(type)
 
-/** On a storage of image files a linked clone is a qcow2 image, which a container cannot use. */
+/**
+ * Returns whether the storage type can't hold linked clones of this kind of guest. On file-based storage, a linked
+ * clone is a qcow2 image, which containers can't use.
+ */
 export const lacksLinkedClones = (type: string, kind: GuestRef['kind']): boolean =>
   typesWithoutLinkedClones.has(type) || (kind === 'lxc' && typesWithImageFiles.has(type))
 
-/** Whether disks on a storage of this type can have snapshots. `qcow2`: only disks of VMs in that format. */
+/** Returns whether disks on this storage type support snapshots. `qcow2` means only VM disks in that format. */
 export function snapshotSupport(type: string): 'always' | 'qcow2' | 'never' {
   if (typesWithSnapshots.has(type)) return 'always'
   return typesWithImageFiles.has(type) ? 'qcow2' : 'never'
 }
 
 /**
- * Whether a VM's disk with this key should be a qcow2 image on a storage of this type, as the web interface chooses. The API's
- * default is raw, which prevents snapshots there. A TPM state is always raw before Proxmox VE 9.1.
+ * Returns whether the VM disk `key` (such as `scsi0`) should use qcow2 on this storage type, as it would in the web
+ * interface. The API defaults to raw, which would rule out snapshots there. Before Proxmox VE 9.1, the TPM state is
+ * always raw.
  */
 export function prefersQcow2(key: string, type: string, { major, minor }: Pick<Version, 'major' | 'minor'>): boolean {
   if (snapshotSupport(type) !== 'qcow2') return false
@@ -40,9 +44,11 @@ export function prefersQcow2(key: string, type: string, { major, minor }: Pick<V
   return key !== 'tpmstate0' || supportsQcow2TpmState
 }
 
-/** Whether a new disk takes only the space of its data. On CIFS that depends on the server, so it does not count. */
+/**
+ * Returns whether new disks are thin-provisioned. On CIFS that depends on the server, so we assume that they aren't.
+ */
 export function isThin({ type, options }: StorageConfig, kind: GuestRef['kind']): boolean {
-  // A container's dataset has a quota, but no reservation.
+  // A container's ZFS dataset has a quota but no reservation, so it is always thin.
   if (type === 'zfspool') return kind === 'lxc' || options.sparse === '1'
   return thinTypes.has(type) && !['falloc', 'full'].includes(options.preallocation ?? '')
 }

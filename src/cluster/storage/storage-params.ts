@@ -1,11 +1,9 @@
 /**
- * The types of storage that Quorum can add, and how the arguments of `storage add` become parameters of the Proxmox
- * API.
+ * Defines the storage types that Quorum can add, and converts the arguments of `storage add` to Proxmox API parameters.
  *
- * Each type locates its data with different parameters: NFS with `server` and `export`, and thin LVM with `vgname` and
- * `thinpool`. The table `argsByType` lists them, and the form, the API call and the comparison of two storages all
- * follow from it. A storage's "content" is the kinds of volume that it may hold, such as `iso`, or `images` for the
- * disks of VMs.
+ * Each type uses different parameters to locate its data: `server` and `export` for NFS, or `vgname` and `thinpool` for
+ * thin LVM. They are listed in `argsByType`, which drives the command's form, the API request and the comparison of
+ * storages. A storage's `content` is the kinds of volume that it may hold, such as `iso`, or `images` for VM disks.
  */
 import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
@@ -27,12 +25,15 @@ export const storageTypes = [
 ] as const
 export type StorageType = (typeof storageTypes)[number]
 
-/** What volumes can be, as Proxmox names it. */
+/** The kinds of volume, as Proxmox names them. */
 export const volumeTypes = ['iso', 'vztmpl', 'import', 'backup', 'snippets', 'images', 'rootdir'] as const
-/** What a storage can be for. `none`: for nothing itself, such as an iSCSI target whose LUNs carry volume groups. */
+/**
+ * The values of `content`. `none` is for a storage that isn't used directly, such as an iSCSI target whose LUNs hold
+ * volume groups.
+ */
 export const contentTypes = [...volumeTypes, 'none'] as const
 
-/** The parameter of the Proxmox API for each argument that only some types have. */
+/** Maps each type-specific argument to its Proxmox API parameter. */
 const apiNames = {
   server: 'server',
   export: 'export',
@@ -55,14 +56,14 @@ const apiNames = {
 export type StorageArg = keyof typeof apiNames
 type StorageArgs = Readonly<Partial<Record<StorageArg, string | undefined>>>
 
-/** Makes the same schema for each of these arguments. */
+/** Builds an object with one entry, such as a schema, for each type-specific argument. */
 export const forEachStorageArg = <T>(make: () => T): Record<StorageArg, T> =>
   Object.fromEntries(Object.keys(apiNames).map((name) => [name, make()])) as Record<StorageArg, T>
 
 interface TypeArgs {
   required: readonly StorageArg[]
   optional: readonly StorageArg[]
-  /** Default content types. */
+  /** The default content types, separated by commas. */
   content: string
 }
 
@@ -82,7 +83,7 @@ const argsByType: Readonly<Record<StorageType, TypeArgs>> = {
 const isType = (type: string | undefined): type is StorageType => type !== undefined && Object.hasOwn(argsByType, type)
 const listArgs = (type: StorageType): StorageArg[] => [...argsByType[type].required, ...argsByType[type].optional]
 
-/** The arguments that a type requires and those that it does not support. */
+/** Returns the arguments that a storage type requires, and those that it doesn't support (`hidden`). */
 export function dependentStorageArgs(type: string | undefined): {
   required: StorageArg[]
   hidden: (StorageArg | 'wipe')[]
@@ -93,10 +94,10 @@ export function dependentStorageArgs(type: string | undefined): {
   return { required: [...argsByType[typeName].required], hidden: typeName === 'lvm' ? hidden : [...hidden, 'wipe'] }
 }
 
-/** Parameters of `POST /storage`, without the secret. */
+/** The parameters of `POST /storage`, excluding any password or keyring. */
 export type StorageParams = Readonly<Record<string, string | boolean>>
 
-/** Settings of a storage that can be changed later. `nodes: null` means all nodes. */
+/** The settings that can be changed after a storage is created. `nodes: null` means all nodes. */
 export interface StorageSettings {
   content?: string[] | undefined
   nodes?: string[] | null | undefined
@@ -105,7 +106,7 @@ export interface StorageSettings {
 }
 
 /**
- * The settings that a person typed as lists: `content:iso,vztmpl`, `nodes:pve1,pve2`, `nodes:all`.
+ * Parses the list arguments that a user typed, such as `content:iso,vztmpl`, `nodes:pve1,pve2` or `nodes:all`.
  * @throws UserError `unknown-content`, `unknown-node`
  */
 export function parseSettings(
@@ -129,6 +130,7 @@ export function parseSettings(
   return { content, nodes: splitList(typed.nodes).map((name) => findAnyNode(nodes, name, cluster).name) }
 }
 
+/** Converts the arguments of `storage add` to API parameters, filling in the defaults. */
 export function storageParams(
   type: StorageType,
   { content, nodes, shared, ...args }: StorageArgs & StorageSettings,
@@ -137,15 +139,16 @@ export function storageParams(
   params.content = content?.join(',') ?? argsByType[type].content
   if (nodes) params.nodes = nodes.join(',')
 
-  // A volume group on a LUN is shared by default, since all nodes see the same LUN.
+  // A volume group on a LUN (`base`) is shared by default, because all nodes see the same LUN.
   if (sharingSupport(type) === 'possible') params.shared = shared ?? args.base !== undefined
   return params
 }
 
+/** Returns the type-specific arguments, which locate the storage's data, under their API names. */
 export const dataParams = (type: StorageType, args: StorageArgs): Record<string, string> =>
   Object.fromEntries(listArgs(type).flatMap((name) => (args[name] === undefined ? [] : [[apiNames[name], args[name]]])))
 
-/** Their names in the Proxmox API; undefined for an unknown type. */
+/** Returns the API names of a type's specific parameters, or `undefined` for an unknown type. */
 export const dataKeys = (type: string): string[] | undefined =>
   isType(type) ? listArgs(type).map((name) => apiNames[name]) : undefined
 
@@ -153,8 +156,8 @@ export const addLine = (type: string, id: string, params: StorageParams): string
   `pvesm add ${type} ${quoteForShell(id)} ${shellOptions(params)}`
 
 /**
- * The arguments that would create an existing storage. Undefined for an unknown type, or if a required option is
- * missing.
+ * Converts an existing storage's options back to `storage add` arguments. Returns `undefined` if the type is unknown or
+ * a required option is missing.
  */
 export function storageArgs(
   type: string,
@@ -167,12 +170,12 @@ export function storageArgs(
 
 export type StorageSecret = 'password' | 'keyring'
 
-/** The kind of secret that a storage needs. It is entered outside of the chat. */
+/** Returns the kind of secret that the storage needs, if any. The user enters it outside the chat. */
 export function findSecretKind(type: StorageType, args: StorageArgs): StorageSecret | undefined {
   if (type === 'pbs' || (type === 'cifs' && args.username !== undefined)) return 'password'
-  // Proxmox has the key of the cluster's own Ceph; only an external one needs a key.
+  // Only an external Ceph cluster (`monhost`) needs a keyring. Proxmox already has the one for its own Ceph.
   return isCephType({ type }) && args.monhost !== undefined ? 'keyring' : undefined
 }
 
-/** Whether Proxmox accepts this storage name. */
+/** Returns whether Proxmox accepts this as a storage name. */
 export const isStorageId = (id: string): boolean => /^[a-z][a-z0-9\-_.]*[a-z0-9]$/i.test(id)

@@ -1,10 +1,13 @@
 /**
- * Asks nodes about their storages, in an order that spares their three API workers.
+ * Asks nodes directly whether they can reach their storages. The order of the requests matters, because a node has only
+ * three API workers and a request about a lost storage can tie one up for minutes.
  *
- * A list of volumes touches only its own storage, and fails if the server is down. But LVM lists a missing group as empty,
- * so it is judged by `active`. When an iSCSI array is lost, LVM hangs for two minutes, and each request about it holds a
- * worker for that long. The array itself refuses within seconds. So arrays are asked first, and the groups that are or may
- * be on a lost one count as lost without being asked.
+ * 1. iSCSI storages (arrays) come first. A lost array fails within seconds, whereas LVM hangs on it for two minutes.
+ *    Volume groups that are or may be on a lost array are marked as lost without being queried.
+ * 2. Most other shared storages are tested by listing their volumes, which only touches that storage and fails if its
+ *    server is down.
+ * 3. The rest are judged by the `active` flag in the node's storage status. That includes LVM, which lists a missing
+ *    volume group as empty instead of failing.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { observe, type Reason } from '../../core/observed.ts'
@@ -19,10 +22,13 @@ export type StorageProber = Pick<Proxmox, 'storageActivity' | 'storageConfig' | 
 
 type Target = Pick<StorageOnNode, 'node' | 'storage'> & { type?: string }
 
-/** A list of Ceph's volumes can hang while its status answers. */
-const isProvedByList = (row: StorageOnNode): boolean => row.shared && !isVolumeGroup(row) && !isCephType(row)
+/** Returns whether listing volumes is a valid test for this storage. Ceph's list can hang while its status responds. */
+const canTestByListing = (row: StorageOnNode): boolean => row.shared && !isVolumeGroup(row) && !isCephType(row)
 
-/** The names of the arrays among these rows of one node that it has lost, and of all that is or may be on them. */
+/**
+ * Tests the iSCSI storages among one node's rows. Returns the names of the lost ones, plus all storages that are or may
+ * be on them.
+ */
 export async function probeArrays(
   proxmox: StorageProber,
   rows: readonly Target[],
@@ -38,7 +44,10 @@ export async function probeArrays(
   return lostArrays.flatMap((array) => listStoragesLostWith(sections, array))
 }
 
-/** Corrects the wanted rows of the cluster's list. What it shows as unusable already is not asked again. */
+/**
+ * Probes the rows that match `isWanted`, and returns the cluster's storage list with the failures marked. Rows that are
+ * already unusable are skipped. `unreadByNode` has the reason for each node whose probe failed.
+ */
 export async function probeStorages(
   proxmox: StorageProber,
   { nodes, storages }: Pick<Resources, 'nodes' | 'storages'>,
@@ -52,12 +61,12 @@ export async function probeStorages(
     const rows = storages.filter((row) => row.node === node)
     const wanted = rows.filter((row) => isUsable(row) && isWanted(row))
     const activeByName = new Map<string, boolean>()
-    const probing = await observe(probeNode(proxmox, { node, rows, wanted, activeByName }, options))
-    if (!probing.isKnown) unreadByNode.set(node, probing.reason)
+    const probeResult = await observe(probeNode(proxmox, { node, rows, wanted, activeByName }, options))
+    if (!probeResult.isKnown) unreadByNode.set(node, probeResult.reason)
 
     for (const row of rows.filter(isUsable)) {
       const isActive = activeByName.get(row.storage)
-      const isUnanswered = isActive === undefined && !probing.isKnown && wanted.includes(row)
+      const isUnanswered = isActive === undefined && !probeResult.isKnown && wanted.includes(row)
       if (isActive === false) corrected.set(getStorageKey(row), markStorage(row, 'inactive'))
       else if (isUnanswered) corrected.set(getStorageKey(row), markStorage(row, 'unanswered'))
     }
@@ -69,29 +78,30 @@ interface NodeProbe {
   node: string
   rows: readonly StorageOnNode[]
   wanted: readonly StorageOnNode[]
-  /** Receives each answer, so that it outlasts the failure of a later request. */
+  /** Collects the results as they arrive, so that they aren't lost if a later request fails. */
   activeByName: Map<string, boolean>
 }
 
-/** One request at a time, and none after one that got no answer. */
+/** Probes one node's storages, one request at a time. Throws at the first request that gets no response. */
 async function probeNode(
   proxmox: StorageProber,
   { node, rows, wanted, activeByName }: NodeProbe,
   options?: CallOptions,
 ): Promise<void> {
-  const needingStatus = wanted.filter((row) => !isProvedByList(row))
+  const needingStatus = wanted.filter((row) => !canTestByListing(row))
   const needsArrays = needingStatus.length > 0 || wanted.some(isArray)
   const arrays = needsArrays ? rows.filter((row) => isArray(row) && isUsable(row)) : []
   const lostNames = await probeArrays(proxmox, arrays, options)
   for (const { storage } of arrays) activeByName.set(storage, true)
   for (const storage of lostNames) activeByName.set(storage, false)
 
-  for (const { storage } of wanted.filter((row) => isProvedByList(row) && !activeByName.has(row.storage))) {
+  for (const { storage } of wanted.filter((row) => canTestByListing(row) && !activeByName.has(row.storage))) {
     activeByName.set(storage, (await proxmox.tryStorage(node, storage, options)).active)
   }
   if (needingStatus.length === 0 || lostNames.length > 0) return
 
-  // The node would try all storages for these types. If the watcher has found one lost, that may hang, and its word stands.
+  // The status request makes the node check all storages with these content types. If one of them is already marked as
+  // lost, that could hang, so skip the request and keep the existing marks.
   const types = new Set(needingStatus.flatMap(({ content }) => content).filter((type) => type !== 'none'))
   const wouldTryLost = rows.some(({ probe, content }) => probe && content.some((type) => types.has(type)))
   if (wouldTryLost || listLvmBlockers(rows).length > 0) return
@@ -100,12 +110,12 @@ async function probeNode(
   for (const { storage, active } of states) activeByName.set(storage, active)
 }
 
-/** The same client, which sends no read of disks to a node on which LVM may hang according to the corrected list. */
+/** Wraps the client so that disk queries fail immediately on a node where LVM may hang, according to `getStorages`. */
 export function withLvmGuard(proxmox: Proxmox, getStorages: () => readonly StorageOnNode[]): Proxmox {
   function unlessLvmHangs<Rest extends unknown[], Reply>(read: (node: string, ...rest: Rest) => Promise<Reply>) {
     return async (node: string, ...rest: Rest): Promise<Reply> => {
       const blocker = listLvmBlockers(getStorages()).find((row) => row.node === node)
-      // Callers get the time-out that the request would end with.
+      // Throw the same timeout error that the request would eventually fail with.
       if (blocker) throw new DOMException(`LVM on ${node} may be waiting for ${blocker.storage}`, 'TimeoutError')
       return read(node, ...rest)
     }
@@ -120,13 +130,16 @@ export function withLvmGuard(proxmox: Proxmox, getStorages: () => readonly Stora
   }
 }
 
-/** For a job that follows a storage which it has cut off itself. The status of an array would wait for LVM. */
+/**
+ * Returns whether a node can use a storage, for a job that monitors one that it has disconnected itself. An iSCSI
+ * storage is tested by listing it, because its status request would wait for LVM.
+ */
 export async function isStorageActive(proxmox: Proxmox, node: string, storage: string): Promise<boolean> {
   const options = { avoid: [node] }
   const section = (await proxmox.storageConfig(options)).find((candidate) => candidate.storage === storage)
-  const asking =
+  const stateRequest =
     section && isArray(section)
       ? proxmox.tryStorage(node, storage, options)
       : proxmox.storageState(node, storage, options)
-  return (await asking).active
+  return (await stateRequest).active
 }

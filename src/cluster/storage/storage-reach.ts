@@ -1,9 +1,9 @@
 /**
- * Checks which nodes can use a storage, and describes the result for a chat message.
+ * Checks which nodes can use a storage, and formats the result for a chat message.
  *
- * A storage is configured once for the whole cluster, but each node mounts it by itself. So adding one can succeed
- * although, for example, the NFS server admits only one of three nodes. Only asking each node shows that. The check
- * only reads, so a job may repeat it after a crash.
+ * A storage is configured once for the whole cluster, but each node mounts it separately. Adding one can therefore
+ * succeed even though, for example, the NFS server only allows one of three nodes. The only way to find out is to ask
+ * every node. The check changes nothing, so a job can safely repeat it after a crash.
  */
 import { percentOf } from '../../core/cards/marks.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -21,22 +21,25 @@ import { isArray, isCephType } from './storage-types.ts'
 
 type PollUntil = RunContext<never, WorkerStrings>['pollUntil']
 
-/** A node mounts a new storage when it is asked for it, which can take some seconds. */
+/** How long we wait for a node to mount a new storage. It does so on first access, which can take a few seconds. */
 const mountTimeoutMs = 30_000
-/** Each node reports its storages to the cluster's list every 10 s. */
+/** How long we wait for the cluster's resource list to catch up. Nodes update it every 10 s. */
 const listingTimeoutMs = 15_000
-/** With less free space a storage counts as full. */
+/** The share of free space below which a storage is considered full. */
 const minFreeRatio = 0.01
 
 export interface StorageAvailability {
-  /** `available on 2 of 3 nodes`. */
+  /** For example, `available on 2 of 3 nodes`. */
   summary: string
   fields: Field[]
-  /** For nodes that cannot use the storage or have no space left. */
+  /** A warning for each node that can't use the storage or has no space left on it. */
   warnings: string[]
 }
 
-/** The last step of a job: asks every node until the storage is mounted. Proxmox reports no error if some cannot use it. */
+/**
+ * Waits for every node to mount the storage, and reports those that can't, since Proxmox raises no error for them. Used
+ * as the last step of a job.
+ */
 export async function checkEveryNode(
   storage: string,
   { proxmox, strings, pollUntil }: { proxmox: Proxmox; strings: Strings; pollUntil: PollUntil },
@@ -45,7 +48,8 @@ export async function checkEveryNode(
   const availability = await readStorageAvailability(proxmox, section, { nodes, strings, pollUntil })
   if (section.disabled || availability.warnings.length > 0) return availability
 
-  // Plans choose from the cluster's list, so until that has caught up, the next VM would get a local disk.
+  // Wait for the cluster's resource list to show the storage as usable. Commands choose storages from that list, so
+  // until then a new VM would get a local disk.
   const checkList = async (): Promise<'listed' | undefined> => {
     const { storages } = await proxmox.resources()
     return storages.filter((entry) => entry.storage === storage).every(isUsable) ? 'listed' : undefined
@@ -57,7 +61,7 @@ export async function checkEveryNode(
   return availability
 }
 
-/** Asks every node that may use a storage whether it can: once, or with `pollUntil` again until it can. */
+/** Asks each node that the storage is configured for whether it can use it. Retries if `pollUntil` is given. */
 export async function readStorageAvailability(
   proxmox: Pick<Proxmox, 'storageState'>,
   { storage, disabled, nodes: allowedNodes }: StorageConfig,
@@ -66,7 +70,7 @@ export async function readStorageAvailability(
   const { storage: texts } = strings
   if (disabled) return { summary: texts.disabled, fields: [], warnings: [] }
 
-  const answers = await Promise.all(
+  const nodeStates = await Promise.all(
     nodes
       .filter(({ name }) => allowedNodes?.includes(name) ?? true)
       .map(async ({ name, status }) => ({
@@ -75,24 +79,27 @@ export async function readStorageAvailability(
       })),
   )
 
-  const activeCount = answers.filter(({ state }) => state.active).length
-  const isLimited = answers.length < nodes.length
+  const activeCount = nodeStates.filter(({ state }) => state.active).length
+  const isLimited = nodeStates.length < nodes.length
   const summaryIfAllActive = isLimited
-    ? interpolate(texts.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') })
+    ? interpolate(texts.onlyReach, { nodes: nodeStates.map(({ node }) => node).join(', ') })
     : texts.allReach
   return {
     summary:
-      activeCount === answers.length
+      activeCount === nodeStates.length
         ? summaryIfAllActive
-        : interpolate(texts.someReach, { count: activeCount, all: answers.length }),
-    fields: answers.map(({ node, state }) => toNodeField(node, state, texts)),
-    warnings: answers.flatMap(({ node, state }) => {
+        : interpolate(texts.someReach, { count: activeCount, all: nodeStates.length }),
+    fields: nodeStates.map(({ node, state }) => toNodeField(node, state, texts)),
+    warnings: nodeStates.flatMap(({ node, state }) => {
       if (!state.active) return [interpolate(texts.warns, { node, storage, line: state.line ?? texts.unsaid })]
       return isFull(state) ? [interpolate(texts.full, { node, storage, ...formatSizes(state) })] : []
     }),
   }
 
-  /** Returns the last state that was read. For a moment a new storage does not exist on every node. */
+  /**
+   * Polls until the storage is active or fails, and returns the last state. A "does not exist" error is retried,
+   * because a new storage takes a moment to appear on every node.
+   */
   async function waitUntilActive(node: string): Promise<StorageState> {
     let state: StorageState = { active: false }
     await pollUntil(
@@ -107,16 +114,18 @@ export async function readStorageAvailability(
   }
 }
 
-/** Whether a node can use a storage. An error counts as no, with its message as the reason. */
+/** Fetches the storage's state on a node. Any error is returned as inactive, with its message in `line`. */
 const readState = (proxmox: Pick<Proxmox, 'storageState'>, node: string, storage: string): Promise<StorageState> =>
   proxmox
     .storageState(node, storage)
     .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
 
 /**
- * For a person who waits. The status of a dead storage takes 10 s and its reason another 10, so the reason is asked for
- * first. Ceph is left out, because a list of its volumes can hang while its status answers. Where LVM may hang, the
- * cluster's list gives the sizes.
+ * Returns a `storageState` that fails fast, for when a user is waiting. For a dead storage, the status request takes 10
+ * s and fetching the reason another 10, so we try the request that gives the reason (`tryStorage`) first.
+ *
+ * Ceph is excluded, because listing its volumes can hang while its status responds. On nodes where LVM may hang, we
+ * take the sizes from the cluster's resource list instead.
  */
 export function withQuickRefusal(
   proxmox: Proxmox,
@@ -125,7 +134,7 @@ export function withQuickRefusal(
 ): Pick<Proxmox, 'storageState'> {
   if (isCephType({ type })) return proxmox
 
-  // With `base`, a lost array refuses the list before LVM is started.
+  // Listing an LVM storage runs LVM, which may hang. With a `base`, a lost array fails the request before that.
   const doesListStartLvm = type.startsWith('lvm') && options.base === undefined
   return {
     async storageState(node, storage) {

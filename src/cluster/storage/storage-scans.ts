@@ -1,8 +1,8 @@
 /**
- * Checks that what a new storage names really exists, such as an NFS export, an iSCSI target or a ZFS pool.
+ * Checks that whatever a new storage refers to really exists, such as an NFS export, iSCSI target or ZFS pool.
  *
- * Proxmox's "scan" calls list what a server or a node offers. With that list, a mistyped export is refused with the
- * names that exist. A scan that fails refuses nothing, because the job later checks that the storage is active.
+ * Proxmox's scan endpoints list what a server or node offers, so we can reject a mistyped export and show the valid
+ * ones. If the scan itself fails we let the job continue, because it later checks that the storage is active.
  */
 import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -13,15 +13,15 @@ interface PlannedStorage {
   id: string
   type: string
   params: StorageParams
-  /** The node that scans. */
+  /** The node that performs the scan. */
   node: string
 }
 
 interface ExistenceCheck {
   scan: Scan
-  /** The parameters of a scan that looks elsewhere than at the node itself. */
+  /** Builds the scan's parameters, such as the server to query. Omitted if the scan needs none. */
   scanParams?: (params: StorageParams) => StorageParams
-  /** The parameter of the storage that the scan must list. */
+  /** The storage parameter whose value must appear in the scan's results. */
   param: string
   refusal: 'no-group' | 'no-pool' | 'no-thin-pool' | 'no-export' | 'no-share' | 'no-target'
 }
@@ -64,30 +64,31 @@ const checksByType: Readonly<Record<string, readonly ExistenceCheck[]>> = {
 type StorageScanner = Pick<ProxmoxWriter, 'scanStorage'>
 
 /**
- * Refuses a name that the server or node does not have, and lists those that exist. If the server does not answer,
- * Proxmox's own error is shown instead.
- * @throws UserError with the code of a check
+ * Throws if the server or node doesn't have the export, target, group or pool, and lists the ones it does have. If the
+ * server doesn't respond, this passes, and the user sees Proxmox's own error later.
+ * @throws UserError with the `refusal` code of the failed check.
  */
 export async function refuseMissing(proxmox: StorageScanner, planned: PlannedStorage): Promise<void> {
-  // The volume group on a new LUN does not exist yet.
+  // Skip the checks for a volume group that is about to be created on a LUN.
   if (planned.params.base !== undefined) return
 
   for (const check of checksByType[planned.type] ?? []) {
-    const refusal = await findRefusal(proxmox, check, planned)
+    const refusal = await runExistenceCheck(proxmox, check, planned)
     if (refusal) throw refusal
   }
 }
 
 /**
- * The error for a missing CIFS share, after Proxmox has refused it. A scan without a user may not see all shares, so it
- * does not run earlier. It never sends the password, since nodes write it into their access log.
+ * Returns an error if the CIFS share doesn't exist. Call this only after Proxmox has rejected the storage, because an
+ * anonymous scan may not see all shares. We never scan with the password, since nodes write it to their access log.
  */
 export const findMissingShare = async (
   proxmox: StorageScanner,
   planned: PlannedStorage,
-): Promise<UserError | undefined> => (planned.type === 'cifs' ? findRefusal(proxmox, shareCheck, planned) : undefined)
+): Promise<UserError | undefined> =>
+  planned.type === 'cifs' ? runExistenceCheck(proxmox, shareCheck, planned) : undefined
 
-async function findRefusal(
+async function runExistenceCheck(
   proxmox: StorageScanner,
   { scan, scanParams, param, refusal }: ExistenceCheck,
   { id, node, params }: PlannedStorage,
@@ -111,9 +112,10 @@ async function findRefusal(
 
 function mayExist(scan: Scan, wanted: string, available: readonly string[]): boolean {
   if (available.includes(wanted)) return true
+  // An empty list proves nothing, because the server may hide its shares from an anonymous scan.
   if (scan === 'cifs') return available.length === 0
   if (scan !== 'nfs') return false
 
-  // NFS can also mount a directory below an export, and the root of all exports.
+  // NFS can also mount a subdirectory of an export, or the root of all exports.
   return wanted === '/' || available.some((path) => wanted.startsWith(path.replace(/\/?$/, '/')))
 }

@@ -1,4 +1,4 @@
-/** Tells apart the types of storage that fail in different ways. */
+/** Predicates for the storage types that fail in distinct ways. An "array" is an iSCSI storage. */
 
 interface Typed {
   type?: string | undefined

@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts about storages: their state on each node, their risks, and the errors of storage
+ * commands. In an error, `says` is the message and `hint` is the suggested next step.
+ */
 import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 

@@ -1,10 +1,10 @@
 /**
- * Lets the bot read storage contents and the configurations inside backups through a worker process.
+ * Lets the bot process read storage contents and the guest configurations inside backups, by asking a worker process.
  *
- * The bot has only a read-only API token, and Proxmox hides disks and backups from it: the list just comes back without
- * them. Workers hold the token that may change things. So the bot puts a question into a queue in Redis, and a worker
- * answers. The question is signed, so that access to Redis alone does not give the use of that token. Both ends are in
- * this file.
+ * The bot only has a read-only API token, and Proxmox silently omits disks and backups from the lists that this token
+ * gets. Workers have the token that can make changes, so the bot sends a request through a Redis queue and a worker
+ * replies. Requests are signed, so that access to Redis alone isn't enough to use that token. This file contains both
+ * sides.
  */
 import { randomUUID } from 'node:crypto'
 import type { Services } from '../../core/command.ts'
@@ -17,13 +17,13 @@ import type { TokenRights } from '../access/rights.ts'
 
 const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: waitLimitsMs.usual, checkIntervalMs: 25 }
 
-/** The contents of a storage, the configuration in a backup, or the permissions of the token that lists them. */
+/** What to read: a storage's contents, the configuration in a backup, or the permissions of the worker's token. */
 type Subject =
   | { node: string; storage: string; content: string | undefined }
   | { node: string; volid: string }
   | { token: 'act' }
 
-/** `id` makes each question a new one: a backup must be listed as soon as it is made. */
+/** A request. The unique `id` bypasses the response cache, because a new backup must show up immediately. */
 type Question = Subject & { cluster: string; id: string }
 
 type Answer =
@@ -32,7 +32,10 @@ type Answer =
   | { permissions: TokenRights['permissions'] }
   | { error: string }
 
-/** Answers pass through Redis, so they have only what a plan needs: no notes, cloud-init passwords or environment. */
+/**
+ * Matches the configuration lines that we return, such as `scsi0: …` or `memory: 2048`. Responses pass through Redis,
+ * so we only include what commands need, and leave out notes, cloud-init passwords and environment variables.
+ */
 const relevantLinePattern =
   /^(?:(?:(?:ide|sata|scsi|virtio|mp|net|usb|hostpci|virtiofs|efidisk|tpmstate)\d+|rootfs|name|hostname|memory|boot|bootdisk|smbios1):.*|lxc\.[\w.-]+ *[:=]|\[.*)/gm
 
@@ -46,7 +49,7 @@ async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Answer> 
   return { config: lines.join('\n') }
 }
 
-/** In a worker: answers the signed questions of `openVolumeLists`. */
+/** The worker's side: starts responding to the signed requests that `openVolumeLists` sends. */
 export const answerVolumeLists = (
   installation: RemoteStore,
   clusters: Pick<Clusters, 'get'>,
@@ -67,7 +70,7 @@ export const answerVolumeLists = (
     { concurrency: 16, onError },
   )
 
-/** The service `volumes` of the bot. */
+/** The bot's side: creates the `volumes` service, which sends its requests to a worker. */
 export function openVolumeLists(
   installation: RemoteStore,
   clusters: Pick<Clusters, 'get'>,
