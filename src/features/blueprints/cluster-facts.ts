@@ -1,10 +1,10 @@
 /**
- * Reads from Proxmox all that is needed to compare a cluster with a blueprint (a YAML file that describes one), or to
- * export it as one. The planners of the sections can then work without further requests, except Ceph's.
+ * Fetches everything from Proxmox that we need to compare a cluster with a blueprint (a YAML file that describes a
+ * cluster), or to export the cluster as one. With this data, each section of a blueprint can be planned without further
+ * requests, except for Ceph.
  *
- * A blueprint often names things that do not exist yet, such as an ISO on a storage that an earlier step adds. Those
- * cannot be read, so they are absent from the result, and each planner decides whether an earlier step supplies them. A
- * LUN is a disk that an iSCSI storage offers, on which an LVM storage can be created.
+ * A blueprint often refers to things that don't exist yet, such as an ISO on a storage that an earlier step adds. These
+ * are simply missing from the result, and the code that plans each section checks whether an earlier step creates them.
  */
 import { type HaSnapshot, readHa } from '../../cluster/guests/ha-state.ts'
 import { readStartFacts, type StartFacts } from '../../cluster/guests/start-facts.ts'
@@ -15,34 +15,43 @@ import { isUp, pickOnlineNode } from '../../core/evidence/node-liveness.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
 import type { Blueprint } from './schema.ts'
 
-/** Each guest needs one request, and a plan must be ready within seconds. */
+/** The most guest configurations that we fetch. Each takes one request, and a plan must be ready within seconds. */
 const maxGuests = 300
 
-/** What Proxmox says about a cluster, or a host without one, as far as a blueprint describes it. */
+/** The current state of a cluster or a standalone host, limited to the parts that a blueprint can describe. */
 export interface ApplyFacts {
   status: ClusterStatus
   version: Version
   ha: HaSnapshot
   storages: StorageConfig[]
-  /** The host that answers, if it is in no cluster. */
+  /** The standalone host that we're connected to. Only set if the blueprint has a `cluster` section. */
   alone?: { name: string; addresses: NetworkAddress[] }
-  /** The cluster's links on one node; `cidr` is unknown if no interface has that address. Read for an export only. */
+  /**
+   * The Corosync links of one node. `cidr` is undefined if no interface has the link's address. Only fetched for an
+   * export.
+   */
   links: { number: number; cidr: string | undefined }[]
-  /** Configurations of the existing guests, by VMID. Those on a node that does not answer are missing. */
+  /** The configurations of the relevant guests, by VMID. Guests on a node that doesn't respond are missing. */
   configs: ReadonlyMap<number, GuestConfig>
-  /** Node → its bridges, for the online nodes that get a new VM. */
+  /** The network bridges of each online node on which the blueprint creates a VM. */
   bridges: ReadonlyMap<string, readonly string[]>
-  /** Storage → its files, for the storages that the blueprint uses. Absent when a storage cannot be read. */
+  /** The volume IDs on each storage that the blueprint uses for files. Unavailable storages are missing. */
   files: ReadonlyMap<string, readonly string[]>
-  /** New storage → its LUN, or why it cannot be used. Absent when the LUN is not visible yet. */
+  /**
+   * For each new LVM storage, the LUN (iSCSI disk) that it would be created on, or an error that says why the LUN can't
+   * be used. There is no entry if the LUN isn't visible yet.
+   */
   luns: ReadonlyMap<string, Lun | UserError>
-  /** Decides where the existing guests that the blueprint puts under HA can start. */
+  /** The data needed to check on which nodes the blueprint's existing HA guests could start. */
   startFacts: StartFacts
 }
 
 type Basics = Pick<ApplyFacts, 'status' | 'ha' | 'storages'>
 
-/** Reads the facts that a blueprint needs, or without a blueprint those for an export. */
+/**
+ * Fetches the data needed to plan `blueprint`, or the data for an export if `blueprint` is undefined.
+ * @throws UserError `blueprint-too-large` if more than `maxGuests` configurations would have to be fetched.
+ */
 export async function readApplyFacts(
   { proxmox, volumes }: LunReaders,
   blueprint: Blueprint | undefined,
@@ -55,6 +64,7 @@ export async function readApplyFacts(
   ])
 
   const managedVmids = new Set(blueprint?.ha.guests.map(({ guest }) => guest))
+  // An export needs every VM except templates. A plan only needs the guests that the blueprint mentions.
   const guests = ha.guests.filter(({ vmid, kind, template }) => {
     if (!blueprint) return kind === 'qemu' && !template
     return managedVmids.has(vmid) || blueprint.guests.some(({ id }) => id === vmid)
@@ -68,7 +78,7 @@ export async function readApplyFacts(
     readBridges(proxmox, blueprint?.guests ?? [], basics, signal),
     blueprint ? readFiles(proxmox, blueprint, basics, signal) : [],
     blueprint ? readLuns({ proxmox, volumes }, blueprint, basics, signal) : [],
-    blueprint ? readLoneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
+    blueprint ? readStandaloneHost(proxmox, blueprint, basics, signal) : readLinks(proxmox, basics, signal),
   ])
 
   const managedConfigs = configs.filter(({ guest }) => managedVmids.has(guest.vmid)).map(({ config }) => config)
@@ -86,18 +96,18 @@ export async function readApplyFacts(
 
 async function readBridges(
   proxmox: Proxmox,
-  wanted: Blueprint['guests'],
+  blueprintVms: Blueprint['guests'],
   { ha }: Basics,
   signal: AbortSignal,
 ): Promise<ApplyFacts['bridges']> {
-  const missing = wanted.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
-  const nodes = ha.nodes.filter((member) => isUp(member) && missing.some(({ node }) => node === member.name))
+  const vmsToCreate = blueprintVms.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
+  const nodes = ha.nodes.filter((member) => isUp(member) && vmsToCreate.some(({ node }) => node === member.name))
   return new Map(
     await Promise.all(nodes.map(async ({ name }) => [name, await proxmox.bridges(name, { signal })] as const)),
   )
 }
 
-/** The files on the storages that the blueprint uses for files. */
+/** Lists the volume IDs on each available storage that the blueprint takes an ISO from or downloads a file to. */
 async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { ha }: Basics, signal: AbortSignal) {
   const isoStorages = guests.flatMap(({ iso }) => iso?.split(':')[0] ?? [])
   const usedStorages = new Set([...isoStorages, ...downloads.map(({ to }) => to)])
@@ -111,13 +121,17 @@ async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { h
   return (await Promise.all(requests)).flat()
 }
 
-/** Inspects the LUN of each storage that is still to be created, if the storage that offers the LUN exists. */
+/**
+ * Inspects the LUN of each LVM storage that is yet to be created, provided that its iSCSI storage already exists. If a
+ * LUN can't be used, the `UserError` is returned in its place, so that the plan can show the reason.
+ */
 async function readLuns(readers: LunReaders, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
   const storageExists = (id: string) => storages.some(({ storage }) => storage === id)
   const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | UserError][]> => {
     const node = pickOnlineNode(ha.nodes.filter(({ name }) => nodes?.includes(name) ?? true))
     if (storageExists(id) || base === undefined || vg === undefined || node === undefined) return []
 
+    // `base` is a volume ID such as `array:0.0.0.scsi-36001`, where `array` is the iSCSI storage.
     const baseStorage = base.slice(0, base.indexOf(':'))
     if (!storageExists(baseStorage)) return []
 
@@ -130,11 +144,15 @@ async function readLuns(readers: LunReaders, blueprint: Blueprint, { ha, storage
   return (await Promise.all(requests)).flat()
 }
 
+/** Returns the name of the node that served the status request, falling back to the first member. */
 const findLocalNode = ({ status: { members } }: Basics) =>
   (members.find(({ local }) => local) ?? members[0])?.name ?? ''
 
-/** A host without a cluster: the links of a new cluster are chosen from its addresses. */
-async function readLoneHost(
+/**
+ * Fetches the network addresses of a standalone host, from which the links of the new cluster are chosen. Does nothing
+ * if the host is already in a cluster or the blueprint doesn't describe one.
+ */
+async function readStandaloneHost(
   proxmox: Proxmox,
   { cluster }: Blueprint,
   basics: Basics,
@@ -145,6 +163,7 @@ async function readLoneHost(
   return { links: [], alone: { name, addresses: await proxmox.addresses(name, { signal }) } }
 }
 
+/** Fetches the Corosync links of the local node, each with the CIDR of the interface that has its address. */
 async function readLinks(proxmox: Proxmox, basics: Basics, signal: AbortSignal): Promise<Pick<ApplyFacts, 'links'>> {
   if (!basics.status.cluster) return { links: [] }
 

@@ -1,9 +1,9 @@
 /**
- * Plans the section `cluster` of a blueprint (a YAML file that describes a cluster): one step that creates the cluster
- * on its first host, and one for each host that joins. What exists already is marked as done, so a blueprint can be
- * applied again.
+ * Plans the `cluster` section of a blueprint (a YAML file that describes a cluster). For example,
+ * `{ name: lab, first: pve1, join: [pve2, pve3] }` results in three steps: create the cluster on pve1, join pve2 and
+ * join pve3. Steps whose result already exists are marked as done, so it's safe to apply a blueprint again.
  *
- * Corosync, Proxmox's cluster protocol, communicates over links. A blueprint names the network of each link, such as
+ * The nodes communicate over Corosync links. A blueprint only specifies the network of each link, such as
  * `10.0.0.0/24`, and each host uses its own address in that network.
  */
 import { isInNetwork } from '../../cluster/hosts/ipv4.ts'
@@ -14,8 +14,9 @@ import type { Blueprint } from './schema.ts'
 import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.ts'
 
 /**
- * Steps that create the cluster on its first host and join the others one by one. `hosts` are the names in quorum.yaml.
- * Whether a host can join is checked by its job, which can log in as root.
+ * Returns the step that creates the cluster, followed by one step for each host that joins it. Whether a host is fit to
+ * join is only checked later by its job, which can log in to the host as root.
+ * @param hosts The names of the hosts configured in quorum.yaml. Other hosts can't be joined.
  */
 export function clusterSteps({ cluster }: Blueprint, current: ApplyFacts, hosts: readonly string[]): ApplyStep[] {
   if (!cluster) return []
@@ -27,25 +28,25 @@ export function clusterSteps({ cluster }: Blueprint, current: ApplyFacts, hosts:
 
   const isMember = (host: string) => existing !== undefined && members.some((member) => member.name === host)
   // If the cluster exists without the first host, that host has to join it.
-  const joining = existing && !isMember(first) ? [first, ...join] : join
+  const hostsToJoin = existing && !isMember(first) ? [first, ...join] : join
 
   const memberIp = members.find(({ local }) => local)?.ip
-  // With more than one link, `pvecm add` needs the address of each.
+  // With more than one link, `pvecm add` needs an address for each. We don't know them yet, so show placeholders.
   const linkPlaceholders = cluster.link1 === undefined ? '' : linkOptions({ link0: 'ADDRESS', link1: 'ADDRESS' })
 
   const firstStep = existing ? done(title) : planCreation(title, cluster, current)
-  return [firstStep, ...joining.map(planJoin)]
+  return [firstStep, ...hostsToJoin.map(planJoin)]
 
   function planJoin(host: string, i: number): ApplyStep {
     const joinTitle: StepTitle = { kind: 'join', values: { node: host, name } }
     if (isMember(host)) return done(joinTitle)
     if (!hosts.includes(host)) return impossible(joinTitle, 'no-host', { host })
 
-    const moreWillJoin = joining.slice(i + 1).some((other) => !isMember(other))
+    const moreWillJoin = hostsToJoin.slice(i + 1).some((other) => !isMember(other))
     return todo(joinTitle, {
       worker: 'cluster-join',
-      // The job chooses its addresses in the networks of the links. `lose: false`: users or storages of the host are
-      // never deleted.
+      // The job picks the host's addresses in the link networks itself. `lose: false` forbids it to discard users or
+      // storages that exist only on this host. `more` suppresses the warning about a two-node cluster.
       payload: { host, lose: false, more: moreWillJoin },
       command: `cluster join ${host}`,
       shell: `${shellLine`pvecm add ${memberIp ?? first}`}${linkPlaceholders}${shellLine`   # ${host}`}`,
@@ -53,6 +54,10 @@ export function clusterSteps({ cluster }: Blueprint, current: ApplyFacts, hosts:
   }
 }
 
+/**
+ * Plans the step that creates the cluster, using the first host's address in each link network. The step is impossible
+ * if we're connected to a different host, or if the host has no address in one of the networks.
+ */
 function planCreation(
   title: StepTitle,
   cluster: NonNullable<Blueprint['cluster']>,
@@ -67,15 +72,15 @@ function planCreation(
     const network = cluster[link]
     if (network === undefined) continue
 
-    // Two links in one network still need two different addresses.
-    const inNetwork = alone.addresses.find(
+    // Skip the address taken by `link0`, because two links in the same network still need different addresses.
+    const linkAddress = alone.addresses.find(
       ({ address }) => isInNetwork(address, network) && address !== chosenLinks.link0,
     )
-    if (!inNetwork) {
+    if (!linkAddress) {
       const addresses = alone.addresses.map(({ address }) => address).join(', ')
       return impossible(title, 'no-link', { first, link, network, addresses })
     }
-    chosenLinks[link] = inNetwork.address
+    chosenLinks[link] = linkAddress.address
   }
 
   const ip = status.members.find(({ local }) => local)?.ip

@@ -1,5 +1,6 @@
 /**
- * Finds the blueprint that a chat command names, and puts its faults and its planned steps into the reader's language.
+ * Helpers for the `blueprint` chat commands. They load the blueprint that the user asked for, and format its validation
+ * errors ("faults") and planned steps in the user's language.
  */
 import { yamlLimits } from '../../config/yaml-limits.ts'
 import { UserError } from '../../core/errors.ts'
@@ -9,30 +10,30 @@ import { allowedWordsByKind, type Blueprint, type BlueprintFault, type Blueprint
 import type { ApplyStep, StepReason } from './step.ts'
 
 /**
- * The blueprint with this name.
+ * Loads the blueprint with the given name. If the file is invalid, the thrown error describes the first fault.
  * @throws UserError `blueprint-no-folder`, `blueprint-unknown`, `blueprint-faulty`
  */
 export async function findBlueprint(blueprints: Blueprints, given: string, strings: Strings): Promise<Blueprint> {
   const result = await readBlueprint(blueprints, given)
   if ('blueprint' in result) return result.blueprint
 
-  const [first] = result.faults
-  const fault = first
-    ? [`${strings.blueprint.line} ${first.line},`, first.path, describeBlueprintFault(first, strings)]
+  const [firstFault] = result.faults
+  const fault = firstFault
+    ? [`${strings.blueprint.line} ${firstFault.line},`, firstFault.path, describeBlueprintFault(firstFault, strings)]
         .filter(Boolean)
         .join(' ')
     : ''
   throw new UserError('blueprint-faulty', { file: given, count: result.faults.length, fault })
 }
 
-/** `azuay` for `examples/azuay.yaml`: all blueprints are in one folder. */
+/** Strips the folder and extension, so `examples/azuay.yaml` becomes `azuay`. All blueprints are in one folder. */
 export const shortName = (given: string): string =>
   given
     .trim()
     .replace(/^.*\//, '')
     .replace(/\.(?:ya?ml|json)$/i, '')
 
-/** The blueprint with this name, or its errors. */
+/** Like `findBlueprint`, but returns the faults of an invalid file instead of throwing. */
 export async function readBlueprint(blueprints: Blueprints, given: string) {
   const files = await blueprints.list()
   if (!files) throw new UserError('blueprint-no-folder')
@@ -42,6 +43,7 @@ export async function readBlueprint(blueprints: Blueprints, given: string) {
   throw new UserError('blueprint-unknown', { given, files: files.join(', ') || '-', first: files[0] ?? 'azuay.yaml' })
 }
 
+/** Formats a fault without its position in the file, for example "must be a whole number from 1 to 512". */
 export function describeBlueprintFault(
   fault: BlueprintFault,
   { blueprint: strings }: Pick<Strings, 'blueprint'>,
@@ -54,17 +56,18 @@ export function describeBlueprintFault(
   return interpolate(strings.faults[fault.code], { ...yamlLimits })
 }
 
-/** `StepTitle` has checked the values against the text of their kind. */
+/** Formats a step's title. No placeholder check is needed, since the `StepTitle` type already enforces them. */
 export const stepTitle = (
   { title: { kind, values } }: Pick<ApplyStep, 'title'>,
   { blueprint: texts }: Strings,
 ): string => interpolateUnchecked(texts.steps[kind], values)
 
+/** Formats the reason why a step is impossible. If the reason wraps a `UserError`, that error's text is used. */
 export function describeStepReason({ code, values, settings = [], refused }: StepReason, strings: Strings): string {
   const { reasons, difference } = strings.blueprint
   if (!refused) {
     const differs = settings.map(([name, is = '-', to = '-']) => interpolate(difference, { name, is, to })).join('; ')
-    // `StepReason` has checked the values against the text of their code.
+    // The `StepReason` type already ensures that the values match the placeholders of this text.
     return interpolateUnchecked(reasons[code], { differs, ...values })
   }
 
@@ -72,10 +75,10 @@ export function describeStepReason({ code, values, settings = [], refused }: Ste
   return interpolateUnchecked(errors[refused.code]?.says ?? refused.code, refused.values)
 }
 
-/** A step or drill with its number, as on the card of a job. */
+/** Prefixes the title of a step or drill with its 1-based number, as on the job's chat card. */
 export const numbered = (title: string, i: number): string => `${i + 1}. ${title}`
 
-/** The steps as a table, with the shell commands for those to do. */
+/** Builds a table of the steps. The last column has the shell command to run, or why the step is impossible. */
 export function stepsTable(steps: readonly ApplyStep[], strings: Strings) {
   const { blueprint: texts } = strings
   const describeDetail = (step: ApplyStep) => {

@@ -1,9 +1,9 @@
 /**
- * Plans the downloads of a blueprint (a YAML file that describes a cluster): the ISOs, container templates and disk
- * images that its storages should have.
+ * Plans the `downloads` section of a blueprint (a YAML file that describes a cluster), which lists the ISOs, container
+ * templates and disk images that the storages should have.
  *
- * A node fetches each file itself. A Proxmox storage accepts only the content types that are enabled for it, and the
- * type of a file follows from its name. Files are compared by name only.
+ * Each file is downloaded by a Proxmox node, not by Quorum. The file name determines the content type (`debian-12.iso`
+ * is `iso`), which must be enabled on the target storage. Existing files are compared by name only.
  */
 import { detectContentType, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
 import { decideUnpacking } from '../../cluster/storage/packed-files.ts'
@@ -13,12 +13,12 @@ import { type ApplyStep, done, impossible, type StepTitle, todo } from './step.t
 
 type Download = Blueprint['downloads'][number]
 
-/** Plans one step for each file. A file that exists is not downloaded again. */
+/** Plans one step for each file. If the file already exists, its step is marked as done. */
 export function downloadSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   return blueprint.downloads.map((download) => planDownload(download, blueprint, current))
 }
 
-/** The volume id that the file will have, such as `local:iso/debian-12.iso`. */
+/** Returns the volume ID that the downloaded file will have, such as `local:iso/debian-12.iso`. */
 export function downloadVolid({ to, name }: Download): string {
   return `${to}:${detectContentType(name)}/${name}`
 }
@@ -29,17 +29,19 @@ function planDownload(download: Download, blueprint: Blueprint, current: ApplyFa
   const title: StepTitle = { kind: 'download', values: { volid } }
   if (current.files.get(storage)?.includes(volid)) return done(title)
 
-  // The storage may exist, or be added by an earlier step.
+  // The storage must either be available now or be added by an earlier step.
   const existing = current.ha.storages.find((entry) => entry.storage === storage && entry.status === 'available')
   const planned = blueprint.storage.find(({ id }) => id === storage)
   if (!existing && !planned) return impossible(title, 'unreadable', { storage })
 
-  // The schema only lets file names through whose ending tells their content type.
+  // The schema only accepts file names whose extension maps to a content type, so this is never undefined.
   const content = detectContentType(name)!
   const allowedContent: readonly string[] = existing?.content ?? planned?.content ?? [content]
-  const takesFile = planned?.type !== 'ceph' && allowedContent.includes(content)
-  if (!takesFile) return impossible(title, 'not-taken', { storage, content })
+  const acceptsFile = planned?.type !== 'ceph' && allowedContent.includes(content)
+  if (!acceptsFile) return impossible(title, 'not-taken', { storage, content })
 
+  // Proxmox can decompress some files while downloading them. The result has an `ending` if the file is compressed and
+  // Proxmox can't unpack it.
   const unpacking = decideUnpacking(new URL(url), name, current.version)
   if ('ending' in unpacking) return impossible(title, 'stays-packed', { ending: unpacking.ending })
   const compression = unpacking.kind === 'unpacked' ? unpacking.compression : undefined

@@ -1,10 +1,11 @@
 /**
- * Describes an existing cluster as a blueprint, the YAML file from which Quorum can build such a cluster again.
+ * Converts an existing cluster into a blueprint, a YAML file from which Quorum can build the same cluster again. Used
+ * by the `blueprint export` command.
  *
- * A blueprint expresses less than Proxmox does: it has no containers, no templates, no VMs with several disks, only two
- * links of Corosync (the cluster protocol), and of HA's rules only the preferred nodes. Such things are returned by
- * name in `omitted`, so that nobody takes the file for a complete copy. Settings of a VM beyond those in `exportGuest`
- * are not exported, and are not listed there.
+ * A blueprint can't express everything that Proxmox can. It has no containers, templates or VMs with several disks, at
+ * most two Corosync links, and no HA rules other than preferred nodes. We list whatever was left out in `omitted`, so
+ * that the user doesn't mistake the file for a complete copy. The exception is VM settings: only those in `exportGuest`
+ * are exported, and the others are dropped without being listed.
  */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import type { Preset } from '../../cluster/guests/create/presets.ts'
@@ -21,28 +22,33 @@ import type { Blueprint } from './schema.ts'
 const GiB = 1024 ** 3
 const haStates = ['started', 'stopped', 'disabled', 'ignored'] as const
 
-/** The kinds of things that a blueprint cannot describe, in the order in which a card lists them. */
+/** The categories of things that an export can leave out, in the order in which they are shown to the user. */
 export const omittedKinds = [
   'link',
   'container',
   'template',
   'storage',
+  // VMs that don't have exactly one regular disk.
   'disks',
+  // HA rules that keep guests together or apart.
   'ha',
+  // Node affinity rules that are disabled, avoid nodes or have unknown settings.
   'nodeRule',
+  // This and the next three are HA settings that are dropped from an exported rule, group or guest.
   'strict',
   'restricted',
   'failback',
   'nofailback',
+  // VMs whose configuration couldn't be fetched.
   'unread',
 ] as const
 
-/** What a blueprint cannot describe: the names, by kind. */
+/** The names of the things that were left out of the export, by category. */
 type Omitted = Record<(typeof omittedKinds)[number], string[]>
 
 type GuestExport = { vm: Blueprint['guests'][number] } | { omittedAs: keyof Omitted }
 
-/** Describes an existing cluster as a blueprint. Settings that are undefined are left out when it is written as YAML. */
+/** Builds a blueprint from the cluster's current state. Undefined settings are dropped when it's written as YAML. */
 export function exportBlueprint(facts: ApplyFacts): { blueprint: Blueprint; omitted: Omitted } {
   const omitted = Object.fromEntries(omittedKinds.map((kind) => [kind, [] as string[]])) as Omitted
   const blueprint: Blueprint = {
@@ -71,8 +77,9 @@ export function exportBlueprint(facts: ApplyFacts): { blueprint: Blueprint; omit
   return { blueprint, omitted }
 }
 
+/** Builds the `cluster` section, or returns `undefined` for a standalone host. Adds skipped links to `omitted`. */
 function exportCluster({ status, links }: ApplyFacts, omitted: Omitted): Blueprint['cluster'] {
-  // Corosync can have eight links, a blueprint only the first two.
+  // Corosync supports eight links, but a blueprint only has the first two.
   const networks: { link0?: string; link1?: string } = {}
   for (const { number, cidr } of links) {
     const network = cidr && networkOf(cidr)
@@ -85,7 +92,7 @@ function exportCluster({ status, links }: ApplyFacts, omitted: Omitted): Bluepri
   return { name: status.cluster.name, first, join, ...networks }
 }
 
-/** A blueprint cannot describe a storage that is disabled, of an unknown type, or incomplete. */
+/** Returns `undefined` if the storage is disabled, has an unknown type or content, or is missing a required option. */
 function exportStorage(section: StorageConfig): Blueprint['storage'][number] | undefined {
   const args = storageArgs(section.type, section.options)
   const content = contentTypes.filter((kind) => section.content.includes(kind))
@@ -98,7 +105,7 @@ function exportStorage(section: StorageConfig): Blueprint['storage'][number] | u
   return storage
 }
 
-/** A blueprint can only describe a VM with exactly one disk. */
+/** Exports a VM that has exactly one disk. For any other guest, returns the category under which it is omitted. */
 function exportGuest(guest: Guest, config: GuestConfig | undefined): GuestExport {
   if (guest.kind !== 'qemu') return { omittedAs: 'container' }
   if (guest.template) return { omittedAs: 'template' }
@@ -122,16 +129,18 @@ function exportGuest(guest: Guest, config: GuestConfig | undefined): GuestExport
   return { vm }
 }
 
+/** Infers the hardware preset of a Windows VM. `thesis` is the Windows 10 preset that uses an emulated SATA disk. */
 function guessPreset(ostype: string | undefined, diskKey: string): Preset | undefined {
   if (ostype === 'win11') return 'windows-11'
   if (ostype !== 'win10') return undefined
   return diskKey.startsWith('sata') ? 'thesis' : 'windows-10'
 }
 
-/** Returns whether a blueprint's `prefer` ranks the nodes as this rule does. */
+/** Returns whether the rule's node ranking can be expressed by a blueprint's `prefer` setting. */
 const isPreference = ({ disabled, avoidsNodes, unknownKeys }: NodeAffinity): boolean =>
   !disabled && !avoidsNodes && unknownKeys.length === 0
 
+/** Builds the `ha` section, and adds the rules and settings that it can't express to `omitted`. */
 function exportHa(ha: HaSnapshot, omitted: Omitted): Blueprint['ha'] {
   const affinities = toAffinities(ha)
   omitted.ha.push(...affinities.resourceAffinities.map(({ name }) => name))
@@ -142,6 +151,7 @@ function exportHa(ha: HaSnapshot, omitted: Omitted): Blueprint['ha'] {
   const prefer: Blueprint['ha']['prefer'] = {}
   for (const { name, nodes, strict } of preferences) {
     prefer[name] = Object.fromEntries(nodes.map(({ node, priority }) => [node, priority]))
+    // The setting is called `strict` on rules (Proxmox VE 9) and `restricted` on the groups of older versions.
     if (strict) omitted[ha.rules ? 'strict' : 'restricted'].push(name)
   }
 

@@ -1,9 +1,10 @@
 /**
- * Compares the VMs of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing ones.
+ * Plans the `guests` section of a blueprint (a YAML file that describes a cluster). Each VM is looked up by its VMID,
+ * and gets a step that creates it if it's missing.
  *
- * A VM is identified by its VMID. The whole plan is made before any step runs, so a VM's node, storage or ISO counts as
- * available if it exists or if the blueprint adds it. Otherwise the step is `impossible`, with the reason. That way a
- * missing ISO is reported at once, and not after the cluster and its storages have been built.
+ * The whole plan is made before any step runs, so a VM's node, storage and ISO are considered available if they either
+ * exist or are added by the blueprint. Otherwise the step is marked as `impossible`, with a reason. This way the user
+ * learns about a missing ISO right away, instead of after the cluster and its storages have been built.
  */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import { createLine, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
@@ -20,7 +21,7 @@ import { type ApplyStep, compareSettings, impossible, type StepReason, type Step
 
 type BlueprintVm = Blueprint['guests'][number]
 
-/** What the worker `vm-create` is told. */
+/** The job payload for the `vm-create` worker. */
 interface CreatePayload {
   name: string
   node: string
@@ -31,13 +32,13 @@ interface CreatePayload {
   memoryMiB: number
   iso?: string
   preset?: Exclude<Preset, 'linux'>
-  /** The volume id of the ISO with the VirtIO drivers for Windows. */
+  /** The volume ID of the ISO with the VirtIO drivers for Windows. */
   drivers?: string
-  /** Makes the worker look for that ISO itself. */
+  /** Set if the VM needs the drivers ISO but we haven't found one, so that the worker searches for it. */
   findDrivers?: true
 }
 
-/** Plans one step for each VM. An existing VM is compared and never changed; `vm set` can do that. */
+/** Plans one step for each VM. Existing VMs are only compared, never changed; users can do that with `vm set`. */
 export function guestSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   return blueprint.guests.map((vm) => planVm(vm, blueprint, current))
 }
@@ -48,7 +49,7 @@ function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): App
 
   const existing = current.ha.guests.find(({ vmid }) => vmid === id)
   if (existing) {
-    // A configuration can only be read while the guest's node answers.
+    // The configuration is missing if the guest's node didn't respond.
     const config = current.configs.get(id)
     if (!config) return impossible(title, 'no-node', { node: existing.node })
     if (existing.name !== name) return impossible(title, 'vmid-taken', { id, is: existing.name })
@@ -77,14 +78,17 @@ function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): Appl
   ])
 }
 
-/** The node must be online, or be added to the cluster by an earlier step. */
+/** Returns an obstacle unless the VM's node is online or is added to the cluster by an earlier step. */
 function checkNode({ node }: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): StepReason | undefined {
   const existing = current.ha.nodes.find(({ name }) => name === node)
   const isUsable = existing ? isUp(existing) : listClusterNodes(blueprint).includes(node)
   return isUsable ? undefined : { code: 'no-node', values: { node } }
 }
 
-/** The storage must take disk images and have room for this one, or be added by an earlier step. */
+/**
+ * Returns an obstacle unless the storage accepts disk images and has room for this disk, or is added by an earlier
+ * step. If the storage's usage is unknown, we assume that the disk fits.
+ */
 function checkDisk({ node, disk }: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): StepReason | undefined {
   const { storage } = disk
   const existing = current.ha.storages.find((entry) => entry.storage === storage && entry.node === node)
@@ -100,12 +104,12 @@ function checkDisk({ node, disk }: BlueprintVm, blueprint: Blueprint, current: A
   return { code: 'no-space', values: { storage, free: formatSize(freeBytes), need: formatSize(neededBytes) } }
 }
 
-/** The ISO and its storage must exist, or be added by earlier steps. */
+/** Returns an obstacle unless the VM's ISO and its storage exist or are added by earlier steps. */
 function checkIso({ node, iso }: BlueprintVm, blueprint: Blueprint, current: ApplyFacts): StepReason | undefined {
   if (iso === undefined) return undefined
   const isoStorage = iso.split(':')[0]!
 
-  // If the files of the storage cannot be listed, the ISO is assumed to be there.
+  // If the storage's files couldn't be listed, assume that the ISO is there.
   const files = current.files.get(isoStorage)
   const isMissing = files !== undefined && !files.includes(iso)
   const willBeDownloaded = blueprint.downloads.some((download) => downloadVolid(download) === iso)
@@ -142,7 +146,10 @@ function buildPayload(vm: BlueprintVm, blueprint: Blueprint, current: ApplyFacts
   return payload
 }
 
-/** Looks among the files that the node has on the blueprint's storages, and among those that the blueprint downloads. */
+/**
+ * Returns the volume ID of the VirtIO drivers ISO, if there is one among the blueprint's downloads or on the storages
+ * that the blueprint uses for files on this node.
+ */
 function findDriversIso(node: string, blueprint: Blueprint, current: ApplyFacts): string | undefined {
   const volids: string[] = []
   for (const [storage, files] of current.files) {
@@ -157,7 +164,7 @@ function findStorageType(name: string, blueprint: Blueprint, current: ApplyFacts
   const planned = blueprint.storage.find(({ id }) => id === name)
   const type = existing?.type ?? planned?.type ?? 'unknown'
 
-  // In a blueprint `ceph` stands for setting up Ceph, whose pool Proxmox then lists as a storage of type `rbd`.
+  // In a blueprint, type `ceph` means "set up Ceph". Proxmox then lists the pool as a storage of type `rbd`.
   return type === 'ceph' ? 'rbd' : type
 }
 
@@ -165,7 +172,7 @@ function parseMemoryMiB({ memory }: BlueprintVm): number {
   return Math.floor(parseSize(memory, 'M')! / MiB)
 }
 
-/** The command that a person would type to create the same VM. */
+/** Returns the chat command that a user would type to create the same VM. */
 function formatChatCommand({ id, name, node, cores, memory, disk, iso, preset }: BlueprintVm): string {
   const options = [
     `vmid:${id}`,

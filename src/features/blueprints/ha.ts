@@ -1,13 +1,14 @@
 /**
- * Compares the HA section of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the
- * changes.
+ * Plans the `ha` section of a blueprint (a YAML file that describes a cluster). The section lists the guests that HA
+ * should manage (Proxmox calls them resources, with a `sid` such as `vm:100`), and the nodes that they should prefer,
+ * with priorities such as `{ pve1: 2, pve2: 1 }`.
  *
- * A guest that Proxmox HA restarts after a node failure is a "resource", with an id such as `vm:100`. A blueprint can
- * also name preferred nodes, such as `{ pve1: 2, pve2: 1 }`. Proxmox VE 9 stores those as a node affinity rule that
- * lists its guests; older versions have a group, to which each guest refers. The same blueprint works with both.
+ * Proxmox VE 9 stores preferred nodes as a node affinity rule, which lists its guests. Older versions have a group
+ * instead, which each guest refers to. The same blueprint works with both, and `current.ha.rules` is undefined on the
+ * older versions.
  *
- * Unlike storages and VMs, existing HA settings are changed to match the blueprint. The exception is a rule whose
- * meaning a blueprint cannot express, such as one that avoids its nodes.
+ * Unlike storages and VMs, existing HA settings are changed to match the blueprint. The exception is a rule that a
+ * blueprint can't express, such as one that avoids its nodes, whose step is marked as impossible.
  */
 
 import { sidOf } from '../../cluster/guests/ha-state.ts'
@@ -29,16 +30,16 @@ import { type ApplyStep, compareSettings, done, impossible, type StepTitle, todo
 
 type BlueprintResource = Blueprint['ha']['guests'][number]
 
-/** The nodes on which some guests should run: a node affinity rule since Proxmox VE 9, and a group before. */
+/** A named ranking of nodes. It becomes a node affinity rule on Proxmox VE 9, and a group on older versions. */
 interface Preference {
   name: string
   nodes: ReturnType<typeof sortByPriority>
 }
 
 /**
- * Steps for HA: first the guests, then the rules that contain them. Before Proxmox VE 9 groups come first, because
- * guests refer to them. Settings that a blueprint does not describe (comment, failback, other guests of a rule) are
- * kept.
+ * Returns the HA steps in dependency order. On Proxmox VE 9 the guests come first, because rules list them. On older
+ * versions the groups come first, because guests refer to them. Settings that a blueprint doesn't describe (comments,
+ * failback, a rule's other guests) are preserved.
  */
 export function haSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   const { prefer, guests } = blueprint.ha
@@ -52,7 +53,7 @@ export function haSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] 
   return hasRules ? [...resourceSteps, ...preferenceSteps] : [...preferenceSteps, ...resourceSteps]
 }
 
-/** The guest with this VMID, existing or created by the blueprint. */
+/** Finds the guest with this VMID, either on the cluster or among the VMs that the blueprint creates. */
 function findGuest(vmid: number, { guests }: Blueprint, { ha }: ApplyFacts): { sid: string; name: string } | undefined {
   const existing = ha.guests.find((guest) => guest.vmid === vmid)
   if (existing) return { sid: sidOf(existing), name: existing.name }
@@ -61,6 +62,7 @@ function findGuest(vmid: number, { guests }: Blueprint, { ha }: ApplyFacts): { s
   return planned && { sid: `vm:${vmid}`, name: planned.name }
 }
 
+/** Plans the step that puts a guest under HA, or updates its HA settings if it's already managed. */
 function planResource(resource: BlueprintResource, blueprint: Blueprint, current: ApplyFacts): ApplyStep {
   const { guest: vmid, prefer, ...wanted } = resource
   const guest = findGuest(vmid, blueprint, current)
@@ -72,7 +74,7 @@ function planResource(resource: BlueprintResource, blueprint: Blueprint, current
   const existing = current.ha.managed.find((managed) => managed.sid === sid)
   const before = existing ? toResourceSettings(existing, hasRules) : null
 
-  // Failback is a setting of the resource since Proxmox VE 9. Before that it belongs to the group.
+  // Since Proxmox VE 9, failback is a setting of the resource. In older versions it belongs to the group.
   const defaults = hasRules ? { failback: true } : {}
   const after: ResourceSettings = { ...(before ?? defaults), ...wanted }
   if (!hasRules && prefer !== undefined) after.group = prefer
@@ -87,8 +89,8 @@ function planPreference(preference: Preference, blueprint: Blueprint, current: A
   const title: StepTitle = { kind: hasRules ? 'rule' : 'group', values: { name, nodes: nodeList } }
 
   const knownNodes = [...listClusterNodes(blueprint), ...current.ha.nodes.map((node) => node.name)]
-  const unknown = nodes.find(({ node }) => !knownNodes.includes(node))
-  if (unknown) return impossible(title, 'no-node', { node: unknown.node })
+  const unknownNode = nodes.find(({ node }) => !knownNodes.includes(node))
+  if (unknownNode) return impossible(title, 'no-node', { node: unknownNode.node })
 
   return hasRules ? planRule(title, preference, blueprint, current) : planGroup(title, preference, current)
 }
@@ -100,12 +102,17 @@ function planGroup(title: StepTitle, { name, nodes }: Preference, current: Apply
   return planChange(title, { what: 'group', id: name, was: before, to: after })
 }
 
+/**
+ * Plans the step that creates or updates a node affinity rule. Returns `undefined` if the rule doesn't exist and would
+ * have no guests.
+ */
 function planRule(
   title: StepTitle,
   { name, nodes }: Preference,
   blueprint: Blueprint,
   current: ApplyFacts,
 ): ApplyStep | undefined {
+  // The upgrade to Proxmox VE 9 turns the group `web` into the rule `ha-group-web`, so look for that name too.
   const id = findStoredName(current.ha, name)
   const existing = current.ha.rules?.find(({ rule }) => rule === id)
   if (existing?.type === 'node-affinity' && existing.affinity === 'negative')
@@ -119,7 +126,7 @@ function planRule(
 
   const members = blueprint.ha.guests.filter(({ prefer }) => prefer === name)
   const wantedSids = members.flatMap(({ guest }) => findGuest(guest, blueprint, current)?.sid ?? [])
-  // Proxmox does not accept a rule without guests.
+  // Skip the rule, because Proxmox doesn't accept one without guests.
   if (wantedSids.length === 0 && !before) return undefined
 
   const existingSids = before?.sids ?? []
@@ -128,7 +135,10 @@ function planRule(
   return planChange(title, { what: 'rule', id, was: before, to: after })
 }
 
-/** @param awaits the HA state that the job waits for */
+/**
+ * Returns a step that applies `change`, or a finished step if nothing would change.
+ * @param awaits For a change to a resource, the guest and the HA state that the job should wait for.
+ */
 function planChange(
   title: StepTitle,
   change: HaChange,

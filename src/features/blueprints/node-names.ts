@@ -1,10 +1,15 @@
+/** Helpers for the node names in a blueprint (a YAML file that describes a cluster). */
 import type { Blueprint } from './schema.ts'
 
+/** Returns the nodes in the blueprint's `cluster` section, or an empty list if it has no such section. */
 export function listClusterNodes({ cluster }: Blueprint): string[] {
   return cluster ? [cluster.first, ...cluster.join] : []
 }
 
-/** The blueprint with each node spelled as in `knownNames`, because Proxmox tells `PVE1` from `pve1` and people do not. */
+/**
+ * Returns a copy of the blueprint in which each node name has the same letter case as in `knownNames`. Node names are
+ * case-sensitive in Proxmox, but users may write `PVE1` for `pve1`. Unknown names are left unchanged.
+ */
 export function respellNodes(original: Blueprint, knownNames: readonly string[]): Blueprint {
   function respell(name: string): string {
     if (knownNames.includes(name)) return name

@@ -1,8 +1,11 @@
 /**
- * Compares a cluster with a blueprint, a YAML file that describes its nodes, storages, guests and HA. It only reads.
+ * Works out what has to be done to make a cluster match a blueprint, a YAML file that describes its nodes, storages,
+ * guests and HA settings. The `blueprint apply`, `check`, `plan` and `validate` commands use this. It doesn't change
+ * anything.
  *
- * The result is a list of steps, each `done`, `todo` or `impossible`. Nothing is stored about earlier runs: after a
- * failure, planning again finds the finished steps done, and so continues where the last run stopped.
+ * The result is a list of steps, each of which is `done`, `todo` or `impossible`. We store nothing about earlier runs.
+ * If applying a blueprint fails halfway, the next plan finds the finished steps `done`, so the next run continues where
+ * the last one stopped.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { cephSteps } from './ceph.ts'
@@ -19,9 +22,9 @@ import { storageSteps } from './storages.ts'
 type Context = CommonPlanContext<{ file: string; until?: Section | undefined }>
 
 /**
- * Compares the cluster with a blueprint. The steps are in the order in which they must be applied, up to the section
- * `until`.
- * @throws UserError as `findBlueprint`
+ * Loads the blueprint `args.file` and compares it with the cluster. The steps are returned in the order in which they
+ * must be applied. If `args.until` is given, the sections after that one are left out.
+ * @throws UserError if the blueprint is missing or invalid, see `findBlueprint`.
  */
 export async function planBlueprint({ args, proxmox, cluster, services, caller, signal }: Context) {
   const { language } = caller
@@ -32,6 +35,7 @@ export async function planBlueprint({ args, proxmox, cluster, services, caller, 
   const { members } = await proxmox.clusterStatus({ signal })
   const memberNames = members.map(({ name }) => name)
   const hostNames = services.hosts.map(({ name }) => name)
+  // Correct the letter case of the node names, so that `PVE1` in the file matches the node `pve1`.
   const blueprint = respellNodes(asWritten, [...memberNames, ...hostNames])
 
   const current = await readApplyFacts({ proxmox, volumes: services.volumes(cluster) }, blueprint, signal)

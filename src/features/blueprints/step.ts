@@ -1,8 +1,10 @@
 /**
- * The steps that result from comparing a cluster with a blueprint (a YAML file that describes one).
+ * Types and constructors for the steps that result from comparing a cluster with a blueprint (a YAML file that
+ * describes a cluster).
  *
- * The step of a missing item carries the job that creates it. An existing storage or VM that differs in a compared
- * setting is `impossible` rather than changed, because it may hold data.
+ * Each item in the blueprint, such as a storage or a VM, becomes one step. The step is `done` if the item already
+ * exists, and `todo` if a job can create it. If an existing storage or VM has different settings, we mark its step as
+ * `impossible` instead of changing it, because it may hold data.
  */
 import type { UserError } from '../../core/errors.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
@@ -10,10 +12,11 @@ import type { blueprintEn } from './texts.ts'
 
 type Texts = typeof blueprintEn
 
+/** The phases of applying a blueprint, in order. */
 export const sections = ['cluster', 'storage', 'guests', 'ha'] as const
 export type Section = (typeof sections)[number]
 
-/** What each kind of step belongs to. */
+/** The section that each kind of step belongs to. */
 export const sectionOf: Readonly<Record<keyof Texts['steps'], Section>> = {
   create: 'cluster',
   join: 'cluster',
@@ -25,12 +28,15 @@ export const sectionOf: Readonly<Record<keyof Texts['steps'], Section>> = {
   resource: 'ha',
 }
 
-/** The kind of a step, which is the key of its title in the texts, and the values in that title. */
+/**
+ * A step's title before translation: the key of its text, and the values for that text's placeholders. For example,
+ * `{ kind: 'join', values: { node: 'pve2', name: 'lab' } }` becomes "Join pve2 to cluster lab".
+ */
 export type StepTitle = {
   [Kind in keyof Texts['steps']]: { kind: Kind; values: ValuesOf<Placeholders<Texts['steps'][Kind]>> }
 }[keyof Texts['steps']]
 
-/** A step of a blueprint: already `done`, still `todo` by its job, or `impossible` for a reason. */
+/** One step of applying a blueprint. A `todo` step carries its job, and an `impossible` step carries the reason. */
 export type ApplyStep = { title: StepTitle } & (
   | { state: 'done' }
   | { state: 'todo'; job: Job }
@@ -47,28 +53,29 @@ export interface Job {
     | 'storage-download'
     | 'vm-create'
   payload: unknown
-  /** The chat command for this step alone. */
+  /** The chat command that would perform just this step. */
   command: string
   /** The equivalent shell command. */
   shell: string
-  /** A LUN that will be erased although it may contain data. Another person must approve. */
+  /** A LUN (iSCSI disk) that the job will erase although it may contain data. A second user must approve this. */
   wipes?: string
-  /** What people should know before they confirm it. */
+  /** Warnings to show before the user confirms the job. */
   warnings?: string[]
 }
 
-/** A setting of something that exists: its name, its value on the cluster, and its value in the blueprint. */
+/** A setting of an existing item, with its value on the cluster and its value in the blueprint. */
 export type Setting = [name: string, current: string | number | undefined, wanted: string | number | undefined]
 
 type ReasonCode = keyof Texts['reasons']
 
-/** `{differs}` is made from the settings. */
+/** The placeholder values of a reason's text, except for `{differs}`, which is generated from `settings`. */
 type ReasonValues<Code extends ReasonCode> = ValuesOf<Exclude<Placeholders<Texts['reasons'][Code]>, 'differs'>>
 
+/** Why a step is impossible: the key of a translated text, and the values for its placeholders. */
 export type StepReason = { [Code in ReasonCode]: { code: Code; values: ReasonValues<Code> } }[ReasonCode] & {
-  /** For `differs`. */
+  /** Set if the code is `differs`: the settings that don't match the blueprint. */
   settings?: Setting[]
-  /** For `refused`: the error of the step's own command. */
+  /** Set if the code is `refused`: the error with which the step's own chat command would be rejected. */
   refused?: UserError
 }
 
@@ -81,11 +88,11 @@ export const impossible = <Code extends ReasonCode>(
 ): ApplyStep => ({
   title,
   state: 'impossible',
-  // The compiler does not see that a generic code and its values are one member of the union.
+  // The cast is needed because TypeScript can't narrow a generic code and its values to one member of the union.
   reason: { code, values } as StepReason,
 })
 
-/** What exists is compared with the blueprint and never changed. */
+/** Returns a `done` step if all settings match the blueprint, or an `impossible` step that lists the differences. */
 export function compareSettings(title: StepTitle, settings: Setting[]): ApplyStep {
   const different = settings.filter(([, current, wanted]) => current !== wanted)
   if (different.length === 0) return done(title)

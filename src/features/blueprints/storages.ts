@@ -1,10 +1,11 @@
 /**
- * Compares the storages of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing
- * ones.
+ * Plans the `storage` section of a blueprint (a YAML file that describes a cluster). Missing storages get a step that
+ * adds them, and existing ones are only compared.
  *
- * Most storages are only an entry in the cluster's configuration. An LVM storage with a `base` is different: Proxmox
- * creates a volume group on that LUN, a disk that an iSCSI storage offers, which destroys what was on it. So a LUN that
- * may hold data (`unproved`) is used only if the blueprint says `wipe: true`.
+ * Adding a storage usually just adds an entry to the cluster's configuration. An LVM storage with a `base` is the
+ * dangerous case: Proxmox creates a volume group on that LUN (a disk offered by an iSCSI storage), which destroys its
+ * contents. If the volume group already exists (`holds: 'ours'`), the LUN isn't touched. Otherwise it may contain data
+ * (`holds: 'unproved'`), so we only use it if the blueprint says `wipe: true`.
  */
 import { type Lun, paramsForLun } from '../../cluster/storage/lun.ts'
 import {
@@ -24,8 +25,8 @@ import { type ApplyStep, compareSettings, impossible, type Job, type Setting, ty
 type BlueprintStorage = Blueprint['storage'][number] & { type: StorageType }
 
 /**
- * Plans one step for each storage, in the order of the file: a storage comes after the one that it uses. An existing storage
- * is compared and never changed. Ceph has steps of its own.
+ * Plans one step for each storage, in file order, so a storage must be listed after any storage that it depends on.
+ * Storages of type `ceph` are skipped, because ceph.ts plans them.
  */
 export function storageSteps(blueprint: Blueprint, current: ApplyFacts): ApplyStep[] {
   const storages = blueprint.storage.filter((wanted): wanted is BlueprintStorage => wanted.type !== 'ceph')
@@ -41,8 +42,10 @@ function planNewStorage(wanted: BlueprintStorage, blueprint: Blueprint, current:
   // `base` is the iSCSI LUN on which an LVM storage is created, such as `array:0.0.0.scsi-36001`.
   const { base } = wanted
   const lun = current.luns.get(wanted.id)
+  // If inspecting the LUN failed, `lun` is the `UserError` that says why.
   if (lun && 'code' in lun) return { title, state: 'impossible', reason: { code: 'refused', values: {}, refused: lun } }
 
+  // The LUN isn't visible yet, which is only acceptable if an earlier step adds its iSCSI storage.
   if (base !== undefined && !lun) {
     const array = base.slice(0, base.indexOf(':'))
     const earlierStorages = blueprint.storage.slice(0, blueprint.storage.indexOf(wanted))
@@ -70,32 +73,37 @@ function buildJob(wanted: BlueprintStorage, node: string, lun: Lun | undefined):
   }
   if (base === undefined) return job
 
-  // A LUN that is not visible yet is checked by the job before anything is written to it.
+  // If the LUN isn't visible yet, go by the `wipe` flag. The job inspects the LUN before writing anything to it.
   const holds = lun?.holds ?? (wanted.wipe ? 'unproved' : 'ours')
   job.payload = { ...payload, lun: { volid: base, holds, size: lun?.size } }
+  // `paramsForLun` drops `base` unless the LUN is to be erased.
   job.shell = addLine(type, id, paramsForLun(params, { holds }))
   if (holds === 'unproved') job.wipes = lun ? `${base} (${formatSize(lun.size)})` : base
   return job
 }
 
-/** Prefers an online node that gets the storage. Without one, it takes a node that the blueprint adds. */
+/**
+ * Picks the node to add the storage from. Prefers an online node that will have the storage, and otherwise falls back
+ * to a node from the blueprint, which an earlier step may add.
+ */
 function chooseNode({ nodes }: BlueprintStorage, blueprint: Blueprint, current: ApplyFacts): string {
-  const getsStorage = (name: string) => nodes === undefined || nodes.includes(name)
-  const online = pickOnlineNode(current.ha.nodes.filter(({ name }) => getsStorage(name)))
+  const willHaveStorage = (name: string) => nodes === undefined || nodes.includes(name)
+  const online = pickOnlineNode(current.ha.nodes.filter(({ name }) => willHaveStorage(name)))
   return online ?? nodes?.[0] ?? blueprint.cluster?.first ?? ''
 }
 
+/** Returns a `done` step if the existing storage matches the blueprint, and an `impossible` step otherwise. */
 function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): ApplyStep {
   const { type, content = [], nodes, shared = existing.shared } = wanted
   const settings: Setting[] = [['type', existing.type, type]]
 
   for (const [name, value] of Object.entries(dataParams(type, wanted))) {
-    // A volume group that existed before its storage is added without a base.
+    // Don't compare `base` if the storage has none. That happens if its volume group existed before it was added.
     if (name === 'base' && existing.options.base === undefined) continue
     settings.push([name, existing.options[name], value])
   }
 
-  // More content types than the blueprint wants are no difference.
+  // It's fine if the storage allows more content types than the blueprint asks for.
   const hasAllContent = content.every((kind) => kind === 'none' || existing.content.includes(kind))
   if (!hasAllContent) settings.push(['content', joinSorted(existing.content), joinSorted(content)])
 
@@ -108,7 +116,7 @@ const joinSorted = (names: readonly string[] | undefined) => names?.toSorted().j
 
 const makeTitle = ({ id, type }: BlueprintStorage): StepTitle => ({ kind: 'storage', values: { id, type } })
 
-/** The command that a person would type to add the same storage. */
+/** Returns the chat command that a user would type to add the same storage. */
 function formatChatCommand({ id, wipe: _, content, nodes, shared, ...settings }: BlueprintStorage): string {
   const options = { ...settings, content: content?.join(','), nodes: nodes?.join(','), shared }
   const parts = ['storage add', id]

@@ -1,8 +1,12 @@
+/**
+ * The English and Spanish texts for blueprints (YAML files that describe a cluster): the steps of a plan, warnings,
+ * validation errors and command errors. Words in braces, such as `{node}`, are placeholders.
+ */
 import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
 export const blueprintEn = {
-  /** Columns of the plan. */
+  /** The column headings of the plan table. */
   step: 'Step',
   state: 'State',
   detail: 'Reason or command',
@@ -17,8 +21,9 @@ export const blueprintEn = {
     rule: 'HA node affinity rule {name}: {nodes}',
     resource: 'HA for {guest}, requested state {state}',
   },
-  /** A setting of something that exists. */
+  /** Describes one setting that differs from the blueprint. These are joined to fill `{differs}` below. */
   difference: '{name} {is}, not {to}',
+  /** Why a step is impossible. */
   reasons: {
     'other-cluster': 'the node is already in cluster {is}',
     'other-first': 'Quorum is connected to {here}, not to {first}',
@@ -53,6 +58,7 @@ export const blueprintEn = {
   line: 'Line',
   place: 'Key',
   fault: 'Error',
+  /** Validation errors. Most continue a sentence that begins with the position: "Line 4, guests[0].disk is missing". */
   faults: {
     syntax: 'is not valid YAML: check for an unclosed quote or bracket, a missing ": ", or wrong indentation',
     empty: 'the file is empty, or has only comments',
@@ -81,6 +87,7 @@ export const blueprintEn = {
     twice: 'is a duplicate',
     'unknown-name': 'does not exist in this file. Available: {near}',
   },
+  /** What a valid value of each kind looks like. Fills `{expects}` in `faults.wrong`. */
   expects: {
     clusterName: 'a name with letters, digits and hyphens, up to 15 characters',
     node: 'a node name: pve1',
@@ -213,6 +220,7 @@ export const blueprintEs = defineTranslation(blueprintEn, {
   },
 })
 
+/** The texts of `UserError`s, by code. `says` is the message, and `hint` is a command or advice on what to do next. */
 export const blueprintErrorsEn = {
   'blueprint-no-folder': {
     says: 'No folder for blueprints is configured.',

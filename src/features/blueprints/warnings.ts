@@ -1,10 +1,12 @@
 /**
- * Finds the settings of a blueprint (a YAML file that describes a cluster) that work but are risky, to show them before
- * it is applied.
+ * Finds settings in a blueprint (a YAML file that describes a cluster) that work but are risky. `blueprint plan` and
+ * `blueprint apply` show these warnings before anything is changed. We warn if:
  *
- * Corosync, the cluster protocol, should have a second link and should not share its network with storage traffic. A
- * guest under HA must be able to start on other nodes, which a local disk or device prevents. And a new VM may be
- * placed on a node that should receive no guests at present.
+ * - a new LVM storage reuses an existing volume group,
+ * - Corosync has only one link, or a link shares its network with storage traffic,
+ * - an HA guest couldn't start on other nodes, for example because of a local disk or device,
+ * - a new VM is placed on a node that shouldn't receive guests at the moment,
+ * - a new VM's ISO looks like a Windows version that its hardware preset doesn't suit.
  */
 import { findClosedNodes, warnOfClosedNode } from '../../cluster/guests/create/closed-nodes.ts'
 import { warnOfWindowsImage } from '../../cluster/guests/create/presets.ts'
@@ -22,7 +24,7 @@ import type { ApplyFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
 export const describeWarnings = (blueprint: Blueprint, current: ApplyFacts, strings: Strings): string[] => [
-  ...listKeptGroups(blueprint, current, strings),
+  ...listVolumeGroupWarnings(blueprint, current, strings),
   ...listLinkWarnings(blueprint, strings),
   ...listDiskWarnings(blueprint, current, strings),
   ...listStartWarnings(blueprint, current, strings),
@@ -30,8 +32,11 @@ export const describeWarnings = (blueprint: Blueprint, current: ApplyFacts, stri
   ...blueprint.guests.filter(({ id }) => !current.configs.has(id)).flatMap((vm) => warnOfWindowsImage(vm, strings)),
 ]
 
-/** An existing volume group is used wherever it is, which a copied entry with another LUN does not intend. */
-function listKeptGroups({ storage }: Blueprint, { luns }: ApplyFacts, strings: Strings): string[] {
+/**
+ * Warns about new LVM storages whose volume group already exists. The group is reused regardless of which LUN it's on,
+ * which is a mistake if the user copied a storage entry and only changed the LUN.
+ */
+function listVolumeGroupWarnings({ storage }: Blueprint, { luns }: ApplyFacts, strings: Strings): string[] {
   return storage.flatMap(({ id, vg }) => {
     const lun = luns.get(id)
     if (vg === undefined || !lun || 'code' in lun || lun.holds !== 'ours') return []
@@ -39,11 +44,16 @@ function listKeptGroups({ storage }: Blueprint, { luns }: ApplyFacts, strings: S
   })
 }
 
-/** A blueprint names the node of each guest, so a node that should receive no guests is used anyway, with a warning. */
+/**
+ * Warns about new VMs on a node that is in maintenance or not ready. The blueprint specifies each VM's node, so we use
+ * that node anyway.
+ */
 function listNodeWarnings({ guests }: Blueprint, { ha }: ApplyFacts, strings: Strings): string[] {
-  const closed = findClosedNodes(ha, [])
-  const missing = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
-  return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, strings))
+  const closedNodes = findClosedNodes(ha, [])
+  const vmsToCreate = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
+  return [...new Set(vmsToCreate.map(({ node }) => node))].flatMap((node) =>
+    warnOfClosedNode(node, closedNodes, strings),
+  )
 }
 
 function listLinkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Strings): string[] {
@@ -56,16 +66,18 @@ function listLinkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnin
     const network = cluster[link]
     if (network === undefined) continue
 
-    const onLink = storage.filter(({ server, portal }) => isInNetwork(stripPort(server ?? portal ?? ''), network))
-    const storages = onLink.map(({ id }) => id).join(', ')
-    if (onLink.length > 0) lines.push(interpolate(warnings['link-with-storage'], { link, network, storages }))
+    const storagesOnLink = storage.filter(({ server, portal }) =>
+      isInNetwork(stripPort(server ?? portal ?? ''), network),
+    )
+    const storages = storagesOnLink.map(({ id }) => id).join(', ')
+    if (storagesOnLink.length > 0) lines.push(interpolate(warnings['link-with-storage'], { link, network, storages }))
   }
   return lines
 }
 
 const stripPort = (address: string): string => address.replace(/:\d+$/, '')
 
-/** What keeps the existing guests that are to be under HA from starting on other nodes. */
+/** Warns about anything that would prevent the blueprint's existing HA guests from starting on other nodes. */
 function listStartWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ApplyFacts, strings: Strings): string[] {
   const nodes = ha.nodes.map(({ name }) => name)
   const affinities = toAffinities(ha)
@@ -79,7 +91,7 @@ function listStartWarnings(blueprint: Blueprint, { ha, configs, startFacts }: Ap
   })
 }
 
-/** A VM that is still to be created has no replica, so HA can recover it only from a shared storage. */
+/** Warns about new HA VMs whose disk isn't on shared storage. They have no replica, so HA couldn't recover them. */
 function listDiskWarnings(
   { guests, ha, storage: planned }: Blueprint,
   { storages, configs }: ApplyFacts,
@@ -88,6 +100,7 @@ function listDiskWarnings(
   const isShared = (name: string): boolean => {
     const existing = storages.find(({ storage }) => storage === name)
     const added = planned.find(({ id }) => id === name)
+    // Treat an unknown storage as shared to avoid a warning. Planning the VM reports the missing storage.
     if (existing || !added) return existing?.shared ?? true
     if (added.type === 'ceph') return true
     return storageParams(added.type, added).shared === true || sharingSupport(added.type) === 'always'

@@ -1,8 +1,8 @@
 /**
- * The worker thread of `draw` in draw.ts: it receives the data of a chart and answers with a PNG.
+ * The worker thread behind `draw` in draw.ts. It receives a chart's data as a message and replies with a PNG.
  *
- * ECharts renders the chart to an SVG string, which needs no browser and no canvas, and resvg turns that into pixels.
- * An error is not caught here: it ends the thread, and `draw` rejects with it.
+ * ECharts renders the chart to an SVG string, which needs neither a browser nor a canvas, and resvg rasterizes the SVG.
+ * Errors are deliberately not caught here: they terminate the thread, and `draw` rejects with them.
  */
 import { createRequire } from 'node:module'
 import { parentPort } from 'node:worker_threads'
@@ -13,12 +13,12 @@ import { layOutDrillChart } from '../drills/picture/options.ts'
 import type { Picture } from '../drills/report/report-picture.ts'
 import { renderSvgSync } from '../png/render.ts'
 
-/** The data of a chart. Its options are made in the thread, because they contain functions. */
+/** A chart's data. Its ECharts options are built in this thread, because their functions can't be sent to it. */
 export type Chart = Picture | UsageChart | PlatformChart
 
 const require = createRequire(import.meta.url)
 
-// The single file loads several times faster than the package's many modules, and needs less memory.
+// The single-file bundle loads several times faster than the package's separate modules, and uses less memory.
 const { init }: typeof import('echarts') = require('echarts/dist/echarts.min.js')
 
 function layOut(data: Chart): { width: number; height: number; option: EChartsCoreOption } {

@@ -1,10 +1,10 @@
 /**
- * The parts of cards that the lessons of the Proxmox course share: buttons, the multiple-choice question, and the
- * result of a check.
+ * Builds the parts of chat messages (cards) that are shared across the Proxmox course: buttons, multiple-choice
+ * questions, and the result of `learn check`.
  *
- * A check returns findings, each with a sentence about what is missing and the commands that would supply it. The card
- * after a failed check shows only the sentences. The commands are kept for the last hint, so that students try by
- * themselves first.
+ * When a student runs `learn check`, we get a list of findings. Each has a sentence about what is still missing, such
+ * as "web1 is not running", and the commands that would fix it. The card for a failed check only shows the sentences.
+ * The commands are saved for the last hint, so that students try on their own first.
  */
 
 import { UserError } from '../../core/errors.ts'
@@ -20,16 +20,22 @@ import { courseTexts } from './texts.ts'
 
 export type LearnButton = keyof typeof courseTexts.en.buttons
 
+/** Builds chat buttons that run `learn` subcommands. For example, `hint` runs `learn hint`. */
 export const learnButtons = (names: readonly LearnButton[], language: Language): Action[] =>
   names.map((name) => commandButton(`learn ${name}`, courseTexts[language].buttons[name]))
 
+/** Like `learnButtons`, but for the lesson view on the web page. */
 export const viewButtons = (names: readonly LearnButton[], language: Language): { label: string; line: string }[] =>
   names.map((name) => ({ label: courseTexts[language].buttons[name], line: `learn ${name}` }))
 
-/** @param about the rest of each button's command, so that the buttons of an old card cannot answer a later question */
+/**
+ * Formats a multiple-choice question, with one button for each answer.
+ * @param questionRef Identifies the question, such as `3 challenge`. It's appended to each button's command, so that
+ *   the buttons on an old card can't answer a later question.
+ */
 export function describeQuestion(
   { text, answers }: Question,
-  about: string,
+  questionRef: string,
   language: Language,
 ): { text: string; actions: Action[] } {
   const letters = answerLetters.slice(0, answers.length)
@@ -38,18 +44,21 @@ export function describeQuestion(
   )
   return {
     text: [toCardText(text[language]), options.join('\n'), courseTexts[language].howToAnswer].join('\n\n'),
-    actions: letters.map((letter) => commandButton(`learn answer ${letter} ${about}`, letter.toUpperCase())),
+    actions: letters.map((letter) => commandButton(`learn answer ${letter} ${questionRef}`, letter.toUpperCase())),
   }
 }
 
-/** @throws UserError `no-such-answer` */
+/**
+ * Returns the answer with this letter.
+ * @throws UserError `no-such-answer` if the question has fewer answers.
+ */
 export function requireAnswer({ answers }: Question, letter: AnswerLetter): Question['answers'][number] {
   const answer = answers[answerLetters.indexOf(letter)]
   if (!answer) throw new UserError('no-such-answer', { letters: answerLetters.slice(0, answers.length).join(', ') })
   return answer
 }
 
-/** Says what is missing, and which jobs may still supply it. */
+/** Builds the card for a failed check. It lists what is missing, and unfinished jobs that may still fix it. */
 export async function notDoneCard(
   title: string,
   findings: readonly GoalFinding[],
@@ -66,7 +75,7 @@ export async function notDoneCard(
 
 const maxBusyJobs = 3
 
-/** The jobs that a card names because a student's cluster is still changing. */
+/** Returns the first few unfinished jobs on the student's cluster, to show that the cluster is still changing. */
 export const listBusyJobs = async ({ work }: Services): Promise<OwnJob[]> =>
   (await work.listUnfinished(practiceCluster)).slice(0, maxBusyJobs)
 
@@ -74,7 +83,10 @@ export const listCommands = (findings: readonly GoalFinding[]): string[] => [
   ...new Set(findings.flatMap(({ commands }) => commands)),
 ]
 
-/** The last hint. It follows from the state of the cluster, so it never repeats what the student has done. */
+/**
+ * Formats the last hint, which spells out the remaining commands. It's derived from the cluster's current state, so it
+ * leaves out what the student has already done. If there are no commands, it tells the student to wait.
+ */
 export function describeSolution(findings: readonly GoalFinding[], language: Language): string {
   const texts = courseTexts[language]
   if (findings.length === 0) return texts.nothingMissing
