@@ -67,7 +67,7 @@ export interface KnownHost {
  * The services available to commands, apart from the cluster that they act on. The members are added by module
  * augmentation in `src/app/`, because core may not import their types.
  */
-// biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts and the modules in src/app/features/ declare the members.
+// biome-ignore lint/suspicious/noEmptyInterface: modules in src/app/ add the members by declaration merging.
 export interface Services {}
 
 /**

@@ -69,7 +69,7 @@ export type RunStep<Name extends string> = <Result>(
 ) => Promise<Result>
 
 /** The services that workers can use besides Proxmox. */
-// biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts and the modules in src/app/features/ declare the members.
+// biome-ignore lint/suspicious/noEmptyInterface: modules in src/app/ add the members by declaration merging.
 export interface RunServices {}
 
 /** What a worker's `run` function receives. `P` is the type of the job's payload, and `E` is the worker's texts. */
