@@ -1,6 +1,6 @@
 /**
- * Looks up the Proxmox terms that the course explains, in English or Spanish, and suggests similar ones after a typing
- * error.
+ * Looks up terms in the course's Proxmox glossary, as in `glossary quorum`. Terms can be given in English or Spanish,
+ * and if there's no match we suggest similar ones in case of a typo.
  */
 import { closestMatches } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
@@ -11,17 +11,21 @@ import { guestTerms } from './terms/guest.ts'
 import { haTerms } from './terms/ha.ts'
 import { storageTerms } from './terms/storage.ts'
 
-interface Explained {
+/** A glossary entry in one language. */
+interface Definition {
   name: string
-  /** Other words for it. */
+  /** Synonyms of `name`. */
   also?: readonly string[]
-  /** "What is stopped" asks about the cluster, and not about the word. */
+  /**
+   * Set for states such as "stopped". A user who asks "what is stopped" wants to know about the cluster, so that
+   * question must not be treated as a glossary lookup.
+   */
   isState?: true
   means: string
 }
 
-export type GlossaryTerm = Readonly<Record<Language, Explained>> & {
-  /** A command that shows it. */
+export type GlossaryTerm = Readonly<Record<Language, Definition>> & {
+  /** A chat command that shows an example of the term. */
   command: string
 }
 
@@ -33,18 +37,18 @@ export const terms: readonly GlossaryTerm[] = [
   ...faultTerms,
 ]
 
-/** A term by any of its names in either language; the plural is understood too. */
+/** Finds a term by its name or a synonym, in either language. Plurals ending in `s` or `es` match too. */
 export function findTerm(typed: string): GlossaryTerm | undefined {
   const wanted = normalizeWord(typed.trim())
   const matches = (name: string) => [name, `${name}s`, `${name}es`].includes(wanted)
-  const isNamed = ({ name, also = [] }: Explained) =>
+  const isNamed = ({ name, also = [] }: Definition) =>
     [name, ...also].some((spelling) => matches(normalizeWord(spelling)))
   return terms.find((term) => isNamed(term.en) || isNamed(term.es))
 }
 
 const maxSuggestions = 3
 
-/** The terms with a name that is like the typed text, or like one of its longer words. */
+/** Suggests terms whose name resembles the typed text, or one of its words (short words must match exactly). */
 export function closestTerms(typed: string): GlossaryTerm[] {
   const names = terms
     .flatMap(({ en, es }) => [en, es])

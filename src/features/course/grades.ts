@@ -1,36 +1,39 @@
 /**
- * Computes the grades of the course, from 0 to 10.
+ * Computes the grades of the Proxmox course, on a scale from 0 to 10.
  *
- * The guided part of a lesson gives no points, because its steps can be followed without reading. Its challenge gives 7
- * for the goal, less 2 for each hint, and 3 for a right first answer to the question. Each command that the last hint
- * spells out counts as a hint too. For example, one hint and a right answer give 7 − 2 + 3 = 8.
+ * Each lesson has a guided part and may have a challenge. The guided part isn't graded, because students can follow its
+ * steps without understanding them. In the challenge, reaching the goal is worth 7 points, minus 2 for each hint, and
+ * answering the question correctly on the first try is worth 3. The last hint spells out commands, and each of those
+ * costs as much as another hint. For example, one hint and a correct answer give 7 − 2 + 3 = 8.
  */
 
 import type { ChallengeResult, LessonResult, Transcript } from './classroom/student.ts'
 import { findCountedAttempt } from './exam/attempt.ts'
 import type { Lesson } from './lesson.ts'
 
-/** The lowest passing grade, of a challenge as of the exam. */
+/** The lowest passing grade, for both challenges and the exam. */
 export const passMark = 7
 
 export const isPassing = (grade: number): boolean => grade >= passMark
 
 export const points = { goal: 7, question: 3, perHint: 2 }
 
-/** What a teacher sees of one student in one lesson, or in the exam. */
+/** A student's results in one lesson or in the exam, as shown to the teacher. */
 export interface Marks {
   hintCount: number
   wrongAnswerCount: number
   minutes: number
-  /** From 0 to 10. There is none until the goal of the challenge is met, or the exam is handed in. */
+  /** From 0 to 10. Undefined until the challenge's goal is met or the exam is handed in. */
   grade: number | undefined
 }
 
+/** Counts the hints used in a challenge, including each command that the last hint revealed (`givenLines`). */
 export const countChallengeHints = ({ hintCount, givenLines }: ChallengeResult): number => hintCount + givenLines.length
 
 export const scoreGoal = (challenge: ChallengeResult): number =>
   Math.max(0, points.goal - points.perHint * countChallengeHints(challenge))
 
+/** Returns the grade of a challenge, or `undefined` if the student hasn't reached its goal yet. */
 export function gradeChallenge(challenge: ChallengeResult | undefined): number | undefined {
   if (!challenge?.isGoalMet) return undefined
   return scoreGoal(challenge) + (challenge.firstAnswer === 'right' ? points.question : 0)
@@ -38,7 +41,7 @@ export function gradeChallenge(challenge: ChallengeResult | undefined): number |
 
 const toMinutes = (seconds: number): number => Math.ceil(seconds / 60)
 
-/** Hints and wrong answers are those of both parts. */
+/** Summarizes a lesson. Hints and wrong answers are added up over the guided part and the challenge. */
 export function markLesson({ hintCount, wrongAnswerCount = 0, activeSeconds = 0, challenge }: LessonResult): Marks {
   return {
     hintCount: hintCount + (challenge ? countChallengeHints(challenge) : 0),
@@ -48,7 +51,7 @@ export function markLesson({ hintCount, wrongAnswerCount = 0, activeSeconds = 0,
   }
 }
 
-/** Finds the marks of the exam that counts. */
+/** Summarizes the exam attempt that determines the grade. Returns `undefined` if there is no such attempt. */
 export function markExam(progress: Transcript): Marks | undefined {
   const attempt = findCountedAttempt(progress)
   if (!attempt) return undefined
@@ -57,7 +60,7 @@ export function markExam(progress: Transcript): Marks | undefined {
   return { hintCount, wrongAnswerCount, minutes: toMinutes(activeSeconds), grade }
 }
 
-/** The mean grade of the required challenges, to one decimal. One that is not done counts as 0. */
+/** Returns the mean grade of the required challenges, rounded to one decimal. Unfinished ones count as 0. */
 export function averageGrade({ results }: Transcript, lessons: readonly Lesson[]): number {
   const graded = lessons.filter(({ isOptional, drawChallenge }) => !isOptional && drawChallenge)
   const grades = graded.map(({ id }) => gradeChallenge(results[id]?.challenge) ?? 0)

@@ -1,9 +1,13 @@
+/** Points users to the Proxmox course from the replies to `hello` and `help`. */
 import type { Answer } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import type { Services } from '../../core/services.ts'
 import { courseTexts } from './texts.ts'
 
-/** Begins a card with the way to the course, where there is one. */
+/**
+ * Prepends a line about the course to a chat card. Students with an open lesson are told how to get back to it, and
+ * everyone else is invited to start. Returns the card unchanged if this installation has no course.
+ */
 export function withInvitation(
   card: Answer & { text: string },
   { hasCourse, student }: Services,

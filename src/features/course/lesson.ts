@@ -1,9 +1,9 @@
 /**
- * The types of a lesson of the Proxmox course, after its YAML file has been read.
+ * The types that describe a lesson of the Proxmox course, once its YAML file has been parsed.
  *
- * A lesson has two tasks on the student's simulated cluster: a guided one with steps, and an optional graded challenge
- * whose names and numbers are drawn for each student. Each has a starting state, a goal, checks of that goal, hints and
- * a question.
+ * Students work through a lesson on their own simulated cluster. A lesson has up to two tasks: a guided one with
+ * step-by-step instructions, and optionally a graded challenge, whose names and numbers are drawn at random for each
+ * student. Each task has a starting state, a goal, checks for that goal, hints and a multiple-choice question.
  */
 import type { Explanation } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
@@ -16,70 +16,75 @@ import type { PictureName } from './pictures/pictures.ts'
 export const answerLetters = ['a', 'b', 'c', 'd'] as const
 export type AnswerLetter = (typeof answerLetters)[number]
 
-/** The built-in lessons and those of a teacher together. */
+/** The maximum number of lessons, counting both the built-in ones and those that a teacher adds. */
 export const maxLessons = 61
 
-/** Begins the id of a teacher's lesson, to keep its progress apart from that of a built-in one with the same name. */
+/** The ID prefix of a teacher's lessons. It keeps their progress separate from built-in lessons of the same name. */
 export const ownLessonPrefix = 'own:'
 
-/** A lesson in one language has the same text for every reader. */
+/** A text in each language. If the lesson file only has one language, all entries hold the same text. */
 export type LessonText = Record<Language, string>
 
-/** A lesson file, read. Its texts are Markdown, and a command in them is `/pve …` between backticks. */
+/** A parsed lesson file. Its texts are Markdown, with commands written as `/pve …` in backticks. */
 export interface Lesson {
-  /** Progress is stored under it. It follows from the name of the file. */
+  /** The key under which progress is stored. Derived from the file name. */
   id: string
   isBuiltIn: boolean
-  /** The course is complete without it. */
+  /** Whether students can complete the course without this lesson. */
   isOptional: boolean
   title: LessonText
   explanation: LessonText
   picture: PictureName | undefined
-  /** The glossary's terms that the lesson introduces. */
+  /** The glossary terms that the lesson introduces. */
   terms: readonly string[]
-  /** What the lesson shows of Proxmox itself, in addition to the student's own changes. */
+  /** Extra instructions for plain Proxmox, shown along with the equivalents of the student's own commands. */
   inProxmox: readonly ManualSteps[]
   guided: LessonTask & { steps: readonly LessonText[] }
   /**
-   * Draws the challenge of a student. A lesson without one has no grade.
-   * @param stored the values of an earlier draw, which stay although the file has been edited since
+   * Generates a student's challenge from a random seed. Undefined if the lesson has no challenge, and therefore no
+   * grade.
+   * @param stored The values of an earlier draw. They are reused even if the lesson file has been edited since.
    */
   drawChallenge: ((seed: number, stored?: DrawnTask['drawn']) => DrawnTask) | undefined
 }
 
 export interface DrawnTask extends LessonTask {
-  /** The value of each placeholder. */
+  /** The value that was drawn for each placeholder in the challenge. */
   drawn: Record<string, string>
 }
 
+/** How to do something in Proxmox without Quorum, as shell commands and clicks in the web interface. */
 export interface ManualSteps {
   title: LessonText
   explain: Record<Language, Explanation>
 }
 
-/** What the guided part and the challenge both have. */
+/** The properties that the guided part and the challenge have in common. */
 export interface LessonTask {
   start: StartingState
-  /** The VMIDs of the guests of that state, so that a check finds one that was renamed. */
+  /** The VMIDs of the guests in the starting state, so that checks can find a guest after it has been renamed. */
   vmidByName: ReadonlyMap<string, number>
   goal: LessonText
   checks: readonly GoalCheck[]
-  /** After these comes one more, which spells out the commands for what is still missing. */
+  /** The hints from the lesson file. We add a final one that spells out the commands for whatever is missing. */
   hints: readonly LessonText[]
   question: Question
 }
 
 export interface Question {
   text: LessonText
-  /** In the order of their letters. `feedback` says why the answer is right or wrong. */
+  /** In the order a, b, c, d. `feedback` explains why the answer is right or wrong. */
   answers: readonly { text: LessonText; feedback: LessonText; isRight: boolean }[]
 }
 
-/** What a check can read. `guests` have their current power state, and those of a node that is down have none. */
+/**
+ * The state of the student's cluster that checks are evaluated against. The `status` of each guest is up to date, or
+ * `unknown` if its node is down.
+ */
 export interface LessonFacts extends Resources {
-  /** The nodes that have power and network, and that the cluster shows as online. */
+  /** The nodes that have power and network, and that the cluster reports as online. */
   onlineNodes: readonly string[]
-  /** A node that is in no cluster needs no votes, and counts as quorate. */
+  /** Whether the cluster has quorum. Always true for a standalone node, which needs no votes. */
   isQuorate: boolean
   history: readonly StudentClusterEvent[]
   progress: Transcript

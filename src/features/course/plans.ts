@@ -1,10 +1,14 @@
+/**
+ * Helpers with which the `learn` commands build their plans (the action that a command is about to perform). These
+ * actions only affect the course, so there are no Proxmox commands or clicks for `--explain` to show.
+ */
 import { type ActPlan, type Plan, planAction } from '../../core/command.ts'
 
-/** A change to a student's progress or simulated hardware, which has no equivalent in Proxmox for `--explain` to show. */
+/** Plans a change to the student's progress or simulated hardware, such as cutting a node's power. */
 export const changeLab = (title: string, change: ActPlan['act']): Plan =>
   planAction({ title, fields: [], explain: { shell: [], clicks: [] }, act: change })
 
-/** A step that costs points or cannot be taken back. */
+/** Plans an action that the student must confirm first, because it costs points or can't be undone. */
 export const afterConfirmation = (
   plan: Pick<ActPlan, 'title' | 'warnings' | 'act'> & Partial<Pick<ActPlan, 'fields' | 'state'>>,
 ): Plan => planAction({ fields: [], explain: { shell: [], clicks: [] }, risk: 'endangers', ...plan })

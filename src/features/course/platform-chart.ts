@@ -1,3 +1,7 @@
+/**
+ * Lays out the bar chart for `learn compare`, in which students compare virtualization platforms by assigning a weight
+ * to each criterion. The chart is rendered by `charts/draw-thread.ts`.
+ */
 import type { EChartsCoreOption } from 'echarts'
 import { criteria, hypervisors, totalOf, type Weights } from './platforms.ts'
 
@@ -7,9 +11,10 @@ export interface PlatformChart {
   labels: Record<keyof Weights, string>
 }
 
+/** One color for each criterion, in the order of `criteria`. */
 const colors = ['#1f6feb', '#b35900', '#1a7f37', '#8250df', '#bf3989', '#57606a']
 
-/** One bar for each platform, made of its weighted scores. */
+/** Builds the ECharts options for one horizontal bar per platform, with a segment for each weighted score. */
 export function layOutPlatformChart({ weights, labels }: PlatformChart): {
   width: number
   height: number

@@ -1,9 +1,9 @@
 /**
- * Reads and changes a student's progress through the lessons of the Proxmox course.
+ * Reads and updates a student's progress through the Proxmox course. The stored progress is called a `Transcript`.
  *
- * A student has one simulated cluster, so only one part is open at a time: the guided part of a lesson, its challenge,
- * or the exam. Opening another replaces the cluster but keeps all results. Results are stored by the id of a lesson,
- * while students name lessons by their number, from 1.
+ * Each student has a single simulated cluster, so only one part can be open at a time: a lesson's guided part, its
+ * challenge, or the exam. Opening another part replaces the cluster but keeps all results. Results are stored by lesson
+ * ID, whereas students refer to lessons by number, starting at 1.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
@@ -11,24 +11,30 @@ import type { LessonResult, Student, Transcript } from './classroom/student.ts'
 import { findRunningAttempt } from './exam/attempt.ts'
 import type { Lesson, LessonTask } from './lesson.ts'
 
-/** @throws UserError `course-off` */
+/**
+ * Returns the student who is running the command.
+ * @throws UserError `course-off` if the course isn't enabled.
+ */
 export function requireStudent({ student }: Services): Student {
   if (!student) throw new UserError('course-off')
   return student
 }
 
-/** There is none before the first lesson, and after the teacher has removed the file of the open one. */
+/** Returns the open lesson, or `undefined` if none has been started or the teacher has removed its file. */
 export const findOpenLesson = ({ lessonId }: Transcript, lessons: readonly Lesson[]): Lesson | undefined =>
   lessons.find(({ id }) => id === lessonId)
 
-/** @throws UserError `no-lesson` */
+/** Like `findOpenLesson`, but throws the `no-lesson` user error if no lesson is open. */
 export function requireOpenLesson(student: Student): Lesson {
   const lesson = findOpenLesson(student.progress(), student.lessons)
   if (!lesson) throw new UserError('no-lesson')
   return lesson
 }
 
-/** Finds the lesson with this number, or without one the open lesson. @throws UserError `no-such-lesson`, `no-lesson` */
+/**
+ * Returns the lesson with this number, or the open lesson if `number` is undefined.
+ * @throws UserError `no-such-lesson`, `no-lesson`
+ */
 export function requireLesson(student: Student, number: number | undefined): Lesson {
   if (number === undefined) return requireOpenLesson(student)
 
@@ -37,7 +43,10 @@ export function requireLesson(student: Student, number: number | undefined): Les
   return lesson
 }
 
-/** Anything that replaces the cluster would end the exam. @throws UserError `exam-is-open` */
+/**
+ * Throws the `exam-is-open` user error during an exam. Call this before replacing the student's cluster, which would
+ * end the exam.
+ */
 export function refuseDuringExam(progress: Transcript): void {
   if (findRunningAttempt(progress)) throw new UserError('exam-is-open')
 }
@@ -49,17 +58,18 @@ export const listRequired = (lessons: readonly Lesson[]): Lesson[] => lessons.fi
 export const resultOf = ({ results }: Transcript, { id }: Lesson): LessonResult =>
   results[id] ?? { checkCount: 0, hintCount: 0 }
 
-/** A lesson is passed by its guided part. Its challenge gives the grade. */
+/** Returns whether the student has passed the lesson's guided part. The challenge only affects the grade. */
 export const hasPassed = (progress: Transcript, lesson: Lesson): boolean =>
   resultOf(progress, lesson).passedAt !== undefined
 
-/** The next required lesson that is not passed, going on from the open one and then from the first. */
+/** Finds the next required lesson that isn't passed yet, searching after the open lesson and then wrapping around. */
 export function findNextLesson(progress: Transcript, lessons: readonly Lesson[]): Lesson | undefined {
   const openIndex = lessons.findIndex(({ id }) => id === progress.lessonId)
   const candidates = [...lessons.slice(openIndex + 1), ...lessons]
   return candidates.find((lesson) => !lesson.isOptional && !hasPassed(progress, lesson))
 }
 
+/** Merges `change` into the student's stored result for the lesson. */
 export async function saveResult(student: Student, lesson: Lesson, change: Partial<LessonResult>): Promise<void> {
   const progress = student.progress()
   const results = { ...progress.results, [lesson.id]: { ...resultOf(progress, lesson), ...change } }
@@ -69,10 +79,10 @@ export async function saveResult(student: Student, lesson: Lesson, change: Parti
 export const isOpen = (
   { lessonId, part = 'guided' }: Transcript,
   lesson: Lesson,
-  wanted: Transcript['part'],
-): boolean => lessonId === lesson.id && part === wanted
+  wantedPart: Transcript['part'],
+): boolean => lessonId === lesson.id && part === wantedPart
 
-/** Replaces the student's cluster with the starting state of a part of a lesson. All results stay. */
+/** Opens a part of a lesson and resets the student's cluster to its starting state. All results are kept. */
 export async function openPart(
   student: Student,
   lesson: Lesson,

@@ -1,10 +1,11 @@
 /**
- * `learn check`: compares a student's simulated cluster with the goal of the open lesson.
+ * Implements the checking behind `learn check`, which compares a student's simulated cluster with the goal of the open
+ * lesson. The result is a list of findings. Each has a sentence about what is missing, such as "web1 is not running",
+ * and the commands that would fix it.
  *
- * The cluster is read through the Proxmox API, as a real one would be, so the commands used do not matter. Only goals
- * about a guest's past rest on the simulator's own record. Requests avoid the nodes that the student has disconnected,
- * which would only time out. The result is a list of findings, each with a sentence about what is missing and the
- * commands that would supply it.
+ * We inspect the cluster through the Proxmox API, just like a real one, so it doesn't matter which commands the student
+ * used. Only goals about a guest's history rely on the simulator's event log. Requests avoid the nodes that the student
+ * has disconnected, because they would just time out.
  */
 
 import { Unavailable } from '../../core/errors.ts'
@@ -20,18 +21,21 @@ import { checkCeph, checkStorage } from './checks/storage.ts'
 import type { NodeSwitches, Student, StudentCluster } from './classroom/student.ts'
 import type { LessonFacts, LessonTask } from './lesson.ts'
 
-/** What a check reads of a student. */
-type Checked = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster, 'proxmox' | 'nodes' | 'history'> }
+/** The parts of a `Student` that checking needs. */
+type CheckedStudent = Pick<Student, 'progress'> & { cluster: Pick<StudentCluster, 'proxmox' | 'nodes' | 'history'> }
 
 export const isDisconnected = ({ power, network }: NodeSwitches): boolean => power === 'off' || network === 'cut'
 
-/** What is missing from the goal of a task on the student's cluster. A cluster that does not answer is a finding too. */
-export async function checkGoal(task: LessonTask, student: Checked): Promise<GoalFinding[]> {
+/**
+ * Runs all checks of a task and returns what is still missing, so an empty list means that the goal is met. If the
+ * cluster can't be queried, that's returned as a finding instead of being thrown.
+ */
+export async function checkGoal(task: LessonTask, student: CheckedStudent): Promise<GoalFinding[]> {
   const signal = student.cluster.proxmox().pace.signal('usual')
   try {
     const facts = await readFacts(student, signal)
     const findings: GoalFinding[] = []
-    for (const check of task.checks) findings.push(...reword(await runOneCheck(check, facts, task), check))
+    for (const check of task.checks) findings.push(...applyOverrides(await runOneCheck(check, facts, task), check))
     return findings
   } catch (error) {
     if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return [missing('unreadable', {})]
@@ -62,8 +66,11 @@ function runOneCheck(check: GoalCheck, facts: LessonFacts, task: LessonTask): Go
   }
 }
 
-/** Applies the `says` and the `solution` of a check. A cluster that has to be reset says so in any case. */
-function reword(findings: GoalFinding[], { says, solution }: GoalCheck): GoalFinding[] {
+/**
+ * Overrides the text and commands of the findings with the check's own `says` and `solution`, if the lesson file has
+ * them. If the cluster needs a `learn reset`, the findings are left alone so that the student is always told.
+ */
+function applyOverrides(findings: GoalFinding[], { says, solution }: GoalCheck): GoalFinding[] {
   const needsReset = findings.some(({ commands }) => commands.includes('learn reset'))
   if (needsReset) return findings
 
@@ -73,8 +80,11 @@ function reword(findings: GoalFinding[], { says, solution }: GoalCheck): GoalFin
   }))
 }
 
-/** Proxmox's list of resources is up to ten seconds old, and students check right after a change. So the nodes are asked. */
-export async function readFacts(student: Checked, signal: AbortSignal): Promise<LessonFacts> {
+/**
+ * Fetches the state that checks are evaluated against. Proxmox's cluster-wide resource list can be up to ten seconds
+ * old and students check right after making a change, so we get each guest's name and status from its node.
+ */
+export async function readFacts(student: CheckedStudent, signal: AbortSignal): Promise<LessonFacts> {
   const proxmox = student.cluster.proxmox()
   const avoid = student.cluster
     .nodes()

@@ -1,4 +1,7 @@
-/** The parts from which lessons build their starting states. */
+/**
+ * Building blocks for the starting state of a student's simulated cluster. A starting state includes a list of steps,
+ * mostly Proxmox API calls, that prepare the cluster for a lesson or the exam.
+ */
 import type { ApiCall, StartingStep } from './classroom/starting-state.ts'
 
 export const nodeNames = ['pve1', 'pve2', 'pve3'] as const
@@ -15,7 +18,7 @@ export const call = (method: ApiCall['method'], path: string, params: ApiCall['p
   params,
 })
 
-/** A stopped VM with its disk on the shared array, unless `settings` say otherwise. */
+/** Returns a step that creates a stopped VM. Its disk is on shared storage, unless `settings` override that. */
 export const createVm = (vm: LessonVm, node: string, settings: ApiCall['params'] = {}): ApiCall =>
   call('POST', `/nodes/${node}/qemu`, {
     ...vm,
@@ -30,5 +33,5 @@ export const createVm = (vm: LessonVm, node: string, settings: ApiCall['params']
 export const startVm = ({ vmid }: LessonVm, node: string): ApiCall =>
   call('POST', `/nodes/${node}/qemu/${vmid}/status/start`)
 
-/** Proxmox lists a new guest without its name until the next report of its node. */
+/** Waits for the nodes' next status report. Until then, Proxmox lists new guests without their names. */
 export const waitForStatistics: StartingStep = { kind: 'wait', seconds: 15 }

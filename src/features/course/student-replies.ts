@@ -1,11 +1,16 @@
 /**
- * Expands the short replies of a student, such as "done", "listo" or "b", into the `learn` commands that they mean.
+ * Expands a student's short replies into `learn` commands. For example, "done" becomes `learn check`, "b" becomes
+ * `learn answer b`, and the Spanish "listo" becomes `aprender comprobar`.
  *
- * Use it only for a student's own conversation. Elsewhere these words are ordinary talk, and must not enroll anybody in
- * the course.
+ * Only use this in a student's own conversation. Anywhere else these words are ordinary chat, and must not enroll the
+ * user in the course.
  */
 
-/** The patterns match text without accents. A Spanish reply becomes the Spanish spelling of its command. */
+/**
+ * The replies that we recognize, and the command `line` for each, in which `$1` is the pattern's capture group.
+ * Patterns are matched against the output of `normalizeReply`, so they have no accents or apostrophes ("I'm done" is
+ * matched as "Im done"). A Spanish reply maps to the Spanish form of the command.
+ */
 const studentReplies: readonly { pattern: RegExp; line: string }[] = [
   { pattern: /^(?:(?:i(?: a)?m )?done|check|finished)$/i, line: 'learn check' },
   {
@@ -38,7 +43,7 @@ const studentReplies: readonly { pattern: RegExp; line: string }[] = [
 
 const maxReplyLength = 60
 
-/** The command for a short reply such as "listo" or "b". Any other line is returned as it is. */
+/** Returns the command for a short reply such as "done" or "b". Any other text is returned unchanged. */
 export function expandReply(text: string): string {
   if (text.length > maxReplyLength) return text
 
@@ -47,7 +52,10 @@ export function expandReply(text: string): string {
   return reply ? normalized.replace(reply.pattern, reply.line) : text
 }
 
-/** A line without accents, punctuation and repeated spaces. */
+/**
+ * Strips accents, apostrophes and the punctuation around words, and collapses whitespace. For example, "¿Qué hago?"
+ * becomes "Que hago".
+ */
 const normalizeReply = (text: string): string =>
   text
     .normalize('NFD')

@@ -1,8 +1,9 @@
 /**
- * What a student has achieved, for `learn progress` and the end of the course.
+ * Builds the summary of a student's results that is shown by `learn progress` and at the end of the course. It consists
+ * of a few paragraphs, the totals, and a table with one row per lesson.
  *
- * A lesson has two results: its guided part is passed or not, and its challenge has a grade, which may fail. The card
- * names the part beside each.
+ * Each lesson has two separate results: whether its guided part is passed, and the grade of its challenge, which can be
+ * a failing one. The table has a labeled column for each, so that students don't confuse them.
  */
 import { interpolate, type Language } from '../../core/language.ts'
 import type { Abridged, Field, Message, Table } from '../../core/message.ts'
@@ -14,7 +15,10 @@ import { hasPassed, listRequired, resultOf } from './progress.ts'
 import { courseTexts } from './texts.ts'
 import { describePassMark, describeVerdict, explainChallenge, toneOfGrade } from './verdict.ts'
 
-/** The body of the card. @param advice the paragraphs that follow those about the grades */
+/**
+ * Builds the body of the summary message. The chat displays the `abridged` copy, and API clients get the rest.
+ * @param advice Paragraphs to append after those about the grades.
+ */
 export function summarizeProgress(
   progress: Transcript,
   lessons: readonly Lesson[],
@@ -36,7 +40,7 @@ export function summarizeProgress(
   const fields = listTotals(progress, lessons, language)
   const table = lessonsTable(progress, lessons, language)
 
-  // Programs find the column of the guided part under the heading "State".
+  // API clients look for the guided part under the heading "State", so only rename that column for the chat.
   const columns = table.columns.map((heading) => (heading === texts.state ? texts.guided : heading))
   return { text, fields, table, abridged: { text, fields, table: { ...table, columns } } }
 }
@@ -76,7 +80,10 @@ function listTotals(progress: Transcript, lessons: readonly Lesson[], language: 
   ]
 }
 
-/** Names the required challenges that are still to do after their guided parts. It is one paragraph, or none. */
+/**
+ * Returns a paragraph listing the required challenges that are still unfinished although their guided part is passed.
+ * Returns an empty list if there are none.
+ */
 function describeOpenChallenges(progress: Transcript, lessons: readonly Lesson[], language: Language): string[] {
   const ungraded = listRequired(lessons).filter(
     (lesson) =>

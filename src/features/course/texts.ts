@@ -1,6 +1,7 @@
+/** The English and Spanish texts of the Proxmox course. Words in braces, such as `{number}`, are placeholders. */
 import { defineTexts, defineTranslation } from '../../core/language.ts'
 
-/** The texts that several `learn` commands and the page share. */
+/** Texts that are shared by several `learn` commands and the web page. */
 
 const en = {
   title: 'Lesson {number} of {count}: {title}',
@@ -169,6 +170,10 @@ export const courseTexts = defineTexts({
   },
 })
 
+/**
+ * The texts of the course's `UserError`s, by code. `says` is the message, `hint` is a command or advice on what to do
+ * next, and `button` labels a button that runs the hint.
+ */
 export const lessonErrorsEn = {
   'course-off': {
     says: 'The course is not enabled in this installation.',

@@ -1,9 +1,9 @@
 /**
- * Shows a student who has finished a task how to make the same changes without Quorum: in the shell of a node, and in
- * the web interface of Proxmox.
+ * After a student finishes a task, shows how to make the same changes in plain Proxmox without Quorum, both in a node's
+ * shell and in the web interface.
  *
- * The plan of each command already has that explanation. This collects it from the student's last few commands, and
- * adds what the lesson itself wants to show.
+ * Every command already provides such an explanation. We collect the explanations of the student's last few commands,
+ * and append any extra instructions from the lesson file.
  */
 import type { Explanation } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
@@ -11,24 +11,25 @@ import type { OrderedChange } from './classroom/student.ts'
 import type { Lesson } from './lesson.ts'
 import { courseTexts } from './texts.ts'
 
-/** With more, the card would not fit into one message of Discord. */
+/** How many of the student's commands we explain. With more, the card wouldn't fit in one Discord message. */
 const maxChanges = 4
 const maxShellLines = 4
 
+/** Formats the instructions for the student's `changes`, or returns an empty string if there is nothing to show. */
 export function describeInProxmox(lesson: Lesson, changes: readonly OrderedChange[], language: Language): string {
-  // The same command for a second node or guest teaches nothing new.
+  // Keep only the latest use of each command, since repeating it for another node or guest teaches nothing new.
   const explained = changes.filter(({ explain }) => explain.shell.length + explain.clicks.length > 0)
   const latestByCommand = new Map(explained.map((change) => [change.path, change]))
 
   const recentChanges = [...latestByCommand.values()].slice(-maxChanges)
-  const ways = [
-    ...recentChanges.map(({ title, explain }) => describeWay(title, explain, language)),
-    ...lesson.inProxmox.map(({ title, explain }) => describeWay(title[language], explain[language], language)),
+  const sections = [
+    ...recentChanges.map(({ title, explain }) => formatInstructions(title, explain, language)),
+    ...lesson.inProxmox.map(({ title, explain }) => formatInstructions(title[language], explain[language], language)),
   ]
-  return ways.length === 0 ? '' : [courseTexts[language].inProxmox, ...ways].join('\n\n')
+  return sections.length === 0 ? '' : [courseTexts[language].inProxmox, ...sections].join('\n\n')
 }
 
-function describeWay(title: string, { shell, clicks }: Explanation, language: Language): string {
+function formatInstructions(title: string, { shell, clicks }: Explanation, language: Language): string {
   const shellLines = shell.length > maxShellLines ? [...shell.slice(0, maxShellLines), '…'] : shell
 
   const lines = [`▸ ${title}`]

@@ -1,7 +1,9 @@
 /**
- * Says whether a grade passes, and how the grade of a challenge came about. Students and teachers read the same words.
+ * Formats whether a grade is a pass, and how a challenge's grade was calculated. Students and teachers see the same
+ * wording.
  *
- * A grade is judged as it is shown. A mean is rounded to one decimal before it gets here, so "7.0" always passes.
+ * Grades are evaluated as they are displayed. Callers round a mean to one decimal first, so a displayed "7.0" always
+ * passes.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
@@ -39,8 +41,10 @@ export const describeVerdict = (grade: number, language: Language): string =>
 export const toneOfGrade = (grade: number): Tone => (isPassing(grade) ? 'good' : 'warning')
 
 /**
- * For example `not passed: goal 3/7 (hints: 1; commands given: «vm start vm:web1»), question 3/3`. It is short, because
- * Slack takes 9000 characters for a table of up to 60 lessons. A challenge without a grade has no explanation.
+ * Explains a challenge's grade, or returns `undefined` if it has none yet. For example: `not passed: goal 3/7 (hints:
+ * 1; commands given: «vm start vm:web1»), question 3/3`.
+ *
+ * The text has to be short, because Slack limits a table to 9000 characters and it may have up to 60 lessons.
  */
 export function explainChallenge(challenge: ChallengeResult | undefined, language: Language): string | undefined {
   const grade = gradeChallenge(challenge)
@@ -50,14 +54,14 @@ export function explainChallenge(challenge: ChallengeResult | undefined, languag
   const { hintCount, givenLines, firstAnswer } = challenge
   const goalPoints = scoreGoal(challenge)
 
-  const costs: string[] = []
-  if (hintCount > 0) costs.push(interpolate(texts.hints, { count: hintCount }))
+  const deductions: string[] = []
+  if (hintCount > 0) deductions.push(interpolate(texts.hints, { count: hintCount }))
   if (givenLines.length > 0) {
-    costs.push(interpolate(texts.givenLines, { lines: givenLines.map((line) => `«${line}»`).join(', ') }))
+    deductions.push(interpolate(texts.givenLines, { lines: givenLines.map((line) => `«${line}»`).join(', ') }))
   }
 
   let goal = interpolate(texts.goal, { points: goalPoints, max: points.goal })
-  if (costs.length > 0) goal += ` (${costs.join('; ')})`
+  if (deductions.length > 0) goal += ` (${deductions.join('; ')})`
 
   const question = firstAnswer
     ? interpolate(texts.question, { points: grade - goalPoints, max: points.question })

@@ -1,9 +1,10 @@
 /**
- * Checks a lesson in which the student compares virtualization platforms by giving each criterion a weight from 0 to 5.
+ * Checks the goal of a lesson about `learn compare`, in which the student compares virtualization platforms by giving
+ * each criterion a weight from 0 to 5.
  *
- * The lesson can demand certain winners, certain weights, or an order among the weights. Any of the student's recent
- * tries may satisfy it. If none does, a search among the weights 0, 1 and 5 looks for some that would, and the last
- * hint shows them as a `learn compare` command.
+ * The lesson can require specific winners, specific weights, or an order among the weights. The goal is met if any of
+ * the student's recent attempts satisfies it. Otherwise we search the combinations of the weights 0, 1 and 5 for a
+ * solution, which the last hint shows as a command such as `learn compare scalability:5`.
  */
 import type { LessonFacts } from '../lesson.ts'
 import { criteria, findWinners, type Weights } from '../platforms.ts'
@@ -18,21 +19,27 @@ export function checkComparison(check: Comparison, { progress: { triedWeights = 
   const example = listExamples(check).find((weights) => meetsGoal(weights, check))
   if (!example) return [missing('noComparison', {})]
 
+  // Leave out the criteria that have the default weight of 1.
   const pairs = criteria.filter((name) => example[name] !== 1).map((name) => `${name}:${example[name]}`)
   return [missing('noComparison', {}, ['learn compare', ...pairs].join(' '))]
 }
 
 function meetsGoal(weights: Weights, { comparison: winners, weights: required, order }: Comparison): boolean {
   const hasRequiredWeights = required.every(([name, weight]) => weights[name] === weight)
+  // Each criterion in `order` must have a higher weight than the next. `index` points at the previous one.
   const isInOrder = order.slice(1).every((name, index) => weights[order[index]!] > weights[name])
   if (!hasRequiredWeights || !isInOrder) return false
+  // `any` means that the lesson doesn't care which platform wins.
   if (winners === any) return true
 
-  const actual = findWinners(weights).map(({ name }) => name)
-  return actual.length === winners.length && actual.every((name) => winners.includes(name))
+  const actualWinners = findWinners(weights).map(({ name }) => name)
+  return actualWinners.length === winners.length && actualWinners.every((name) => winners.includes(name))
 }
 
-/** Lists the combinations of the default weight and the two extremes, those with the most defaults first. */
+/**
+ * Lists all combinations of the default weight (1) and the extremes (0 and 5), keeping any weights that the lesson
+ * fixes. Those closest to the defaults come first, so that the hint is as short as possible.
+ */
 function listExamples({ weights: required }: Comparison): Weights[] {
   let examples: Partial<Weights>[] = [{}]
   for (const name of criteria) {

@@ -1,23 +1,31 @@
+/** Defines findings, which the checks of the Proxmox course return for each part of a goal that isn't met yet. */
 import { interpolateUnchecked } from '../../../core/language.ts'
 import type { Placeholders, ValuesOf } from '../../../core/placeholders.ts'
 import type { LessonText } from '../lesson.ts'
 import { findingTexts } from './texts.ts'
 
-/** Something that is missing from a goal. Its sentence names no command of the task: only the last hint shows `commands`. */
+/**
+ * Something that the student still has to do. `says` describes the problem without giving away the solution, and
+ * `commands` is only revealed by the last hint.
+ */
 export interface GoalFinding {
   says: LessonText
-  /** What would supply it, in English and without `/pve`. It is empty where the student only has to wait. */
+  /** The commands that would fix it, in English and without `/pve`. Empty if the student only has to wait. */
   commands: readonly string[]
 }
 
 type Texts = typeof findingTexts.en
 
+/**
+ * Creates a finding from the text with the key `code`, in both languages.
+ * @example missing('stopped', { name: 'web1' }, 'vm start web1') // "web1 is not running."
+ */
 export function missing<Code extends keyof Texts>(
   code: Code,
   values: ValuesOf<Placeholders<Texts[Code]>>,
   ...commands: string[]
 ): GoalFinding {
-  // The signature has checked the values against the text of this code.
+  // No placeholder check is needed, because the signature already ties `values` to the text for `code`.
   return {
     says: {
       en: interpolateUnchecked(findingTexts.en[code], values),

@@ -1,9 +1,12 @@
 /**
- * Checks a lesson's goals about Proxmox HA for one guest on the student's simulated cluster.
+ * Checks a lesson's HA goals for one guest on the student's simulated cluster. A lesson can require that:
  *
- * HA restarts a guest on another node only if it manages the guest, if no local disk or ISO ties the guest to its node,
- * and if no strict rule excludes the other nodes. Among the allowed nodes it prefers the one with the highest priority.
- * Each finding has a sentence for the student, and the command that the last hint shows.
+ * - `startsAnywhere`: no local disk or ISO ties the guest to its node, and no strict rule excludes a node,
+ * - `ha`: HA manages the guest and keeps it running (or doesn't manage it, if false),
+ * - `prefers`: the nodes have priorities in a given order, since HA picks the allowed node with the highest one.
+ *
+ * Each unmet goal yields a finding (created by `missing`) with a sentence for the student and the command that the last
+ * hint reveals. An empty list means that the goals are met.
  */
 import { type HaSnapshot, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../../cluster/guests/start-blockers.ts'
@@ -32,6 +35,7 @@ export async function checkHa(check: GuestCheck, guest: Guest, facts: LessonFact
   return findings
 }
 
+/** Reports the devices that keep the guest from starting on other nodes, such as a local disk or ISO. */
 async function checkDevices(guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { proxmox, signal } = facts
   const { name } = guest
@@ -42,11 +46,13 @@ async function checkDevices(guest: Guest, facts: LessonFacts): Promise<GoalFindi
     const key = String(values.key)
     if (config[key]?.includes('media=cdrom')) return missing('blocked', { ...values, name }, `vm cdrom ${name} eject`)
 
+    // For anything but a CD, suggest moving it to the first shared storage, if there is one.
     const targets = listStoragesMeantBy('shared', facts).slice(0, 1)
     return missing('blocked', { ...values, name }, ...targets.map((target) => `vm disk move ${name} ${key} ${target}`))
   })
 }
 
+/** Reports if the guest's HA group is strict and excludes some of the nodes. */
 function checkRestriction({ name }: Guest, group: NodeGroup | undefined): GoalFinding[] {
   if (!group?.strict) return []
 
@@ -66,28 +72,36 @@ function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSn
   return resource.state === 'started' ? [] : [missing('notStarted', { name }, `ha set ${name} state:started`)]
 }
 
-/** @param prefers the nodes from the first choice to the last */
+/**
+ * Checks the node priorities of the guest's HA group.
+ * @param prefers The nodes from most to least preferred, or `any` to accept any three different priorities.
+ */
 function checkPriorities(
   prefers: NonNullable<GuestCheck['prefers']>,
   { name }: Guest,
   group: NodeGroup | undefined,
 ): GoalFinding[] {
   const order = prefers === any ? nodeNames : prefers
-  const nodes = order.map((node, index) => `${node}:${order.length - index}`).join(',')
-  if (!group) return [missing('noGroup', { name }, `ha prefer ${name} ${nodes.replaceAll(',', ' ')} guests:${name}`)]
+  // Priorities for the suggested command, such as `pve2:2,pve1:1`.
+  const suggestedPriorities = order.map((node, index) => `${node}:${order.length - index}`).join(',')
+  if (!group)
+    return [
+      missing('noGroup', { name }, `ha prefer ${name} ${suggestedPriorities.replaceAll(',', ' ')} guests:${name}`),
+    ]
 
   const ranked = group.nodes.toSorted((a, b) => b.priority - a.priority)
-  const repair = `ha group set ${group.name} nodes:${nodes}`
-  // A rule that avoids nodes has no priorities, and no command can give it any.
+  const fixCommand = `ha group set ${group.name} nodes:${suggestedPriorities}`
+  // A rule that avoids nodes can't have priorities, so suggest taking the guest out of it.
   if (group.avoidsNodes) return [missing('noOrder', { group: group.name }, `ha set ${name} group:none`)]
   if (prefers === any) {
     const priorityCount = new Set(ranked.map(({ priority }) => priority)).size
-    return priorityCount === nodeNames.length ? [] : [missing('noOrder', { group: group.name }, repair)]
+    return priorityCount === nodeNames.length ? [] : [missing('noOrder', { group: group.name }, fixCommand)]
   }
 
+  // Each node must be at the expected rank, and must not be tied with the node ranked after it.
   const isInOrder = order.every((node, index) => {
     const member = ranked[index]
     return member?.node === node && member.priority !== ranked[index + 1]?.priority
   })
-  return isInOrder ? [] : [missing('otherOrder', { group: group.name }, repair)]
+  return isInOrder ? [] : [missing('otherOrder', { group: group.name }, fixCommand)]
 }

@@ -1,10 +1,13 @@
 /**
- * Checks a lesson's goals about the lock, processor, memory, drives, network and snapshots of a guest on the
- * student's simulated cluster.
+ * Checks a lesson's goals about a guest's lock, CPU cores, memory, drives, network and snapshots on the student's
+ * simulated cluster. Sizes are minimums, so 4 cores satisfy `cores: 2`.
  *
- * Sizes are minimums: 4 cores satisfy `cores: 2`. Proxmox applies some changes of a running guest only at its next
- * start, but lists them in its configuration at once. So the goals are checked twice, the second time without the
- * pending changes, and a student who has not rebooted the guest is told so.
+ * Each unmet goal yields a finding (created by `missing`) with a sentence for the student and the command that the last
+ * hint reveals. Where a goal has the value `any`, the choice is left to the student.
+ *
+ * Some changes to a running guest only take effect at its next start, but Proxmox shows them in the configuration
+ * immediately. So if the configuration passes, we check it again without the pending changes, and tell the student if
+ * the guest still needs a reboot.
  */
 import { type ParsedConfig, parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { formatSize, parseSize } from '../../../core/values/args.ts'
@@ -30,13 +33,13 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
   ]
   if (findings.length > 0) return findings
 
-  // The configuration already shows the changes that a running guest gets only at its next start.
+  // Rebuild the configuration that the guest is actually running with, by reverting the pending changes.
   const inEffect: Record<string, string | undefined> = { ...config }
   for (const { key, now } of pending) inEffect[key] = now
-  const presentKeys = Object.entries(inEffect).filter(([, value]) => value !== undefined)
+  const definedEntries = Object.entries(inEffect).filter(([, value]) => value !== undefined)
 
   const isInEffect =
-    checkConfig(check, guest, parseConfig(Object.fromEntries(presentKeys) as GuestConfig), facts).length === 0
+    checkConfig(check, guest, parseConfig(Object.fromEntries(definedEntries) as GuestConfig), facts).length === 0
   return isInEffect ? [] : [missing('pending', { name: guest.name }, `vm reboot ${guest.name}`)]
 }
 
@@ -71,6 +74,7 @@ function checkSize({ cores, memory }: GuestCheck, name: string, config: ParsedCo
   return findings
 }
 
+/** Checks that all disks are on the required storage, and that the system disk is large enough. */
 function checkDisks(
   check: GuestCheck,
   name: string,
@@ -82,6 +86,7 @@ function checkDisks(
 
   const findings: GoalFinding[] = []
   if (check.storage !== undefined) {
+    // `check.storage` is either a storage name, or `shared` or `ceph` for any storage of that kind.
     const allowed = listStoragesMeantBy(check.storage, facts)
     for (const { key, storage } of disks.filter((disk) => !allowed.includes(disk.storage))) {
       const commands = allowed.slice(0, 1).map((target) => `vm disk move ${name} ${key} ${target}`)
@@ -98,6 +103,7 @@ function checkDisks(
   return findings
 }
 
+/** Checks the CD drives. `iso` can be `none`, `any`, a volume ID or a file name. */
 function checkIso({ iso }: GuestCheck, name: string, { cdroms }: ParsedConfig): GoalFinding[] {
   if (iso === undefined) return []
 
@@ -135,6 +141,6 @@ async function checkSnapshot(
   if (snapshot === any)
     return snapshots.length > 0 ? [] : [missing('noSnapshot', { name }, `vm snapshot ${name} before`)]
 
-  const exists = snapshots.some((taken) => taken.name === snapshot)
+  const exists = snapshots.some((existing) => existing.name === snapshot)
   return exists ? [] : [missing('noNamedSnapshot', { name, snapshot }, `vm snapshot ${name} ${snapshot}`)]
 }

@@ -1,10 +1,13 @@
 /**
- * Checks a lesson's goal about one guest, such as `{ guest: web1, state: running, node: pve2 }`, on the student's
- * simulated cluster.
+ * Checks a lesson's goal about one guest on the student's simulated cluster, such as
+ * `{ guest: web1, state: running, node: pve2 }`. The guest's name can be `any` to leave it to the student.
  *
- * Students reach a goal in many ways: they rename guests, restore them under another VMID, or make several attempts. So
- * the guest is searched by name first and then by its original VMID, and of several candidates the closest to the goal
- * counts. Each finding says what is missing, and has the commands that the last hint shows.
+ * Students reach a goal in many ways: they rename guests, restore them under another VMID, or create several while
+ * trying. So we look for the guest by name first and then by its original VMID. If there are several candidates, we use
+ * the one that is closest to the goal.
+ *
+ * Each unmet goal yields a finding (created by `missing`) with a sentence for the student and the commands that the
+ * last hint reveals. An empty list means that the goal is met.
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -29,17 +32,21 @@ export async function checkGuest(
   if (check.state === 'deleted') {
     return candidates.map(({ name }) => missing('stillExists', { name }, `vm stop ${name}`, `vm delete ${name}`))
   }
+  // If the guest was part of the lesson's starting state and is gone, only a reset can bring it back.
   if (candidates.length === 0 && startingVmid !== undefined) {
     return [missing('deleted', { name: check.guest }, 'learn reset')]
   }
   if (candidates.length === 0) return [describeAbsent(check, facts)]
 
-  // Of a student's several tries, the one that lacks least counts.
+  // If the student has made several attempts, report on the guest with the fewest problems.
   const findingsPerGuest = await requestEach(candidates, (guest) => checkCandidate(check, guest, facts))
   return findingsPerGuest.toSorted((a, b) => a.length - b.length)[0]!
 }
 
-/** A guest is found by its name, since it may have been restored under another VMID, or else by VMID in case it was renamed. */
+/**
+ * Finds the guests that the check may refer to. We match by name, because a guest may have been restored under another
+ * VMID. Failing that, we match by the VMID it had at the start, in case it was renamed.
+ */
 async function findCandidates(
   check: GuestCheck,
   facts: LessonFacts,
@@ -51,9 +58,9 @@ async function findCandidates(
   const named = guests.filter(({ name }) => name.toLowerCase() === check.guest.toLowerCase())
   if (named.length > 0) return named
 
-  // Proxmox forgets the names of the guests of a node that has been down for five minutes.
-  const renamed = guests.filter(({ vmid }) => vmid === startingVmid)
-  return renamed.map((guest) => (guest.status === 'unknown' ? { ...guest, name: check.guest } : guest))
+  // Proxmox forgets a guest's name once its node has been down for five minutes, so use the name from the lesson.
+  const sameVmid = guests.filter(({ vmid }) => vmid === startingVmid)
+  return sameVmid.map((guest) => (guest.status === 'unknown' ? { ...guest, name: check.guest } : guest))
 }
 
 async function listGuestsOfKind({ is }: GuestCheck, facts: LessonFacts): Promise<Guest[]> {
@@ -64,20 +71,26 @@ async function listGuestsOfKind({ is }: GuestCheck, facts: LessonFacts): Promise
   return guests.filter(({ kind }) => kind === (is === 'vm' ? 'qemu' : 'lxc'))
 }
 
-/** A full clone does not name its source, but it inherits the creation time in the configuration of the template. */
+/**
+ * Returns the VMs that were cloned from a template. A full clone doesn't record its source, but it inherits the
+ * creation time in the template's configuration, so we compare those.
+ */
 async function readClones({ guests, onlineNodes, proxmox, signal }: LessonFacts): Promise<Guest[]> {
   const vms = guests.filter(({ kind, node }) => kind === 'qemu' && onlineNodes.includes(node))
-  const dated = await requestEach(vms, async (vm) => {
+  const vmsWithTimes = await requestEach(vms, async (vm) => {
     const { createdAtSeconds } = parseConfig(await proxmox.guestConfig(vm, { signal }))
     return { vm, createdAtSeconds }
   })
 
-  const templateTimes = dated.filter(({ vm }) => vm.template).flatMap(({ createdAtSeconds }) => createdAtSeconds ?? [])
-  return dated
+  const templateTimes = vmsWithTimes
+    .filter(({ vm }) => vm.template)
+    .flatMap(({ createdAtSeconds }) => createdAtSeconds ?? [])
+  return vmsWithTimes
     .filter(({ vm, createdAtSeconds }) => !vm.template && templateTimes.some((time) => time === createdAtSeconds))
     .map(({ vm }) => vm)
 }
 
+/** Reports that the guest doesn't exist yet, with commands that create it. Makes up a name if any will do. */
 function describeAbsent(check: GuestCheck, { guests }: LessonFacts): GoalFinding {
   const isNamed = check.guest !== any
 
@@ -96,21 +109,26 @@ function describeAbsent(check: GuestCheck, { guests }: LessonFacts): GoalFinding
 
   if (check.is === 'container') {
     const name = isNamed ? check.guest : 'proxy1'
-    return missing(isNamed ? 'noNamedContainer' : 'noContainer', { name }, `ct create ${name}${listOptions(check)}`)
+    return missing(
+      isNamed ? 'noNamedContainer' : 'noContainer',
+      { name },
+      `ct create ${name}${formatCreateOptions(check)}`,
+    )
   }
 
   const name = isNamed ? check.guest : 'shop'
   const iso = check.iso === undefined || [any, 'none'].includes(check.iso) ? 'debian-12.iso' : check.iso
-  const create = `vm create ${name} iso:${iso}${listOptions(check)}`
+  const create = `vm create ${name} iso:${iso}${formatCreateOptions(check)}`
   return missing(isNamed ? 'noNamedVm' : 'noVm', { name }, create, `vm start ${name}`)
 }
 
-function listOptions({ node, cores, memory, disk }: GuestCheck): string {
+/** Formats the goal's settings as options for a create command, such as ` node:pve2 cores:2`. */
+function formatCreateOptions({ node, cores, memory, disk }: GuestCheck): string {
   const options = Object.entries({ node: node?.[0], cores, memory, disk }).filter(([, value]) => value !== undefined)
   return options.map(([name, value]) => ` ${name}:${value}`).join('')
 }
 
-/** The findings are in the order in which their commands can be run. */
+/** Checks one guest against the goal. The findings are ordered so that their commands can be run in sequence. */
 async function checkCandidate(check: GuestCheck, guest: Guest, facts: LessonFacts): Promise<GoalFinding[]> {
   const { name, node } = guest
   if (!facts.onlineNodes.includes(node)) {
@@ -133,7 +151,7 @@ async function checkState(
 ): Promise<GoalFinding[]> {
   if (state === undefined) return []
 
-  // The list of a node calls a paused or frozen VM running.
+  // Query the guest itself, because the node's guest list reports a paused or frozen VM as running.
   const { status } = await proxmox.guestState(guest, { signal })
   const { name, vmid, haState } = guest
   if (state === status) return []

@@ -1,9 +1,10 @@
 /**
- * Checks a lesson's goals about the nodes of the student's simulated cluster, pve1 to pve3: which are online, their
- * cluster, their package repositories and their network bridges.
+ * Checks a lesson's goals about the nodes of the student's simulated cluster (pve1 to pve3): which are online, their
+ * cluster membership, their package repositories and their network bridges.
  *
- * Each function returns what is missing, so an empty list means that the goal is met. A finding also has the commands
- * that would supply it, which only the last hint shows. `any` in place of a name leaves the choice to the student.
+ * Each check returns a finding (created by `missing`) for everything that is still to do, so an empty list means that
+ * the goal is met. A finding also has the commands that would fix it, which only the last hint reveals. Where a lesson
+ * has `any` instead of a name, the choice is left to the student.
  */
 import { checkNodes } from '../../../cluster/nodes/node-check.ts'
 import { readNodes } from '../../../cluster/nodes/node-facts.ts'
@@ -20,13 +21,14 @@ export function checkOnline(nodes: readonly string[], { onlineNodes }: LessonFac
   return [missing('offline', { nodes: offline.join(', ') }, ...offline.map((node) => `learn restore ${node}`))]
 }
 
-/** One node is offline, and the other two have quorum. */
+/** Checks that the given node (or any node) is offline while the other two are online, and so keep quorum. */
 export function checkOffline({ offline: node }: CheckOf<'offline'>, { onlineNodes }: LessonFacts): GoalFinding[] {
   if (onlineNodes.length < 2) return [missing('noQuorum', {}, 'learn restore')]
   if (node !== any) return onlineNodes.includes(node) ? [missing('stillOnline', { node }, `learn cut ${node}`)] : []
   return onlineNodes.length === nodeNames.length ? [missing('allOnline', {}, 'learn cut pve3')] : []
 }
 
+/** Checks that the cluster exists under the required name, and has exactly the required nodes, all online. */
 export async function checkCluster(
   { cluster: name, nodes }: CheckOf<'cluster'>,
   facts: LessonFacts,
@@ -49,6 +51,7 @@ export async function checkCluster(
   return checkOnline(nodes, facts)
 }
 
+/** Checks that the nodes can get package updates, using the `updates` topic of the general node checks. */
 export async function checkUpdates({ updates: nodes }: CheckOf<'updates'>, facts: LessonFacts): Promise<GoalFinding[]> {
   const offline = checkOnline(nodes, facts)
   if (offline.length > 0) return offline
@@ -58,15 +61,19 @@ export async function checkUpdates({ updates: nodes }: CheckOf<'updates'>, facts
     .map(({ node }) => missing('noUpdates', { node }, `node set ${node} repository:no-subscription`))
 }
 
+/** Checks that each node has a bridge on the network card `card`, with the same name on all of them. */
 export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts): Promise<GoalFinding[]> {
   const { card, nodes } = check
   const offline = checkOnline(nodes, facts)
   if (offline.length > 0) return offline
 
-  const present = await requestEach(nodes, async (node) => ({ node, names: await readBridges(node, card, facts) }))
-  const bridge = check.bridge === any ? findMostCommonName(present.flatMap(({ names }) => names)) : check.bridge
+  const bridgesByNode = await requestEach(nodes, async (node) => ({
+    node,
+    names: await readBridges(node, card, facts),
+  }))
+  const bridge = check.bridge === any ? findMostCommonName(bridgesByNode.flatMap(({ names }) => names)) : check.bridge
 
-  return present
+  return bridgesByNode
     .filter(({ names }) => !names.includes(bridge))
     .map(({ node, names: [has] }) => {
       const create = `node network ${node} ${bridge} type:bridge ports:${card}`
@@ -75,12 +82,13 @@ export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts):
     })
 }
 
-/** A student who has no bridge yet gets the name that Proxmox would suggest. */
+/** Returns the most frequent bridge name. If there's no bridge yet, returns `vmbr1`, as Proxmox would suggest. */
 function findMostCommonName(names: readonly string[]): string {
   const count = (name: string): number => names.filter((other) => other === name).length
   return names.toSorted((a, b) => count(b) - count(a))[0] ?? 'vmbr1'
 }
 
+/** Lists the node's active bridges that use the network card, except for the default bridge `vmbr0`. */
 async function readBridges(node: string, card: string, { proxmox, signal }: LessonFacts): Promise<string[]> {
   const { interfaces } = await proxmox.hostNetwork(node, { signal })
   return interfaces
@@ -89,13 +97,14 @@ async function readBridges(node: string, card: string, { proxmox, signal }: Less
     .filter((name) => usesCard(name, card, interfaces))
 }
 
-/** Directly, or through a bond or a VLAN such as `eno2.20`. */
+/** Returns whether the interface `name` uses the network card, directly or via a bond or a VLAN like `eno2.20`. */
 function usesCard(name: string, card: string, interfaces: readonly HostInterface[]): boolean {
   if (name === card) return true
   const current = interfaces.find(({ iface }) => iface === name)
   if (!current) return false
 
-  const others = interfaces.filter((one) => one !== current)
+  // Leave this interface out of the recursion, so that it ends even if interfaces refer to themselves.
+  const others = interfaces.filter((candidate) => candidate !== current)
   const underlying = [...current.ports, ...current.slaves, current.rawDevice ?? name.replace(/\.\d+$/, '')]
   return underlying.some((port) => usesCard(port, card, others))
 }

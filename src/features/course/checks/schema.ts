@@ -1,9 +1,12 @@
 /**
- * The schema of the `checks` in a lesson file, which say when a student has reached the goal.
- * docs/guide/lesson-files.md describes them for teachers.
+ * The zod schema of the `checks` in a lesson file, which define when a student has reached the goal. The keys are
+ * documented for teachers in docs/guide/lesson-files.md.
  *
- * A check is a map whose kind is named by one of its keys. For example, `{ guest: web1, state: running, node: pve2 }`
- * is a check of a guest, and `{ offline: any }` wants one node to be off.
+ * Each check is a YAML map, and one of its keys determines its kind. For example,
+ * `{ guest: web1, state: running, node: pve2 }` checks a guest, and `{ offline: any }` requires one node to be offline.
+ *
+ * In the schemas below, `map` is an object without unknown keys, `scalar(kind)` a single value of that kind, `wordOf`
+ * one of a fixed set of words, and `listOf(item, n)` a list of 1 to `n` items.
  */
 import { z } from 'zod'
 import { map } from '../../../config/kinds.ts'
@@ -22,7 +25,7 @@ import {
 import { type Criterion, criteria, hypervisors } from '../platforms.ts'
 import { nodeNames } from '../starting-steps.ts'
 
-/** In place of a name it leaves the choice to the student. */
+/** The wildcard that a lesson can use instead of a name, to leave the choice to the student. */
 export const any = 'any'
 
 const flag = scalar('boolean').optional()
@@ -30,9 +33,13 @@ const flag = scalar('boolean').optional()
 const anyOr = <T>(schema: z.ZodType<T>): z.ZodType<T | typeof any> =>
   z.unknown().transform((value, context) => (value === any ? any : parseWith(schema, value, context)))
 
-/** `says` replaces the sentences of a failed check, so that they give nothing away. `solution` replaces its commands. */
-const wording = { says: lessonText(300).optional(), solution: listOf(singleText(300), 8).optional() }
+/**
+ * Optional overrides that every check accepts. `says` replaces the messages of a failed check, so that they don't give
+ * the answer away, and `solution` replaces the commands in the last hint.
+ */
+const overrides = { says: lessonText(300).optional(), solution: listOf(singleText(300), 8).optional() }
 
+/** A required weight for `learn compare`, such as `ha:3`. */
 const weight: z.ZodType<[Criterion, number]> = singleText(30).transform((written, context) => {
   const [, name, value] = /^(\w+):([0-5])$/.exec(written) ?? []
   const criterion = criteria.find((candidate) => candidate === name)
@@ -59,29 +66,32 @@ const guest = map({
   neverStopped: flag,
   startedWithout: anyOr(nodeName).optional(),
   survived: listOf(wordOf(['shutdown', 'crash']), 2).optional(),
-  ...wording,
+  ...overrides,
 })
 
-/** `guest` is first, because a check of a guest may also have the keys `storage` and `bridge`. */
+/**
+ * The schema of one check. Its `kind` is the first of these keys that it has. `guest` must come first, because a guest
+ * check can also have the keys `storage` and `bridge`.
+ */
 export const checkSchema = byFirstKey({
   guest,
-  online: map({ online: nodeList, ...wording }),
-  offline: map({ offline: anyOr(nodeName), ...wording }),
-  cluster: map({ cluster: scalar('clusterName'), nodes: nodeList.default([...nodeNames]), ...wording }),
-  updates: map({ updates: nodeList, ...wording }),
+  online: map({ online: nodeList, ...overrides }),
+  offline: map({ offline: anyOr(nodeName), ...overrides }),
+  cluster: map({ cluster: scalar('clusterName'), nodes: nodeList.default([...nodeNames]), ...overrides }),
+  updates: map({ updates: nodeList, ...overrides }),
   bridge: map({
     bridge: scalar('word'),
     card: wordOf(['eno1', 'eno2']).default('eno2'),
     nodes: nodeList.default([...nodeNames]),
-    ...wording,
+    ...overrides,
   }),
-  storage: map({ storage: scalar('storage'), content: wordList('content').default(['images']), ...wording }),
-  ceph: map({ ceph: wordOf(['healthy', 'rebuilt']), node: nodeName.optional(), ...wording }),
+  storage: map({ storage: scalar('storage'), content: wordList('content').default(['images']), ...overrides }),
+  ceph: map({ ceph: wordOf(['healthy', 'rebuilt']), node: nodeName.optional(), ...overrides }),
   comparison: map({
     comparison: anyOr(listOf(wordOf(hypervisors.map(({ name }) => name)), hypervisors.length)),
     weights: listOf(weight, criteria.length).default([]),
     order: listOf(wordOf(criteria), criteria.length).default([]),
-    ...wording,
+    ...overrides,
   }),
 })
 

@@ -1,6 +1,9 @@
+/**
+ * The English and Spanish sentences with which `learn check` tells a student what is still missing from a goal.
+ * `missing` in finding.ts looks them up by key and fills in the placeholders.
+ */
 import { defineTexts } from '../../../core/language.ts'
 
-/** What a check says is missing. */
 const en = {
   unreadable:
     'A node does not answer. If you have cut it, bring it back with `/pve learn restore`. Otherwise check again in a moment, or start over with `/pve learn reset`.',
