@@ -1,11 +1,13 @@
 /**
- * Runs the drills of a blueprint. The cluster must match the blueprint first.
+ * The `blueprint validate` command, which runs the failure drills listed in a blueprint (a file that describes how the
+ * cluster should be set up). The cluster must already match the blueprint.
  *
- * A blueprint's section `validate` lists drills: a node is made to fail on purpose, and high availability (HA) must
- * restart its guests on the expected nodes in time. For example, `{ drill: shutdown, node: pve1, expect: { 100: pve2 },
- * within: 180s }`.
+ * Each drill makes a node fail on purpose and checks that HA restarts its guests on the expected nodes in time. For
+ * example, `{ drill: shutdown, node: pve1, expect: { 100: pve2 }, within: 180s }` in the `validate` section shuts down
+ * pve1 and expects guest 100 to be back on pve2 within three minutes.
  *
- * The plan checks every drill before the first one starts. workers/blueprints/blueprint-validate.ts runs them in turn.
+ * This file checks all the drills before the first one starts. workers/blueprints/blueprint-validate.ts then runs them
+ * one after another.
  */
 
 import { z } from 'zod'
@@ -30,7 +32,7 @@ export default defineCommand({
   subjects: { changes: ['guests-on:*'], uses: [everything] },
   isPlannedOnce: true,
   approval: 'drill',
-  // Workers are usually derived from the examples, but the simulated cluster refuses all examples of this command.
+  // A command's workers are usually inferred from its examples, but none of the examples below produces a job.
   workers: [blueprintValidate],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text() }),
@@ -96,6 +98,7 @@ export default defineCommand({
   ],
   async plan({ translate, userError, ...context }) {
     const { proxmox, cluster, services, signal } = context
+    // Load the blueprint and compare it with the cluster. `counts` says how many differences remain.
     const { file, strings, blueprint, current, counts } = await planBlueprint(context)
     if (blueprint.validate.length === 0) {
       return answer({ title: translate('none', { file }), text: translate('noneText'), state: 'warning' })
@@ -104,12 +107,12 @@ export default defineCommand({
 
     const drills = await Promise.all(blueprint.validate.map(planBlueprintDrill))
     const { nodes } = current.ha
-    const uninvolved = nodes.filter(({ name }) => drills.every(({ node }) => node !== name))
+    const undrilledNodes = nodes.filter(({ name }) => drills.every(({ node }) => node !== name))
 
     return planJob(blueprintValidate.job({ name: file, drills: drills.map(({ drill }) => drill) }), {
       title: translate('title', { file, count: drills.length }),
-      // A node that takes part in no drill, if there is one: it must stay online for the whole job.
-      node: pickClockNode({ nodes: [...uninvolved, ...nodes] }),
+      // Prefer a node that no drill takes down, because the job's node must stay online for the whole job.
+      node: pickClockNode({ nodes: [...undrilledNodes, ...nodes] }),
       drilled: listDrillTargets(drills.map(({ plan }) => plan)),
       fields: drills.map(({ drill: { title, expect }, within }, i) => {
         const what = expect.map(({ name, to }) => translate('wanted', { name, to })).join(', ') || translate('runs')
@@ -123,24 +126,28 @@ export default defineCommand({
         ]),
         clicks: drills.map(({ node, drill: { title } }) => translate('click', { drill: title, node })),
       },
+      // If the predictions or checks change before the job starts, it has to be approved again.
       state: drills.map(({ plan }) => selectApprovedPart(plan)),
     })
 
-    /** The plan of one drill, with a warning for each guest that is predicted elsewhere than the blueprint expects. */
-    async function planBlueprintDrill(wanted: Blueprint['validate'][number]) {
-      const { drill: kind, within } = wanted
-      const node = findNode(current.ha.nodes, wanted.node, cluster).name
+    /**
+     * Plans one drill, and adds a warning for each guest that we don't predict to recover where the blueprint expects.
+     * @throws UserError `validate-closed` if one of the drill's safety checks fails
+     */
+    async function planBlueprintDrill(entry: Blueprint['validate'][number]) {
+      const { drill: kind, within } = entry
+      const node = findNode(current.ha.nodes, entry.node, cluster).name
       const facts = await readDrillFacts(proxmox, { services, cluster, node, signal })
 
-      const expect = Object.entries(wanted.expect).map(([vmid, to]) => {
+      const expect = Object.entries(entry.expect).map(([vmid, to]) => {
         const guest = current.ha.guests.find((existing) => existing.vmid === Number(vmid))
         return { sid: guest ? sidOf(guest) : `vm:${vmid}`, name: guest?.name ?? vmid, to }
       })
 
       const order = { node, kind, accept: [], expectsNothing: expect.length === 0 }
       const plan = planDrill(facts, order)
-      const failed = describeChecks(plan.checks, 'fail', order, strings)
-      if (failed.length > 0) throw userError('validate-closed', { node, kind, checks: failed.join('\n') })
+      const failedChecks = describeChecks(plan.checks, 'fail', order, strings)
+      if (failedChecks.length > 0) throw userError('validate-closed', { node, kind, checks: failedChecks.join('\n') })
 
       const warnings: string[] = []
       for (const { sid, name, to } of expect) {

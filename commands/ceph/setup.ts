@@ -1,12 +1,12 @@
 /**
- * Sets up Ceph, completes an interrupted setup, or adds new disks and nodes.
+ * The `ceph setup` command, which sets up Ceph, completes an interrupted setup, or adds new disks and nodes.
  *
- * Ceph pools the local disks of the nodes into shared storage. It needs packages, monitors (which keep its cluster
- * map), an OSD (a storage daemon) for each disk, and a pool. The plan lists only what is missing, and
- * workers/ceph/ceph-setup.ts creates it.
+ * A working Ceph needs its packages, monitors, an OSD (storage daemon) for each disk, and a pool. This file works out
+ * which of these are missing and shows them to the user, and workers/ceph/ceph-setup.ts creates them.
  *
- * An API token can neither install the packages nor create OSDs. Without a worker process that has root's password, the
- * job shows lines for a person to paste. A disk that holds data is used only with `wipe:yes` and an approval.
+ * An API token isn't allowed to install the packages or create OSDs. If no worker process has the root password, the
+ * job shows shell commands for the user to paste instead. A disk that contains data is only used with `wipe:yes` and an
+ * approval.
  */
 import { z } from 'zod'
 import { layoutArgs, readLayoutArgs } from '../../src/cluster/ceph/setup/arguments.ts'
@@ -111,6 +111,7 @@ export default defineCommand({
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)
     const { storage, network, disks, installNodes } = layout
+    // If any OSDs are down although their disks are still present, explain how to start them again.
     const keptOsds = describeKeptOsds(survey, texts)
     if (isFullySetUp(layout)) {
       const title = translate('complete', { storage })

@@ -1,12 +1,13 @@
 /**
- * Shows the state of Ceph in one message. The number of requests does not depend on the number of OSDs.
+ * The `ceph status` command, which shows Ceph's health, problems, redundancy and usage in one message. The number of
+ * API requests doesn't depend on the number of OSDs (Ceph's per-disk daemons).
  *
- * Ceph stores several copies of all data on OSDs, one daemon for each disk. An OSD is "up" while its daemon runs, and
- * "in" while Ceph assigns data to it; the two are independent. Monitors keep the map of the cluster, and without a
- * majority of them Ceph does not answer at all. The card then shows only that problem.
+ * An OSD is "up" while its daemon runs and "in" while Ceph assigns data to it, and the two are independent. Without a
+ * majority of its monitors Ceph doesn't respond at all, and we then only show that problem.
  *
- * If one of Quorum's jobs is working on Ceph, people see the job, and no advice for what it will do itself. Programs
- * go on reading the usual text and fields.
+ * If one of Quorum's jobs is working on Ceph, the chat shows that job instead of advising the user to do what the job
+ * is about to do. That version of the message goes in `abridged`. The regular text and fields stay the same for scripts
+ * that parse the output.
  */
 import { z } from 'zod'
 import { type CephProblem, listProblems, maxCephNames, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
@@ -109,9 +110,11 @@ export default defineCommand({
 
     const offlineNodes = details?.offlineNodes ?? (await readOfflineNodes(proxmox, reading, signal))
     const facts: CephFacts = { reading, downOsds, offlineNodes }
-    const acts = await readCephActs({ proxmox, services, cluster, signal }, facts)
-    const jobSentences = describeCephActs(acts, caller.language)
+    // Find out which of Quorum's own jobs are affecting Ceph, for example by rebooting a node or replacing an OSD.
+    const cephJobs = await readCephActs({ proxmox, services, cluster, signal }, facts)
+    const jobSentences = describeCephActs(cephJobs, caller.language)
 
+    // Ceph isn't set up. Suggest `ceph plan`.
     if (reading.state === 'absent') {
       const { nodes } = await proxmox.resources({ signal })
       const card: Answer = {
@@ -119,10 +122,10 @@ export default defineCommand({
         text: translate('plan'),
         actions: [commandButton('ceph plan', translate('planButton'))],
       }
-      // Programs keep the button, which is of no use to a person here.
+      // Hide the button in the chat if there are too few nodes or a setup is under way. Scripts still get it.
       if (nodes.length < copyCount)
         card.abridged = { text: translate('tooFewNodes', { count: copyCount }), actions: [] }
-      if (acts.setup) card.abridged = { text: describeAct(acts.setup, caller.language), actions: [] }
+      if (cephJobs.setup) card.abridged = { text: describeAct(cephJobs.setup, caller.language), actions: [] }
       return answer(card)
     }
 
@@ -135,17 +138,20 @@ export default defineCommand({
       tone: severity === 'critical' ? 'bad' : 'warning',
     })
     const problemFields = problems.map(toField)
-    const shownProblemFields = problems.map((problem) =>
-      toField({ ...problem, next: adviseOnCeph(problem, acts, facts, caller.language) }),
+    // The same problems for the chat, with the advice to wait if a job is already taking care of them.
+    const chatProblemFields = problems.map((problem) =>
+      toField({ ...problem, next: adviseOnCeph(problem, cephJobs, facts, caller.language) }),
     )
 
+    // Ceph isn't running normally, so the problems are all that we can show.
     if (reading.state !== 'running' || !details) {
       const card: Answer = { title, state, text: problemFields.map(({ value }) => value).join('\n') }
-      const shownLines = [...jobSentences, ...shownProblemFields.map(({ value }) => value)]
-      if (jobSentences.length > 0) card.abridged = { text: shownLines.join('\n') }
+      const chatLines = [...jobSentences, ...chatProblemFields.map(({ value }) => value)]
+      if (jobSentences.length > 0) card.abridged = { text: chatLines.join('\n') }
       return answer(card)
     }
 
+    // Ceph is running. Build the full report.
     const { status } = reading
     const { osds, onlineNodes, storages } = details
 
@@ -159,22 +165,23 @@ export default defineCommand({
       }
     }
 
-    const nameOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
+    const formatOsd = ({ id, node = unknown }: CephOsd): string => `osd.${id} (${node})`
+    /** Lists all OSDs that are down, and may suggest replacing the first of `mayHaveFailed` whose node is online. */
     const describeDownOsds = (mayHaveFailed: readonly CephOsd[]): Field[] => {
-      const lines = [joinFirstNames(downOsds.map(nameOsd), caller.language, maxCephNames)]
+      const lines = [joinFirstNames(downOsds.map(formatOsd), caller.language, maxCephNames)]
       const replaceable = mayHaveFailed.find(({ node }) => onlineNodes.some((name) => name === node))
-      // While data is unavailable, a disk that is down may hold its last copy.
+      // Don't suggest a replacement while data is unavailable, because the disk may hold its last copy.
       if (replaceable && state !== 'failed') lines.push(translate('replace', { id: replaceable.id }))
       return optionalField(translate('down'), lines.join('\n'))
     }
 
     const outOsdNames = joinFirstNames(
-      osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd),
+      osds.filter(({ isUp, isIn }) => isUp && !isIn).map(formatOsd),
       caller.language,
       maxCephNames,
     )
     const slowOsdNames = joinFirstNames(
-      findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`),
+      findSlowOsds(osds).map((osd) => `${formatOsd(osd)} ${osd.latencyMs} ms`),
       caller.language,
       maxCephNames,
     )
@@ -213,17 +220,17 @@ export default defineCommand({
     }
     if (jobSentences.length === 0) return answer(card)
 
-    const shownText = status.poolCount === 0 && acts.setup ? translate('noPoolYet') : text
-    const osdsWithoutJob = downOsds.filter((osd) => !findOsdJob(osd, acts, facts))
+    const chatText = status.poolCount === 0 && cephJobs.setup ? translate('noPoolYet') : text
+    const osdsWithoutJob = downOsds.filter((osd) => !findOsdJob(osd, cephJobs, facts))
     card.abridged = {
-      text: [shownText, ...jobSentences].join('\n'),
-      fields: [...shownProblemFields, ...describeDownOsds(osdsWithoutJob), ...otherFields],
+      text: [chatText, ...jobSentences].join('\n'),
+      fields: [...chatProblemFields, ...describeDownOsds(osdsWithoutJob), ...otherFields],
     }
     return answer(card)
   },
 })
 
-/** Reads the nodes that are off, for a Ceph that does not answer. */
+/** Returns the offline nodes if Ceph isn't responding. Returns an empty list otherwise, or if the request fails. */
 async function readOfflineNodes(proxmox: Proxmox, { state }: CephReading, signal: AbortSignal): Promise<string[]> {
   if (state !== 'silent') return []
 

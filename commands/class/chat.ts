@@ -1,3 +1,4 @@
+/** The `class chat` command, which privately shows a teacher the latest messages in one student's course chat. */
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -1,4 +1,7 @@
-/** Lets a teacher fail the same node in the simulated cluster of every student. `class restore` undoes it. */
+/**
+ * The `class cut` command, which lets a teacher cut the power or network of the same node in the students' simulated
+ * clusters. `class restore` undoes it.
+ */
 
 import { defineTexts } from '../../src/core/language.ts'
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'

@@ -1,6 +1,10 @@
 /**
- * Lets the teacher decide when the exam counts. While it is closed, a student's exam is practice. Closing it is the
- * deadline: it hands in the exams that count, as they are at that moment.
+ * The `class exam` command, which lets a teacher control when the course's exam counts toward the grade.
+ *
+ * - Without arguments, it shows whether the exam is open and who hasn't finished.
+ * - `open` opens the exam. While it is closed, an exam that a student begins is only practice.
+ * - `close` is the deadline. Graded exams that are still in progress are handed in as they are.
+ * - `retake NAME` gives one student another graded attempt.
  */
 
 import { z } from 'zod'
@@ -13,6 +17,7 @@ import type { Transcript } from '../../src/features/course/classroom/student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 import { findCountedAttempt, isInCountedExam } from '../../src/features/course/exam/attempt.ts'
 
+/** These actions have no equivalent in Proxmox, so `--explain` has nothing to show. */
 const noExplanation = { shell: [], clicks: [] }
 
 export default defineCommand({
@@ -105,11 +110,12 @@ export default defineCommand({
     const { exam } = teaching
     const teacher = caller.identity
 
-    const listNames = (label: string, fits: (progress: Transcript) => boolean) => {
-      const students = teaching.students().filter(({ progress }) => fits(progress))
+    /** Builds a field with the names of the students whose progress matches, or no field if there are none. */
+    const listNames = (label: string, matches: (progress: Transcript) => boolean) => {
+      const students = teaching.students().filter(({ progress }) => matches(progress))
       return optionalField(label, students.map(({ name }) => name).join(', '))
     }
-    const unfinished = [
+    const unfinishedFields = [
       ...listNames(translate('working'), isInCountedExam),
       ...listNames(translate('retakes'), ({ mayRetake }) => mayRetake === true),
     ]
@@ -121,7 +127,7 @@ export default defineCommand({
       return answerPrivately({
         title: translate('title'),
         text: gradebookStrings[caller.language].examStates[state],
-        fields: [...unfinished, ...withoutGrade],
+        fields: [...unfinishedFields, ...withoutGrade],
         actions: [commandButton(`class exam ${next}`, translate(`${next}Button`))],
       })
     }
@@ -138,11 +144,12 @@ export default defineCommand({
       })
     }
 
-    // The plan has no state: students hand in all the time near the deadline, and each would ask the teacher again.
+    // This plan deliberately has no `state`. Students hand in constantly near the deadline, and every change of `state`
+    // would make the teacher confirm again.
     function planClosing(): Plan {
       return planAction({
         title: translate('closeButton'),
-        fields: unfinished,
+        fields: unfinishedFields,
         warnings: [translate('closeWarning')],
         risk: 'endangers',
         explain: noExplanation,
@@ -158,8 +165,8 @@ export default defineCommand({
       })
     }
 
-    function planRetake(given: string): Plan {
-      const { name, identity, progress } = findStudent(teaching, given)
+    function planRetake(typedName: string): Plan {
+      const { name, identity, progress } = findStudent(teaching, typedName)
       const grade = findCountedAttempt(progress)?.grade
       const replaces = grade === undefined ? [] : [translate('replaces', { grade })]
       return planAction({

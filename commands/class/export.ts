@@ -1,3 +1,7 @@
+/**
+ * The `class export` command, which privately sends a teacher the class's results as a file: a CSV file for scripts
+ * (the default), an .xlsx gradebook, or grades to import into Moodle or Canvas.
+ */
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -11,6 +15,9 @@ import { teacherIdentity } from '../../src/features/course/classroom/student-fil
 import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
 import { writeWorkbook } from '../../src/features/course/classroom/workbook.ts'
 
+/**
+ * The learning platforms that can import our grades, each with its display name and the function that writes its file.
+ */
 const importers = {
   moodle: { system: 'Moodle', write: writeMoodleFile },
   canvas: { system: 'Canvas', write: writeCanvasFile },
@@ -116,6 +123,8 @@ export default defineCommand({
       const { text, keyHeading, included } = write(records, lessons, language)
       if (included.length === 0) throw userError('no-identifiers', { system })
 
+      // List who was left out of the file: students who aren't on the class list, and those who have no identifier in
+      // it.
       const unlisted = records.filter((student) => !isListed(student))
       const unidentified = records.filter(isListed).filter((student) => !included.includes(student))
       return answerPrivately({
@@ -130,6 +139,7 @@ export default defineCommand({
       })
     }
 
+    // The remaining case is `grades`: the .xlsx gradebook, with a plain-text preview of its table.
     const students = teaching.students().map((student) => gradeStudent(student, lessons))
     const workbook = await writeWorkbook(students, lessons, { language, tz })
     const { columns, rows } = classGradesTable(students, language)

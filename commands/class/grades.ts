@@ -1,3 +1,7 @@
+/**
+ * The `class grades` command, which privately shows a teacher the grades of the whole class. With a student's name, it
+ * shows the points, hints and minutes behind that student's grades.
+ */
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
@@ -63,9 +67,9 @@ export default defineCommand({
       return answerPrivately(studentGradesCard(findStudent(teaching, args.student), lessons, language))
     }
 
-    // The lesson that prepares for the exam has no grade, so it takes no place among the grades.
-    const listed = lessons.filter(({ isBuiltIn, drawChallenge }) => !isBuiltIn || drawChallenge)
-    const rows = teaching.students().map((student) => gradeStudent(student, listed))
+    // Leave out the built-in lesson that prepares for the exam. It has no challenge, so it has no grade.
+    const listedLessons = lessons.filter(({ isBuiltIn, drawChallenge }) => !isBuiltIn || drawChallenge)
+    const rows = teaching.students().map((student) => gradeStudent(student, listedLessons))
     if (rows.length === 0) return answerPrivately({ title: translate('title'), text: translate('none') })
 
     const text = [
@@ -78,6 +82,7 @@ export default defineCommand({
       title: translate('title'),
       text,
       table: classGradesTable(rows, language),
+      // Only the chat's version of the table marks failing grades. API clients get the one above.
       abridged: { text, table: classGradesTable(rows, language, failedSign) },
       actions: [commandButton('class export grades', translate('export'))],
     })

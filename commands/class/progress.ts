@@ -1,3 +1,4 @@
+/** The `class progress` command, which privately shows a teacher the lesson that each student is working on. */
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'

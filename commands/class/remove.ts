@@ -1,3 +1,7 @@
+/**
+ * The `class remove` command, which lets a teacher remove a student from the class. This deletes the student's practice
+ * cluster and progress, so it needs a confirmation.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -1,3 +1,7 @@
+/**
+ * The `class restore` command, which lets a teacher restore the power or network of the same node in the students'
+ * simulated clusters. It undoes `class cut`.
+ */
 import { defineTexts } from '../../src/core/language.ts'
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
 

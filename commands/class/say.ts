@@ -1,3 +1,4 @@
+/** The `class say` command, which lets a teacher send a message to every student. */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'

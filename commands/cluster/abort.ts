@@ -1,8 +1,9 @@
 /**
- * Stops the countdown after which Quorum shuts the cluster down in a power cut, like the button "Abort" on its card.
+ * The `cluster abort` command, which cancels the automatic shutdown of the cluster during a power cut.
  *
- * The countdown begins when the battery of the UPS runs low. It is Quorum's own state, so this command sends no request
- * to Proxmox and needs no job.
+ * When the UPS battery runs low, Quorum starts a countdown and posts a message with an "Abort" button. This command
+ * does the same as that button. The countdown only exists in Quorum, so aborting it needs no Proxmox request and no
+ * job.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
@@ -35,6 +36,7 @@ export default defineCommand({
   examples: [{ input: 'cluster abort', refuses: 'no-countdown' }],
   async plan({ cluster, channel, caller, translate, services, userError }) {
     const { upsCountdowns } = services
+    // The start time identifies the current outage. It is `undefined` unless an ongoing outage has led to a countdown.
     const beganAtMs = await upsCountdowns.findOutage(cluster)
     if (beganAtMs === undefined) throw userError('no-countdown')
 

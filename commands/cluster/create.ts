@@ -1,14 +1,13 @@
 /**
- * Creates a cluster on the host that the endpoints in quorum.yaml lead to.
+ * The `cluster create` command, which creates a Proxmox cluster on the host that Quorum is connected to. We reject any
+ * other host as the first node, because Quorum wouldn't be able to see a cluster there.
+ * workers/cluster/cluster-create.ts does the work and waits for quorum, and `cluster join` adds the other nodes later.
  *
- * Nodes of a cluster talk through corosync, over one or more "links", each of which is a network address of the node.
- * With a single link, a failure of that network separates the nodes, so the plan suggests a second one.
+ * Nodes communicate through corosync over one or more "links", each of which is a network address of the node. With a
+ * single link, a failure of that network separates the nodes, so we suggest adding a second one.
  *
- * The first node must be the host that answers Quorum's requests, because Quorum could not see a cluster on any other.
- * workers/cluster/cluster-create.ts creates it and waits for quorum; `cluster join` adds the other nodes.
- *
- * Only root may create a cluster. Where quorum.yaml has `root:` or lists the host, the job is for a worker with `--root`.
- * Elsewhere, as after `quorum setup`, the requester enters the password.
+ * Only root may create a cluster. If quorum.yaml has a `root:` entry or lists the host, the job goes to a worker
+ * process started with `--root`. Otherwise, as is the case after `quorum setup`, the user is asked for the password.
  */
 
 import { z } from 'zod'
@@ -23,7 +22,7 @@ import { arg } from '../../src/core/values/args.ts'
 import { members } from '../../src/core/work/subjects.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
 
-/** The limit of Proxmox VE for cluster names. */
+/** The longest cluster name that Proxmox VE accepts. */
 const maxNameLength = 15
 
 export default defineCommand({
@@ -117,19 +116,23 @@ export default defineCommand({
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
     const localNode = status.members.find((member) => member.local)
+    // The name of the host that Quorum is connected to.
     const here = localNode?.name ?? ''
     const first = spellNodeName(status.members, args.first ?? here)
 
     if (name.length > maxNameLength) {
+      // Suggest a truncated name that doesn't end in a hyphen.
       const shorter = name.slice(0, maxNameLength).replace(/-+$/, '')
       throw userError('long-name', { arg: 'name', name, first, shorter, most: maxNameLength, length: name.length })
     }
     if (status.cluster) {
-      // The links are not read here, so a line that names one is never taken as done.
+      // The host is already in a cluster. In a pasted block of commands, this counts as success if the name matches. We
+      // don't read the cluster's links here, so it never counts as success if the user specified a link.
       const differsIn = status.cluster.name === name ? ['link0', 'link1'] : ['name']
       throw new UserError('own-cluster', { node: here, cluster: status.cluster.name }).withMetGoal({ differsIn })
     }
     if (first !== here) throw userError('other-first', { cluster, here, first, name })
+    // The job logs in as root, so reject a host whose entry in quorum.yaml might belong to another cluster.
     services.refuseAmbiguousHost?.(first, 'member')
 
     const addresses = await proxmox.addresses(first, { signal })
@@ -161,7 +164,10 @@ export default defineCommand({
   },
 })
 
-/** The bot cannot read a stored password. It sees the entries that can hold one, even while their worker is stopped. */
+/**
+ * Returns whether a worker process may already have the host's root password. The bot can't read stored passwords, so
+ * it checks for a root worker, and for configuration entries that can hold a password even if their worker is stopped.
+ */
 async function mayHaveStoredPassword(services: Services, cluster: string, host: string): Promise<boolean> {
   const hasEntry = services.clustersWithRootEntry.includes(cluster) || services.hosts.some(({ name }) => name === host)
   return hasEntry || (await services.hasRootWorker(cluster))

@@ -1,11 +1,13 @@
 /**
- * Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present.
+ * The `cluster expect` command, which restores quorum after most nodes have died, by lowering the number of expected
+ * votes to the number that are present.
  *
- * A cluster accepts changes only with quorum: more than half of the expected votes. If two of three nodes are dead,
- * `pvecm expected 1` lets the last one work again. If they are only cut off, both sides would run the same guests and
- * destroy their disks. So the command refuses while a missing node still answers.
+ * For example, if two of three nodes are dead, `pvecm expected 1` lets the last node accept changes again. But if those
+ * two are only cut off from the network, both sides would run the same guests and destroy their disks. We therefore
+ * reject the command while any missing node still responds.
  *
- * Proxmox has no API for this. workers/cluster/cluster-expect.ts shows the line to a person and waits for quorum.
+ * Proxmox has no API for this, so workers/cluster/cluster-expect.ts shows the shell command to the user and then waits
+ * for quorum.
  */
 import { z } from 'zod'
 import { wordForNodes } from '../../src/cluster/guests/site-advice.ts'
@@ -73,9 +75,9 @@ export default defineCommand({
   },
   examples: [{ input: 'cluster expect', refuses: 'has-quorum' }],
   async plan({ proxmox, cluster, translate, services, caller, signal, userError }) {
-    // Both reads wait for the dead nodes. They run in parallel, because the last node may reset itself a minute after
-    // it lost quorum.
-    const [voters, answering] = await Promise.all([
+    // Both requests are slowed down by the dead nodes. Run them in parallel, because the last node may reset itself a
+    // minute after it lost quorum.
+    const [voters, respondingNodes] = await Promise.all([
       readVoters(proxmox, { signal }),
       readAnsweringNodes(proxmox, signal),
     ])
@@ -83,16 +85,18 @@ export default defineCommand({
 
     const { expected, present, needed, offline: unsorted } = computeQuorum(voters)
     const offline = unsorted.toSorted()
-    const answeringNode = offline.find((name) => answering.includes(name))
-    if (answeringNode !== undefined) throw new UserError('node-still-answers', { node: answeringNode })
+    const respondingNode = offline.find((name) => respondingNodes.includes(name))
+    if (respondingNode !== undefined) throw new UserError('node-still-answers', { node: respondingNode })
 
     const remaining = listUpNodes(voters.members).sort()
     const [node] = remaining
-    // If no node counts as online, corosync is not running on the one that answers, so its votes cannot be changed.
+    // If no node is reported as online, corosync isn't running on the node that responded, so we can't change its
+    // votes.
     if (node === undefined) throw new UserError('no-quorum', { cluster })
 
     const warnings = [translate('risk', { offline: offline.join(', ') })]
     const { qdevice } = voters
+    // A QDevice is an external vote. If repairing it would restore quorum, suggest that as the safer option.
     const wouldQdeviceHelp = qdevice && isQdeviceFaulty(qdevice) && present + qdevice.votes >= needed
     if (voters.unread)
       warnings.push(translate('votesUnread', { reason: describeReason(voters.unread, caller.language) }))

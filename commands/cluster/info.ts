@@ -1,8 +1,8 @@
 /**
- * Shows the corosync configuration, and what a host needs to join. The join password is never shown.
+ * The `cluster info` command, which shows the cluster's nodes with their votes and corosync links (network addresses),
+ * and the address and fingerprint that a new host needs to join. It never shows the join password.
  *
- * Corosync is the service through which the nodes count their votes, over network addresses called links. A QDevice is
- * an external service that adds a vote without being a node.
+ * A QDevice, which is an external service that adds a vote without being a node, gets its own row in the table.
  */
 import { z } from 'zod'
 import { describeQdevice } from '../../src/cluster/hosts/describe-qdevice.ts'
@@ -78,11 +78,12 @@ export default defineCommand({
   examples: [{ input: 'cluster info', answers: true }],
   async plan({ proxmox, translate, services, caller, signal }) {
     const { labels, nodeStates, common: shared } = services.strings[caller.language]
-    const statusReading = proxmox.clusterStatus({ signal })
-    const [{ cluster, members }, join, device] = await Promise.all([
-      statusReading,
+    const statusRequest = proxmox.clusterStatus({ signal })
+    const [{ cluster, members }, join, qdeviceReading] = await Promise.all([
+      statusRequest,
       proxmox.joinInfo(undefined, { signal }),
-      observe(statusReading.then((status) => readQdevice(status, proxmox, { signal }))),
+      // `observe` captures a failure, so that the rest is still shown if the QDevice can't be read.
+      observe(statusRequest.then((status) => readQdevice(status, proxmox, { signal }))),
     ])
 
     const unjoinedHosts = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
@@ -93,15 +94,16 @@ export default defineCommand({
     }
 
     const isAdmin = isRoleAtLeast(caller.role, 'admin')
+    // The host isn't in a cluster, so suggest creating one.
     if (!cluster || !join) {
       const node = members[0]?.name ?? proxmox.cluster
-      const lone: Answer = {
+      const standaloneCard: Answer = {
         title: translate('lone', { node }),
         text: translate('loneText', { node }),
         fields: [hostsField],
       }
-      if (isAdmin) lone.actions = [formButton('cluster create', translate('create'))]
-      return answer(lone)
+      if (isAdmin) standaloneCard.actions = [formButton('cluster create', translate('create'))]
+      return answer(standaloneCard)
     }
 
     const rows = join.members.map(({ name, nodeid, votes, links, linkNumbers }) => {
@@ -111,36 +113,42 @@ export default defineCommand({
       return [name, String(nodeid), status ? knownState : nodeStates.unknown, String(votes), namedLinks.join(', ')]
     })
 
-    if (!device.isKnown)
-      rows.push(['QDevice', '', nodeStates.unknown, '', describeReason(device.reason, caller.language)])
+    if (!qdeviceReading.isKnown)
+      rows.push(['QDevice', '', nodeStates.unknown, '', describeReason(qdeviceReading.reason, caller.language)])
 
-    const qdevice = device.isKnown ? device.value : undefined
+    const qdevice = qdeviceReading.isKnown ? qdeviceReading.value : undefined
     if (qdevice) {
       const state = qdevice.isConnected ? nodeStates.online : nodeStates.offline
       rows.push(['QDevice', '', state, String(qdevice.votes), describeQdevice(qdevice, caller.language)?.summary ?? ''])
     }
 
-    const member = join.members.find(({ name }) => name === join.preferred)
+    const preferredMember = join.members.find(({ name }) => name === join.preferred)
     const card: Answer = {
       title: translate(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),
       state: cluster.quorate ? 'info' : 'failed',
       text: translate('secret'),
       fields: [
         hostsField,
-        { name: translate('joinAt'), value: member?.address ?? shared.unknown },
-        { name: translate('fingerprint', { node: join.preferred }), value: member?.fingerprint ?? shared.unknown },
+        { name: translate('joinAt'), value: preferredMember?.address ?? shared.unknown },
+        {
+          name: translate('fingerprint', { node: join.preferred }),
+          value: preferredMember?.fingerprint ?? shared.unknown,
+        },
         { name: translate('version'), value: String(join.version) },
       ],
       table: { columns: [labels.node, 'ID', labels.status, translate('votes'), translate('links')], rows },
     }
+    // Offer a join button for each configured host that isn't a member, plus a general one for any other host.
     if (isAdmin && cluster.quorate) {
-      const byAddress = { line: 'cluster join', label: translate('joinOne') }
-      const listed = unjoinedHosts.map(({ name }) => ({
+      const generalLink = { line: 'cluster join', label: translate('joinOne') }
+      const hostLinks = unjoinedHosts.map(({ name }) => ({
         line: `cluster join ${name}`,
         label: translate('join', { name }),
       }))
-      const hostButtons = rowButtons(listed, byAddress).filter(({ line }) => line !== byAddress.line)
-      card.actions = [...hostButtons, formButton(byAddress.line, byAddress.label)]
+      // For an empty or long list, `rowButtons` returns the general button. Drop it here, since it is always added
+      // below.
+      const hostButtons = rowButtons(hostLinks, generalLink).filter(({ line }) => line !== generalLink.line)
+      card.actions = [...hostButtons, formButton(generalLink.line, generalLink.label)]
     }
     return answer(card)
   },

@@ -1,9 +1,10 @@
 /**
- * Removes a node that two members report as offline and that no guest, rule or service depends on.
+ * The `cluster remove` command, which permanently removes a node from the cluster. Two other members must report the
+ * node as offline, and no guest, rule or service may depend on it.
  *
- * A removed node still has the cluster's configuration and keys, and would disturb the cluster if it started again. So
- * the person must state with `unplugged:yes` that it cannot. workers/cluster/cluster-remove.ts repeats the checks, and
- * verifies the removal on another member.
+ * A removed node still has the cluster's configuration and keys, and would disrupt the cluster if it started again. The
+ * user therefore has to confirm with `unplugged:yes` that it can't. workers/cluster/cluster-remove.ts repeats the
+ * checks, removes the node, and verifies the result on another member.
  */
 
 import { z } from 'zod'
@@ -104,15 +105,18 @@ export default defineCommand({
     const node = spellNodeName(members, args.node)
     if (!unplugged) throw userError('not-unplugged', { node, ...wordForNodes(members) })
 
+    // This throws if the node can't be removed safely. `witnesses` are the members that see it as offline.
     const removal = await checkRemoval(proxmox, node, { signal, replication })
     const { cluster, witnesses, votes, storages, replicationJobs, failbacks } = removal
+    // The job logs in to the first witness as root, so its entry in quorum.yaml must clearly belong to this cluster.
     services.refuseAmbiguousHost?.(witnesses[0], 'member')
     const schedules = (await services.drills.schedules(proxmox.cluster)).filter(({ order }) => order.node === node)
 
     const warnings = [translate('forGood', { node })]
     if (replicationJobs.length > 0) warnings.push(translate('replication', { jobs: replicationJobs.join(', ') }))
-    const enabled = failbacks.filter(({ keptFor }) => keptFor === undefined)
-    if (enabled.length > 0) warnings.push(translate('drain', { node, ids: joinIds(enabled) }))
+    // If the node was drained, removing it re-enables HA failback, except where another drained node needs it off.
+    const reenabledFailbacks = failbacks.filter(({ keptFor }) => keptFor === undefined)
+    if (reenabledFailbacks.length > 0) warnings.push(translate('drain', { node, ids: joinIds(reenabledFailbacks) }))
     if (schedules.length > 0) warnings.push(translate('schedules', { ids: joinIds(schedules) }))
     if (votes === 2) warnings.push(translate('two'))
     if (storages.length > 0) warnings.push(translate('storages', { node, storages: storages.join(', ') }))
@@ -128,7 +132,7 @@ export default defineCommand({
       explain: {
         shell: [
           ...replicationJobs.map((id) => `pvesr delete ${id} --force`),
-          ...enabled.map((place) => failbackLine(place, { isOn: true })),
+          ...reenabledFailbacks.map((place) => failbackLine(place, { isOn: true })),
           `pvecm delnode ${node}   # ${witnesses[0]}`,
         ],
         clicks: [translate('noClicks')],

@@ -1,12 +1,13 @@
 /**
- * Shuts down all guests and nodes, so that `cluster start` can bring them back as they were.
+ * The `cluster shutdown` command, which shuts down all guests and nodes so that `cluster start` can bring them back as
+ * they were.
  *
- * Shutting the nodes down one by one is not enough. High availability (HA) would restart their guests on the others, a
- * node with HA guests resets itself when it loses quorum, and Ceph would begin to rebuild data. So
+ * Shutting the nodes down one by one isn't enough: HA would restart their guests on the remaining nodes, a node with HA
+ * guests resets itself when it loses quorum, and Ceph would start rebuilding data. So
  * workers/cluster/cluster-shutdown.ts first takes the guests out of HA's control, stops them and sets Ceph's flags, and
- * it records each change for `cluster start`.
+ * records each change for `cluster start`. This file checks the cluster and describes those steps to the user.
  *
- * Without quorum the command is refused, unless the UPS is on battery, whatever charge is left.
+ * Without quorum we reject the command, unless the UPS is on battery (however much charge is left).
  */
 import { z } from 'zod'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
@@ -39,6 +40,7 @@ import type { MeasuredShutdown } from '../../src/features/power/shutdown-record.
 import clusterShutdown from '../../workers/cluster/cluster-shutdown.ts'
 
 const upsTimeoutMs = 2000
+/** How many HA resources get their own shell command in `--explain`. */
 const maxExplainedResources = 10
 
 export default defineCommand({
@@ -95,27 +97,35 @@ export default defineCommand({
 
     if (!isPowerEnding(ups)) refuseWithoutQuorum({ entries }, cluster)
     const lacksQuorum = entries.some(({ quorate }) => quorate === false)
+    // Work out how the shutdown has to handle HA, and reject the command if HA was disarmed in a way that would harm
+    // guests or nodes.
     const ha = classifyHaForShutdown(entries, options.shutdownPolicy)
 
-    // Without quorum nobody can change HA.
+    // HA can't be changed without quorum, so in that case there is nothing to check or show.
     const haFields: Field[] = []
     if (!lacksQuorum) {
       refuseHarmfulDisarm(ha)
       if (ha !== 'unused') haFields.push(asDetail({ name: 'HA', value: translate(`ha-${ha}`) }))
     }
 
+    // Quorum itself may run on one of the nodes or guests. Tell the user what the shutdown means for it.
     const place = power.findOwnPlace(cluster)
-    const own = locateBot(power, cluster, { members: status?.members ?? resources.nodes, guests: resources.guests })
-    const ownShutdown = await describeOwnShutdown({ proxmox, translate, signal }, own, resources)
-    const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, wait: 'urgent' }) : []
-    const online = [...new Set([...listRemainingNodes(resources.nodes), ...answering])]
+    const botLocation = locateBot(power, cluster, {
+      members: status?.members ?? resources.nodes,
+      guests: resources.guests,
+    })
+    const botShutdown = await describeOwnShutdown({ proxmox, translate, signal }, botLocation, resources)
+    // Without quorum, also count the nodes that respond to us directly as online.
+    const respondingNodes = lacksQuorum ? await proxmox.reachableNodes({ signal, wait: 'urgent' }) : []
+    const online = [...new Set([...listRemainingNodes(resources.nodes), ...respondingNodes])]
     const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))
-    const running = resources.guests.filter(
+    const runningGuests = resources.guests.filter(
       ({ node, status, template }) => online.includes(node) && status !== 'stopped' && !template,
     )
     const startedSids = entries.filter(({ requestState }) => requestState === 'started').flatMap(({ sid }) => sid ?? [])
-    const locked = running.filter(({ lock }) => lock !== undefined)
+    const lockedGuests = runningGuests.filter(({ lock }) => lock !== undefined)
     const hasCeph = ceph.state !== 'absent'
+    // Check whether at least one node has a power device (simulator, BMC or webhook) that can switch it back on.
     const canPowerOn = online.some((node) =>
       ['lab', 'redfish', 'webhook'].includes(powerDevices.powerControl(node).restore),
     )
@@ -129,20 +139,21 @@ export default defineCommand({
     }
 
     const fields: Field[] = [
-      { name: labels.guests, value: translate('guestPlan', { count: running.length }) },
+      { name: labels.guests, value: translate('guestPlan', { count: runningGuests.length }) },
       { name: labels.nodes, value: translate('nodePlan', { nodes: online.join(', ') }) },
       { name: labels.stubborn, value: forcedStopSentences.join(' ') },
       { name: labels.duration, value: duration.text },
     ]
-    if (ownShutdown.text !== undefined) fields.push({ name: 'Quorum', value: ownShutdown.text })
+    if (botShutdown.text !== undefined) fields.push({ name: 'Quorum', value: botShutdown.text })
     fields.push(...haFields)
     if (hasCeph)
       fields.push(asDetail({ name: 'Ceph', value: translate('cephPlan', { flags: shutdownFlags.join(', ') }) }))
 
-    const warnings = [...ownShutdown.warnings, ...duration.warnings]
+    const warnings = [...botShutdown.warnings, ...duration.warnings]
     if (!canPowerOn) warnings.push(translate('noRemotePower'))
     if (offline.length > 0) warnings.push(translate('offline', { nodes: offline.join(', ') }))
-    if (locked.length > 0) warnings.push(translate('locked', { guests: joinGuestNames(locked, strings) }))
+    if (lockedGuests.length > 0) warnings.push(translate('locked', { guests: joinGuestNames(lockedGuests, strings) }))
+    // Warn if an earlier shutdown hasn't been undone yet.
     if (record && isStillOwed(record)) warnings.push(translate('continues'))
     if (lacksQuorum) warnings.unshift(translate('noQuorum'))
 
@@ -153,13 +164,17 @@ export default defineCommand({
       fields,
       warnings,
       explain: explainByHand({ ha, hasCeph, nodes: online, startedSids }, translate),
-      // The guests are left out: they change until a scheduled shutdown is due, and it applies to all of them anyway.
+      // Leave the guests out of the confirmed state. They may change before a scheduled shutdown is due, and the
+      // shutdown applies to all of them anyway.
       state: { nodes: online, ha, hasCeph, place, canPowerOn },
     })
   },
 })
 
-/** Compares the last shutdown with the battery. `ups` is missing if it has not answered in time. */
+/**
+ * Describes how long the last shutdown took and how long the battery will last, and warns if the battery is too short.
+ * @param ups `undefined` if the UPS didn't respond in time
+ */
 function describeDuration(
   measured: MeasuredShutdown | undefined,
   ups: UpsReading | undefined,
@@ -183,6 +198,7 @@ function describeDuration(
   return { text: sentences.join(' '), warnings }
 }
 
+/** Builds the shell commands and web interface clicks that would do the same shutdown by hand, for `--explain`. */
 function explainByHand(
   { ha, hasCeph, nodes, startedSids }: { ha: HaCase; startedSids: string[]; hasCeph: boolean; nodes: string[] },
   translate: TranslateInPlan,

@@ -1,12 +1,13 @@
 /**
- * Replaces the disk of an OSD, in the order that keeps the data safest.
+ * The `ceph osd replace` command, which replaces the disk of an OSD (Ceph's per-disk daemon).
  *
- * Ceph keeps several copies of all data on OSDs, one daemon for each disk. `planReplacement` chooses one of three
- * methods. With `move-first` the other OSDs take the data before the old one is destroyed. With `add-first` the new
- * disk takes it. With `fewer-copies` neither is possible, and one copy is missing until the new disk is filled.
+ * `planReplacement` chooses the method that keeps the data safest:
+ * - `move-first`: Ceph moves the data to the other OSDs before the old one is destroyed.
+ * - `add-first`: the new disk is added and receives the data before the old OSD is destroyed.
+ * - `fewer-copies`: neither is possible, so one copy of the data is missing until the new disk is filled.
  *
- * Proxmox lets only root@pam create and destroy OSDs. So workers/ceph/ceph-osd-replace.ts needs a worker process with
- * root's password, or else shows lines for a person to paste.
+ * Proxmox only lets root@pam create and destroy OSDs. If no worker process has the root password,
+ * workers/ceph/ceph-osd-replace.ts shows shell commands for the user to paste instead.
  */
 import { z } from 'zod'
 import { planReplacement, type Replacement } from '../../../src/cluster/ceph/replace/replacement.ts'
@@ -133,18 +134,20 @@ export default defineCommand({
   },
 })
 
+/** Builds the shell commands that would do the replacement by hand, for `--explain`. */
 function shellLines(replacement: Replacement): string[] {
   const { osdId, node, method, newDisk, minSizeBytes, deviceClass, customBucket } = replacement
-  const question = method === 'fewer-copies' ? 'ok-to-stop' : 'safe-to-destroy'
-  const remove = [
+  // With `fewer-copies` the data can't move off the OSD, so only wait until it is safe to stop.
+  const safetyCheck = method === 'fewer-copies' ? 'ok-to-stop' : 'safe-to-destroy'
+  const removeLines = [
     `ceph osd out ${osdId}`,
-    `until ceph osd ${question} ${osdId}; do sleep 60; done`,
+    `until ceph osd ${safetyCheck} ${osdId}; do sleep 60; done`,
     `pveceph stop --service osd.${osdId}   # ${node}`,
     `${destroyOsdLine(replacement)}   # ${node}`,
   ]
 
   const disk = newDisk === 'to-be-inserted' ? { devpath: '/dev/DISK', sizeBytes: minSizeBytes } : newDisk
-  const create = [`${createOsdLine(disk, deviceClass?.name)}   # ${node}`]
-  if (customBucket) create.push(placeOsdLine('osd.NEW', disk.sizeBytes, customBucket))
-  return method === 'add-first' ? [...create, ...remove] : [...remove, ...create]
+  const createLines = [`${createOsdLine(disk, deviceClass?.name)}   # ${node}`]
+  if (customBucket) createLines.push(placeOsdLine('osd.NEW', disk.sizeBytes, customBucket))
+  return method === 'add-first' ? [...createLines, ...removeLines] : [...removeLines, ...createLines]
 }
