@@ -1,11 +1,11 @@
 /**
- * The job of `access grant` and `access revoke`: changes one entry of Proxmox's access control list (ACL), and shows
- * the roles that apply afterwards.
+ * The worker for `access grant` and `access revoke`. It changes one entry of Proxmox's access control list (ACL), then
+ * shows the roles that apply as a result.
  *
  * An entry gives roles to a user, group or API token on a path, such as `/vms/100`. Quorum's own tokens are in the same
- * list, so a change that concerns them runs only if the requester has confirmed that.
+ * list, so a change that affects them only runs if the requester has explicitly confirmed it.
  *
- * After a crash the ACL is read again, and the request is sent only if the list does not show the change.
+ * After a crash, the job reads the ACL again and only sends the request if the change is still missing.
  */
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
@@ -26,9 +26,11 @@ export default defineWorker({
     who: z.string(),
     path: z.string(),
     roles: z.array(z.string()).min(1),
+    /** Whether the roles also apply to the paths below `path`. */
     propagate: z.boolean(),
+    /** Whether to revoke the roles instead of granting them. */
     remove: z.boolean(),
-    /** The requester confirmed a change of Quorum's own permissions. */
+    /** Whether the requester has confirmed that the change may affect Quorum's own permissions. */
     ours: z.boolean(),
   }),
   permissions: [{ path: '/', privileges: ['Permissions.Modify', 'Sys.Audit'], token: 'access' }],
@@ -52,7 +54,8 @@ export default defineWorker({
     await runStep('look', async () => {
       const ownTokens = access.own(job.cluster)
       const concernsQuorum = affectsQuorumItself(payload, ownTokens, await client.accessGroups())
-      // The command only knew the tokens that workers had reported; here all are known.
+      // Repeat the command's check, because the command only knew the tokens that workers had reported, while we know
+      // all of them here. `line` is the command to suggest in the error.
       const line = `access ${remove ? 'revoke' : 'grant'} ${who} path:${path} role:${roles[0]}`
       if (concernsQuorum && !payload.ours) throw new UserError('access-ours', { who, own: ownTokens.join(', '), line })
     })

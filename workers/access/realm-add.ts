@@ -1,12 +1,12 @@
 /**
- * The job of `access realm add`: adds a realm, which is an LDAP or Active Directory server that Proxmox checks logins
- * against.
+ * The worker for `access realm add`. It adds a realm, which is an LDAP or Active Directory server that Proxmox checks
+ * logins against.
  *
- * Proxmox may need an account (`bind_dn`) to search the directory. Its password is entered outside of the chat and is
- * sent only to Proxmox.
+ * Proxmox may need an account (`bind_dn`) to search the directory. The user enters its password outside the chat, and
+ * we only send it to Proxmox.
  *
- * After a crash, a realm with the same name, type and server counts as this job's. If there is none yet, a password
- * that the crashed process had received must be entered again.
+ * After a crash, the job assumes that a realm with the same name, type and server is the one it created. If there is no
+ * such realm yet, the user has to enter the password again.
  */
 import { z } from 'zod'
 import { accessClient } from '../../src/cluster/access/granting.ts'
@@ -19,9 +19,10 @@ export default defineWorker({
   payload: z.object({
     realm: z.string(),
     type: z.enum(['ad', 'ldap']),
+    /** The realm's settings as Proxmox API parameters, such as `server1` and `bind_dn`. */
     params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])),
     node: z.string(),
-    /** Whether Proxmox tests the connection first. Available since 8.0. */
+    /** Whether Proxmox should test the connection before adding the realm. Requires Proxmox VE 8.0 or later. */
     tries: z.boolean(),
   }),
   permissions: [{ path: '/access/realm', privileges: ['Realm.Allocate', 'Sys.Audit'], token: 'access' }],
@@ -63,6 +64,7 @@ export default defineWorker({
     const server = String(params.server1 ?? '')
     const bindAccount = params.bind_dn
 
+    /** Returns whether the realm exists. Throws if its name is taken by a realm with another type or server. */
     async function isAdded(): Promise<boolean> {
       const realms = await client.accessRealms()
       const existingRealm = realms.find((candidate) => candidate.realm === realm)
@@ -74,11 +76,13 @@ export default defineWorker({
       return true
     }
 
-    // This is outside of a step so that it runs again after a crash: the password may not be needed any more.
+    // Don't store this check as a step. It must run again after a crash, because the realm may have been added by then,
+    // in which case we no longer need the password.
     const needsPassword = bindAccount !== undefined && !(await isAdded())
     const label = translate('password', { bind: String(bindAccount), server })
     const password = needsPassword ? await secret('secret', { purpose: 'realm-password', label }) : undefined
 
+    /** Creates the realm. If the connection test fails for a known reason, throws a user error that explains it. */
     async function addRealm(): Promise<void> {
       const request: Parameters<typeof client.createRealm>[0] = { realm, type, ...params }
       if (password) request.password = password.reveal()

@@ -1,13 +1,14 @@
 /**
- * The job of `access realm test` and `access realm sync`: copies the users and groups of a realm (an LDAP or Active
- * Directory server) into Proxmox.
+ * The worker for `access realm test` and `access realm sync`, which import the users and groups of a realm (an LDAP or
+ * Active Directory server) into Proxmox.
  *
- * Both begin with a dry run, whose task log lists the changes. A test ends there, and prints a sync command with an id
- * of that list (`seen:`). A sync goes on only if its own dry run gives the same id, so people get what they have
- * reviewed. That list lacks the members of groups, so they are stored with it and compared after the sync.
+ * Both commands begin with a dry run, whose task log lists the changes. A test stops there, and prints a sync command
+ * that includes an ID of that list (`seen:…`). A sync only continues if its own dry run produces the same ID, so users
+ * get the changes that they reviewed. The log doesn't list group memberships, so we store them before the sync and
+ * compare them afterwards.
  *
- * After a crash, each of the two tasks is found again by its type and realm. Once the comparison is stored (`judge`),
- * it is not repeated.
+ * After a crash, the job finds the dry run and the sync task again by their type and realm. The ID comparison (the
+ * `judge` step) isn't repeated once its result is stored.
  */
 import { z } from 'zod'
 import { type AccessClient, accessClient, affectsQuorumItself } from '../../src/cluster/access/granting.ts'
@@ -29,13 +30,17 @@ import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Longer lists are shortened. */
-/** Active Directory alone has some 30 groups with a space, which must not hide the site's own. */
+/**
+ * How many skipped names to list before shortening the list. Active Directory has about 30 built-in groups that are
+ * skipped for having a space in their name, and those must not crowd out the site's own groups.
+ */
 const maxSkippedCount = 60
 
-/** A job that an earlier release began has stored only the changes. */
-interface TestResult extends RealmChanges {
+/** The stored result of the dry run. The optional fields are missing if an earlier release started the job. */
+interface DryRunResult extends RealmChanges {
+  /** The users and groups that the sync skips because Proxmox doesn't accept their names. */
   skipped?: SkippedNames
+  /** The realm's groups and their members before the sync. */
   groupsBefore?: GroupMembers[]
 }
 
@@ -43,11 +48,11 @@ export default defineWorker({
   payload: z.object({
     realm: z.string(),
     node: z.string(),
-    /** Remove users that are no longer in the directory, with their permissions. */
+    /** Whether to remove users that are no longer in the directory, along with their permissions. */
     remove: z.boolean(),
-    /** New users can log in at once. */
+    /** Whether new users can log in immediately. */
     enable: z.boolean(),
-    /** Id of the changes that were seen. Absent: only test. */
+    /** The ID of the changes that the user reviewed. If omitted, the job only does the dry run. */
     seen: z.string().optional(),
   }),
   permissions: [
@@ -142,15 +147,16 @@ export default defineWorker({
   async run({ payload, job, proxmox, access, runStep, startTaskOnce, waitForTask, strings, translate, userError }) {
     const { realm, node, remove, enable, seen } = payload
     const client = accessClient(access, job.cluster)
+    // The options to repeat in the commands that we suggest, such as ` remove:true`.
     const more = syncArgs(payload)
     const version = await client.version()
 
     const dryRunUpid = await runTask('test')
-    const changes = await runStep('judge', async (): Promise<TestResult> => {
+    const changes = await runStep('judge', async (): Promise<DryRunResult> => {
       const { lines } = await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })
       const groups = await client.accessGroups()
       const dryRunChanges = parseRealmChanges(lines)
-      refuseOwnAccount(dryRunChanges, groups)
+      requireOwnAccountsKept(dryRunChanges, groups)
       if (seen !== undefined && seen !== changesId(dryRunChanges)) {
         throw userError('realm-changed', { realm, more, ...countChanges(dryRunChanges) })
       }
@@ -162,13 +168,14 @@ export default defineWorker({
     })
 
     const warnings = enable || changes.adds.length === 0 ? [] : [translate('disabled')]
+    // For a test, stop here and show the command that applies these changes.
     if (seen === undefined) {
-      const line = `access realm sync ${realm}${more} seen:${changesId(changes)}`
+      const syncCommand = `access realm sync ${realm}${more} seen:${changesId(changes)}`
       const values = { realm, what: translate('would', countChanges(changes)) }
       return {
         verified: known(countChanges(changes)),
         values,
-        fields: [...listChanges(changes), { name: translate('next'), value: line }],
+        fields: [...listChanges(changes), { name: translate('next'), value: syncCommand }],
         warnings: [...warnings, syncText[job.language].members],
       }
     }
@@ -176,25 +183,26 @@ export default defineWorker({
     await runTask('sync')
     return runStep('check', async () => {
       const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
-      const existing = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
-      const missing = changes.adds.find((account) => !existing.includes(account))
+      // Use the same format as the dry run's lists, such as `user maria@school` or `group teachers-school`.
+      const existingAccounts = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
+      const missing = changes.adds.find((account) => !existingAccounts.includes(account))
       if (missing !== undefined) throw userError('realm-not-there', { who: missing })
 
-      const remaining = changes.removes.find((account) => existing.includes(account))
+      const remaining = changes.removes.find((account) => existingAccounts.includes(account))
       if (remaining !== undefined) throw userError('realm-still-there', { who: remaining })
 
       const groupsAfter = selectSyncedGroups(groups, realm)
       const { userCount, fields } = compareMembers(changes.groupsBefore ?? groupsAfter, groupsAfter, job.language)
       const accounts = translate('did', countChanges(changes))
       return {
-        verified: known({ accountCount: existing.length }),
+        verified: known({ accountCount: existingAccounts.length }),
         values: { realm, what: userCount === 0 ? accounts : translate('regrouped', { accounts, userCount }) },
         fields: [...fields, ...listChanges(changes)],
         warnings,
       }
     })
 
-    /** Starts the Proxmox task for a dry run or the sync itself, and waits for it. */
+    /** Starts the Proxmox task for the dry run or the real sync, waits for it, and returns its task ID (UPID). */
     async function runTask(name: 'test' | 'sync'): Promise<string> {
       const dry = name === 'test'
       const upid = await startTaskOnce(name, {
@@ -210,17 +218,18 @@ export default defineWorker({
       return upid
     }
 
-    /** @throws UserError `realm-ours` for changes that remove an account of Quorum, or its permissions */
-    function refuseOwnAccount({ removes, purges }: RealmChanges, groups: GroupMembers[]): void {
+    /** Throws `realm-ours` if the sync would remove one of Quorum's own accounts or its permissions. */
+    function requireOwnAccountsKept({ removes, purges }: RealmChanges, groups: GroupMembers[]): void {
       const ownTokens = access.own(job.cluster)
-      const lost = [...removes, ...purges].map((account) => account.split(' ')[1]!)
-      const who = lost.find((name) =>
+      const affectedNames = [...removes, ...purges].map((account) => account.split(' ')[1]!)
+      const who = affectedNames.find((name) =>
         affectsQuorumItself({ type: name.includes('@') ? 'user' : 'group', who: name }, ownTokens, groups),
       )
       if (who !== undefined) throw userError('realm-ours', { realm, who })
     }
 
-    function listChanges({ adds, removes, purges, overwrites, skipped }: TestResult): Field[] {
+    /** Builds the chat message fields that list the added, removed, overwritten and skipped accounts. */
+    function listChanges({ adds, removes, purges, overwrites, skipped }: DryRunResult): Field[] {
       const joinNames = (names: readonly string[]) => joinFirstNames(names, job.language) || strings.common.none
 
       const fields = [
@@ -250,7 +259,7 @@ export default defineWorker({
 
 const countChanges = ({ adds, removes, keeps }: RealmChanges) => ({ adds: adds.length, removes: removes.length, keeps })
 
-/** The error of the directory server, if it was the cause. */
+/** Returns a more specific error if the directory server caused the failure, or else the original error. */
 async function explainFailure(error: unknown, client: AccessClient, realm: string): Promise<unknown> {
   const code = error instanceof UserError && error.raw !== undefined ? directoryErrorCode(error.raw) : undefined
   if (code === undefined) return error

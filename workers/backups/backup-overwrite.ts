@@ -1,12 +1,12 @@
 /**
- * Restores a backup over the stopped guest that it was made of.
+ * The worker for `backup restore` when it overwrites the stopped guest that the backup was made from.
  *
- * Proxmox deletes the old disks first, so a cancelled job lets the restore end. The backup also brings its own
- * description, which is where Quorum keeps the expiry date of a temporary guest. The job therefore reads the date first
- * and writes it back afterwards.
+ * Proxmox deletes the old disks first, so cancelling the job doesn't stop the restore. A restore also replaces the
+ * guest's description, which is where Quorum keeps the expiry date of a temporary guest. The job therefore reads the
+ * date first and writes it back afterwards.
  *
- * After a crash the date comes from the stored step `read`, not from the restored guest, and the job waits for the
- * restore task that it has already started.
+ * After a crash, the job uses the date stored by the `read` step instead of reading it from the restored guest, and
+ * waits for the restore task that it already started.
  */
 import { z } from 'zod'
 import {
@@ -70,10 +70,12 @@ export default defineWorker({
       return { expiresAt: parseExpiry(description), digest }
     })
 
+    // `authorized` is logged in as root@pam if the backup has settings that only root may restore.
     await withRestoreRights(context, 'restore', async (authorized) => {
       const send = async (): Promise<string> => {
         await findSameGuest(proxmox, payload, context.job.cluster)
-        // The job may have waited for root's password or for a worker. A step of an earlier release has no digest.
+        // Make sure that the configuration hasn't changed while the job waited for root's password or for a worker. The
+        // digest is missing if an earlier release stored the `read` step.
         const { digest } = await proxmox.guestConfig(guest)
         if (before.digest !== undefined && digest !== before.digest) throw new UserError('guest-changed', { vmid })
 
@@ -83,7 +85,7 @@ export default defineWorker({
       return guest
     })
 
-    // The backup brings its own description, with a date that people may have changed or removed since.
+    // Write the expiry date back, because users may have changed or removed it since the backup was made.
     const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
     await applyOnce('expiry', { ...keepExpiry, tidiesUp: true })
 

@@ -1,11 +1,11 @@
 /**
- * Restores a backup as a new guest, next to the original.
+ * The worker for `backup restore` when it restores the backup as a new guest, alongside the original.
  *
- * The copy stays stopped, because it has the original's disks and so perhaps its fixed IP address. `restoreCopy`
- * chooses the VMID, starts the restore task and writes the job's id into the description of the copy.
+ * The copy isn't started, because its disks are copies of the original's and may have the same static IP address.
+ * `restoreCopy` chooses the VMID, runs the restore task and writes the job's ID into the copy's description.
  *
- * After a crash the job keeps its VMID and waits for the same task. If Redis has lost those steps, `hasCreatedGuest`
- * recognizes the copy by the id in its description.
+ * After a crash, the job keeps its VMID and waits for the same task. If Redis has lost that progress, `hasCreatedGuest`
+ * recognizes the copy by the job ID in its description.
  */
 import { z } from 'zod'
 import {

@@ -1,11 +1,11 @@
 /**
- * Backs up one guest with vzdump, Proxmox's backup tool, to a file or to a Proxmox Backup Server.
+ * The worker for `backup run`. It backs up one guest to a file or a Proxmox Backup Server, using Proxmox's vzdump tool.
  *
- * The task's result does not name the backup. So the job looks on the storage for a backup of this guest that is not
- * older than the task.
+ * The task's result doesn't say which backup it created, so the job searches the storage for a backup of this guest
+ * that is no older than the task.
  *
- * After a crash the job waits for the same vzdump task. Whether the guest was working before is stored, so a guest that
- * the backup has stopped is not mistaken for one that was off.
+ * After a crash, the job waits for the same vzdump task. It stores whether the guest was running beforehand, so that a
+ * guest stopped by the backup isn't mistaken for one that was already off.
  */
 import { z } from 'zod'
 import { backupId, backupPermissions } from '../../src/cluster/backups/backups.ts'
@@ -25,7 +25,7 @@ import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** The guest's state is read under the label of the step `find`, and stored as its second result. */
+/** The iteration of the `find` step that stores the guest's state. The first iteration stores its location. */
 const stateIteration = 2
 
 export default defineWorker({
@@ -48,12 +48,12 @@ export default defineWorker({
     const { storage, mode, vmid } = payload
     const guest = await locateGuest(context)
 
-    // The modes `stop` and `suspend` interrupt a working guest, so it is checked again afterwards.
+    // The `stop` and `suspend` modes interrupt a running guest, so we check afterwards that it is running again.
     const interruptsGuest =
       mode !== 'snapshot' &&
       (await runStep('find', async () => isWorking(await proxmox.guestState(guest)), stateIteration))
 
-    // By default Proxmox would delete older backups according to the retention of the storage.
+    // Pass `remove: false`, or Proxmox would delete older backups according to the storage's retention settings.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
     const { starttime } = await runTask(context, 'backup', {
       guest,

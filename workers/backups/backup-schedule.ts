@@ -1,8 +1,10 @@
 /**
- * Creates a backup job, which is Proxmox's name for a backup schedule. Proxmox runs it with or without Quorum.
+ * The worker for `backup schedule`. It creates a "backup job", which is Proxmox's name for a backup schedule. Proxmox
+ * then runs the backups itself, whether or not Quorum is running.
  *
- * Its id is the next number after those in use: `quorum-3` after `quorum-2`. Its comment holds the id of this Quorum
- * job. After a crash the backup job is recognized by that comment, so no second one is created.
+ * Backup jobs are numbered after the highest ID in use, so `quorum-3` follows `quorum-2`. We put the ID of this Quorum
+ * job in the backup job's comment. After a crash, we recognize the backup job by that comment and don't create a second
+ * one.
  */
 import { z } from 'zod'
 import { backupPermissions } from '../../src/cluster/backups/backups.ts'
@@ -14,6 +16,7 @@ import { timestampMarkup } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
+  // The backup job's settings, as Proxmox API parameters.
   payload: z.record(z.string(), z.union([z.string(), z.boolean()]).optional()),
   permissions: [
     ...backupPermissions,
@@ -36,10 +39,10 @@ export default defineWorker({
     const findCreated = async () => (await proxmox.backupJobs()).find((backupJob) => backupJob.comment === comment)
 
     const id = await runStep('name', async () => {
-      const numbers = (await proxmox.backupJobs()).map((backupJob) =>
+      const usedNumbers = (await proxmox.backupJobs()).map((backupJob) =>
         Number(/^quorum-(\d+)$/.exec(backupJob.id)?.[1] ?? 0),
       )
-      return `quorum-${Math.max(0, ...numbers) + 1}`
+      return `quorum-${Math.max(0, ...usedNumbers) + 1}`
     })
 
     await applyOnce('create', {

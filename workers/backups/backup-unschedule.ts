@@ -1,7 +1,8 @@
 /**
- * Removes a backup job, which is Proxmox's name for a backup schedule. The backups that it has made stay.
+ * The worker for `backup unschedule`. It removes a "backup job", which is Proxmox's name for a backup schedule. The
+ * backups that were already made are kept.
  *
- * After a crash the list of backup jobs is read again, and the request is sent only if this one is still there.
+ * After a crash, we list the backup jobs again and only send the request if this one still exists.
  */
 import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'

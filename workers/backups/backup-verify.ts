@@ -1,14 +1,15 @@
 /**
- * The job of `backup verify`, and each part of a scheduled run: tests a backup by restoring it as a temporary guest,
- * booting that, and deleting it.
+ * Tests a backup by restoring it as a temporary guest (the "copy"), booting the copy and deleting it. This is the
+ * worker for `backup verify`, and scheduled restore tests run it once per guest.
  *
- * The copy must not disturb the original. It is restored only where it fits, its network is disconnected before it
- * starts, and it is not started at all if it would use the same devices or disks. Only an answer of the guest agent, a
- * service inside the VM, counts as proof of a boot. The picture of the screen is for people, and never changes the result.
+ * The copy must not disturb the original. We only restore it where there is enough memory and disk space, disconnect
+ * its network before starting it, and don't start it at all if it would use the same devices or disks. Only a response
+ * from the guest agent, a service inside the VM, proves that it booted. The screenshot is just for users to look at and
+ * never affects the result.
  *
- * The result is stored as `unfinished` before the restore and completed later, so a test that is cancelled leaves a
- * record too. After a crash the restore, start, stop and delete tasks are found again, and an unfinished wait for the
- * agent starts over. If the job fails or is cancelled, `cleanUp` deletes the copy.
+ * The test is saved as `unfinished` before the restore and updated later, so a cancelled test leaves a record too.
+ * After a crash, the job finds its restore, start, stop and delete tasks again, and an unfinished wait for the agent
+ * starts over. If the job fails or is cancelled, `cleanUp` deletes the copy.
  */
 import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
 import { needsRoot, restoreCopy, restorePermissions } from '../../src/cluster/backups/restore.ts'
@@ -37,11 +38,11 @@ import { PveError } from '../../src/proxmox/errors/errors.ts'
 import type { GuestRef, Proxmox } from '../../src/proxmox/port.ts'
 
 const pollIntervalMs = 2000
-/** A VM without an agent runs this long, so that its picture shows more than the firmware. */
+/** How long to let a VM without a guest agent run, so that its screenshot shows more than the firmware. */
 const unobservedBootSeconds = 60
-/** The time for isolating, starting and deleting the copy. */
-const handlingMs = 15 * 60_000
-/** What the watcher would report of a copy that crashes. */
+/** The time allowed for isolating, starting and deleting the copy, on top of the boot timeout. */
+const copyHandlingMs = 15 * 60_000
+/** The events that a crashing copy would cause. The job declares them as expected, so they don't raise an alert. */
 const copyEventKinds = ['guest.died', 'guest.halted', 'guest.io-error', 'guest.back', 'guest.off', 'guest.deleted']
 
 const text = defineTexts({
@@ -103,10 +104,11 @@ const text = defineTexts({
 
 type Context = RunContext<TestPayload, typeof text.en>
 
-/** How far the copy got. A step that an earlier release has stored has only the two texts. */
-interface Boot {
+/** The result of trying to boot the copy. */
+interface BootResult {
   result: string
   warnings: string[]
+  /** How far the copy got. Missing if an earlier release stored this result. */
   reached?: Pick<RestoreTest, 'level' | 'reason' | 'bootSeconds'>
 }
 
@@ -120,22 +122,25 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, runStep, translate } = context
 
-    const begun = await runStep('prepare', () => beginTest(context))
-    const { copy, task } = await restore(context, begun)
+    const initialTest = await runStep('prepare', () => beginTest(context))
+    const { copy, task } = await restore(context, initialTest)
     const guest = { node: copy.node, kind: copy.kind, vmid: copy.vmid }
 
-    const restored = await runStep('measure', async () => {
+    const restoredTest = await runStep('measure', async () => {
       const endSeconds = task.endtime ?? (await proxmox.nodeTime(guest.node))
-      return updateTest(context, begun, { level: 'restored', restoreSeconds: Math.round(endSeconds - task.starttime) })
+      return updateTest(context, initialTest, {
+        level: 'restored',
+        restoreSeconds: Math.round(endSeconds - task.starttime),
+      })
     })
 
-    const { result, warnings, reached } = await boot(context, guest, restored)
+    const { result, warnings, reached } = await boot(context, guest, restoredTest)
     const test = await runStep('save', async () => {
-      if (!restored || !reached) return undefined
+      if (!restoredTest || !reached) return undefined
 
       const wasStarted = reached.reason !== 'shared-devices'
-      const screen = wasStarted ? await saveScreen(context, guest, restored) : undefined
-      return updateTest(context, restored, { reason: undefined, ...reached, screen })
+      const screen = wasStarted ? await saveScreen(context, guest, restoredTest) : undefined
+      return updateTest(context, restoredTest, { reason: undefined, ...reached, screen })
     })
 
     if ((await deleteCopy(context, copy, 1)) === 'other-guest') throw new UserError('vmid-taken', { vmid: copy.vmid })
@@ -158,7 +163,11 @@ export default defineWorker({
   leftovers: describeLeftGuests,
 })
 
-/** @throws UserError as `requireRoom` */
+/**
+ * Checks that the copy will fit, then saves the test as unfinished and returns it. Returns `undefined` for a job from
+ * an earlier release, which runs without a test record.
+ * @throws UserError if there isn't enough memory or disk space (see `requireRoom`)
+ */
 async function beginTest({ payload, proxmox, job, restoreTests }: Context): Promise<RestoreTest | undefined> {
   if (!payload.test) return undefined
 
@@ -173,6 +182,7 @@ async function beginTest({ payload, proxmox, job, restoreTests }: Context): Prom
   return test
 }
 
+/** Saves `changes` to the test record and returns the updated record. Does nothing if the job has no record. */
 async function updateTest(
   { payload, proxmox, job, restoreTests }: Context,
   test: RestoreTest | undefined,
@@ -181,7 +191,7 @@ async function updateTest(
   if (!test) return undefined
 
   let updated = { ...test, ...changes }
-  // A restart of the node ends the restore and stops the copy, which is not the backup's fault.
+  // A node reboot aborts the restore and stops the copy, so don't blame the backup for that failure.
   if (isFailure(updated) && (await hasRestartedSince(proxmox, payload.node, test.atSeconds))) {
     updated = { ...updated, reason: 'unfinished', error: 'node-restarted' }
   }
@@ -196,8 +206,11 @@ async function hasRestartedSince(proxmox: Proxmox, node: string, atSeconds: numb
   return uptimeSeconds < nowSeconds - atSeconds
 }
 
-/** Waits for a task, and stores its failure as the result. A refused request or a lost task says nothing about the backup. */
-const recordingFailure =
+/**
+ * Returns a version of `waitForTask` that also saves a task's failure in the test record, with `reason`. A rejected
+ * request or a task that has vanished isn't recorded, because it says nothing about the backup.
+ */
+const createFailureRecordingWait =
   (context: Context, test: RestoreTest | undefined, reason: RestoreTest['reason']): Context['waitForTask'] =>
   async (step, upid) => {
     try {
@@ -209,39 +222,47 @@ const recordingFailure =
     }
   }
 
+/** Restores the backup as a new guest, and returns that copy along with the finished restore task. */
 async function restore(context: Context, test: RestoreTest | undefined): Promise<{ copy: TestCopy; task: TaskEnd }> {
+  // `restoreCopy` doesn't return its task, so we capture it by wrapping `waitForTask`. The wrapper also registers the
+  // copy before waiting, so that it can be deleted even if the restore fails.
   const restores: { copy: TestCopy; task: TaskEnd }[] = []
   const waitForTask: Context['waitForTask'] = async (step, upid) => {
     const copy = await noteCopy(context, upid)
-    const task = await recordingFailure(context, test, 'restore-failed')(step, upid)
+    const task = await createFailureRecordingWait(context, test, 'restore-failed')(step, upid)
     restores.push({ copy, task })
     return task
   }
 
-  // The card of a scheduled run would otherwise list the VMID of each of its copies.
-  const isPart = wholeJobId(context.job.id) !== context.job.id
-  const addCardFields = isPart ? async (): Promise<void> => {} : context.addCardFields
+  // In a scheduled run, don't add fields to the chat message, or it would list the VMID of every copy.
+  const isChildJob = wholeJobId(context.job.id) !== context.job.id
+  const addCardFields = isChildJob ? async (): Promise<void> => {} : context.addCardFields
 
   await restoreCopy({ ...context, waitForTask, addCardFields }, [testCopyTag])
   return restores.at(-1)!
 }
 
-async function boot(context: Context, guest: GuestRef, test: RestoreTest | undefined): Promise<Boot> {
+/**
+ * Disconnects the copy from the network, starts it and waits for it to boot. Skips the start if the copy would share
+ * devices or disks with the original, or has settings that only root can restore.
+ */
+async function boot(context: Context, guest: GuestRef, test: RestoreTest | undefined): Promise<BootResult> {
   const { payload, proxmox, runStep, applyOnce, expectChanges, translate } = context
-  const describeNotStarted = (keys: string[]): Boot => ({
+  const describeNotStarted = (keys: string[]): BootResult => ({
     result: translate('restored'),
     warnings: [translate('shared', { keys: keys.join(', ') })],
     reached: { level: 'restored', reason: 'shared-devices' },
   })
   if (payload.rootOnlyKeys) return describeNotStarted(payload.rootOnlyKeys)
 
-  const readIsolation = async () => isolationParams(guest, await proxmox.guestConfig(guest))
-  const isIsolated = async (): Promise<boolean> => Object.keys(await readIsolation()).length === 0
+  // `isolationParams` returns the configuration changes that are still needed, so an empty object means we're done.
+  const readIsolationChanges = async () => isolationParams(guest, await proxmox.guestConfig(guest))
+  const isIsolated = async (): Promise<boolean> => Object.keys(await readIsolationChanges()).length === 0
   await applyOnce('isolate', {
     call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
     id: String(guest.vmid),
     isDone: isIsolated,
-    send: async () => proxmox.updateGuest(guest, await readIsolation()),
+    send: async () => proxmox.updateGuest(guest, await readIsolationChanges()),
   })
 
   const { shared, canAnswer } = await runStep('start', async () => {
@@ -254,9 +275,9 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
   })
   if (shared.length > 0) return describeNotStarted(shared)
 
-  const forMs = payload.timeoutSeconds * 1000 + handlingMs
+  const forMs = payload.timeoutSeconds * 1000 + copyHandlingMs
   await expectChanges([{ kinds: copyEventKinds, guests: [sidOf(guest)] }], { forMs })
-  await runTask({ ...context, waitForTask: recordingFailure(context, test, 'start-failed') }, 'start', {
+  await runTask({ ...context, waitForTask: createFailureRecordingWait(context, test, 'start-failed') }, 'start', {
     guest,
     type: taskType(guest, 'start'),
     send: () => proxmox.guestPower(guest, 'start'),
@@ -264,18 +285,19 @@ async function boot(context: Context, guest: GuestRef, test: RestoreTest | undef
   return runStep('boot', () => (canAnswer ? waitForAgent(context, guest) : waitWithoutAgent(context, guest)))
 }
 
-async function waitForAgent(context: Context, guest: GuestRef): Promise<Boot> {
+/** Polls the guest agent until it responds, which proves that the copy has booted, or until the timeout. */
+async function waitForAgent(context: Context, guest: GuestRef): Promise<BootResult> {
   const { payload, proxmox, pollUntil, translate } = context
   const seconds = payload.timeoutSeconds
 
   let lastError: Error | undefined
-  const askAgent = () =>
+  const queryAgent = () =>
     proxmox.guestAddresses(guest).catch((error: Error) => {
       lastError = error
       return undefined
     })
 
-  if (await pollUntil(askAgent, { intervalMs: pollIntervalMs, timeoutMs: seconds * 1000 })) {
+  if (await pollUntil(queryAgent, { intervalMs: pollIntervalMs, timeoutMs: seconds * 1000 })) {
     const { uptime } = await proxmox.guestState(guest)
     return { result: translate('booted'), warnings: [], reached: { level: 'booted', bootSeconds: uptime } }
   }
@@ -286,26 +308,28 @@ async function waitForAgent(context: Context, guest: GuestRef): Promise<Boot> {
   return describeUnconfirmedBoot(context, guest, isForbidden ? 'agent-forbidden' : 'agent-silent', warning)
 }
 
-async function waitWithoutAgent(context: Context, guest: GuestRef): Promise<Boot> {
+/** Gives a VM without a guest agent some time to boot, then reports its state. Containers are checked immediately. */
+async function waitWithoutAgent(context: Context, guest: GuestRef): Promise<BootResult> {
   const { payload, proxmox, pollUntil, translate } = context
 
   if (guest.kind === 'qemu') {
     const seconds = Math.min(payload.timeoutSeconds, unobservedBootSeconds)
-    const hasHadItsTime = async (): Promise<true | undefined> => {
+    const hasStoppedOrRunLongEnough = async (): Promise<true | undefined> => {
       const state = await proxmox.guestState(guest)
       return !isWorking(state) || state.uptime >= seconds || undefined
     }
-    await pollUntil(hasHadItsTime, { intervalMs: pollIntervalMs, timeoutMs: seconds * 1000 })
+    await pollUntil(hasStoppedOrRunLongEnough, { intervalMs: pollIntervalMs, timeoutMs: seconds * 1000 })
   }
   return describeUnconfirmedBoot(context, guest, 'no-agent', translate('noAgent'))
 }
 
+/** Builds the result when no agent has confirmed the boot, depending on whether the copy is still running. */
 async function describeUnconfirmedBoot(
   { proxmox, translate, strings }: Context,
   guest: GuestRef,
   reason: RestoreTest['reason'],
   warning: string,
-): Promise<Boot> {
+): Promise<BootResult> {
   const state = await proxmox.guestState(guest)
   if (isWorking(state))
     return { result: translate('started'), warnings: [warning], reached: { level: 'started', reason } }

@@ -1,4 +1,9 @@
-/** Deletes the copy that a restore test could not delete itself, for example because its node was offline. */
+/**
+ * A restore test checks a backup by restoring it as a temporary guest, and normally deletes that copy afterwards. This
+ * worker deletes a copy that was left behind, for example because its node was offline at the time.
+ *
+ * If the VMID now belongs to a different guest, that guest is left alone.
+ */
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { deleteCopy, deletePermissions } from '../../src/features/restore-tests/copy.ts'

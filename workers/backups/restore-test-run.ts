@@ -1,10 +1,13 @@
 /**
- * One run of a schedule of restore tests: tests the guests in the order of its list, one at a time, until its window ends.
+ * Performs one run of a restore test schedule (see `backup test schedule`). It tests the backups of a list of guests,
+ * one at a time, until the list is finished or the schedule's time window ends.
  *
- * Each test is planned when its turn comes, and then runs `backup-verify` as a child job. A guest that does not fit or
- * fails does not stop the others. A copy that cannot be deleted does, so that copies never add up.
+ * Each test is planned when its turn comes, and runs as a `backup-verify` child job, which restores and boots a
+ * temporary copy of the guest. If a copy doesn't fit or a test fails, we continue with the next guest. If a copy can't
+ * be deleted, we stop the run, so that copies don't pile up.
  *
- * The result of each guest is a stored step. After a crash only the unfinished test goes on, from its own stored steps.
+ * Each guest's result is stored. After a crash, finished tests aren't repeated, and the interrupted one resumes from
+ * its own stored steps.
  */
 import { z } from 'zod'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
@@ -26,23 +29,26 @@ import { describeTimes, restoreTestTexts, resultCell, skipCell } from '../../src
 import backupVerify from './backup-verify.ts'
 
 const maxScreenButtons = 3
-/** Proxmox measures a node every 10 seconds, so for a moment the previous copy still seems to use its memory. */
+/** How long a deleted copy may still appear to use memory, because Proxmox only measures a node every 10 seconds. */
 const staleMemoryMs = 12_000
+/** The steps of `backup-verify` that change the copy. Deleting the copy undoes all of them. */
 const copySteps = ['create', 'isolate', 'start', 'stop', 'delete']
 
-const RunOrder = z.object({
-  /** The longest untested first. */
+const RunPayload = z.object({
+  /** The guests to test, starting with the one that has gone untested the longest. */
   queue: z.array(GuestId),
-  /** The guests of the schedule that have a backup. The queue may be shorter. */
+  /** How many of the schedule's guests have a backup. This can be more than the length of `queue`. */
   guestCount: z.int(),
-  /** The storages that could not be read. Guests with backups only there are missing. */
+  /** The storages that couldn't be read. Guests whose only backups are there are missing from `queue`. */
   unread: z.array(z.string()),
-  /** No test begins after this time. */
+  /** No new test is started after this time. */
   windowEndsAtMs: z.number(),
+  /** How long each copy's guest agent may take to respond. */
   timeoutSeconds: z.int(),
 })
-type RunOrder = z.output<typeof RunOrder>
+type RunPayload = z.output<typeof RunPayload>
 
+/** A guest that wasn't tested. `skipCode` is the error code of the reason, or `unread` if we couldn't get the facts. */
 type Skip = { skipCode: string }
 type GuestResult = RestoreTest | Skip
 
@@ -79,10 +85,10 @@ const text = defineTexts({
   },
 })
 
-type Context = RunContext<RunOrder, typeof text.en>
+type Context = RunContext<RunPayload, typeof text.en>
 
 export default defineWorker({
-  payload: RunOrder,
+  payload: RunPayload,
   permissions: backupVerify.permissions ?? [],
   interruptible: true,
   locks: () => [restoreTestLock],
@@ -102,19 +108,28 @@ export default defineWorker({
     return describeRun(context, results)
   },
   cleanUp: cleanUpCopy,
+  /** Reports which tests' copies are gone and which may still exist, after the run has failed or been cancelled. */
   async leftovers(context) {
     const { job, results } = context
     const leftovers: Leftover[] = []
 
     for (const n of results.listIterations('prepare')) {
-      const order = results.get(prepareTest.forIteration(n))
-      if (typeof order !== 'object' || 'skipCode' in order) continue
+      const prepared = results.get(prepareTest.forIteration(n))
+      if (typeof prepared !== 'object' || 'skipCode' in prepared) continue
 
-      // A test is stored as finished only after its copy is deleted.
-      const part = { ...context, payload: order, job: { ...job, id: partJobId(job.id, n) }, results: results.child(n) }
-      const left = results.has('test', n) ? copySteps.map((undone) => ({ undone })) : await describeLeftGuests(part)
-      for (const entry of left) {
+      // A test is only stored as finished after its copy has been deleted, so all of its changes are undone.
+      const childContext = {
+        ...context,
+        payload: prepared,
+        job: { ...job, id: partJobId(job.id, n) },
+        results: results.child(n),
+      }
+      const childLeftovers = results.has('test', n)
+        ? copySteps.map((undone) => ({ undone }))
+        : await describeLeftGuests(childContext)
+      for (const entry of childLeftovers) {
         if (typeof entry === 'string') leftovers.push(entry)
+        // The steps of child job `n` are recorded with a prefix, as in `2/create`.
         else leftovers.push({ undone: `${n}/${entry.undone}` }, entry)
       }
     }
@@ -122,23 +137,24 @@ export default defineWorker({
   },
 })
 
+/** Plans the test for one guest and returns the payload for `backup-verify`, or the reason for not testing it. */
 async function prepare(context: Context, vmid: number): Promise<TestPayload | Skip | 'window-ended'> {
   const { payload, restoreTests } = context
   if (Date.now() >= payload.windowEndsAtMs) return 'window-ended'
 
   try {
-    const order = await observe(restoreTests.planTest(context, vmid, payload.timeoutSeconds))
-    if (!order.isKnown) return { skipCode: 'unread' }
+    const plannedTest = await observe(restoreTests.planTest(context, vmid, payload.timeoutSeconds))
+    if (!plannedTest.isKnown) return { skipCode: 'unread' }
 
-    await waitForMemory(context, order.value)
-    return order.value
+    await waitForMemory(context, plannedTest.value)
+    return plannedTest.value
   } catch (error) {
     if (error instanceof UserError) return { skipCode: error.code }
     throw error
   }
 }
 
-/** Only waits. The test itself decides whether its copy fits. */
+/** Waits briefly for the previous copy's memory to show as free. The test itself checks whether its copy fits. */
 async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: TestPayload): Promise<void> {
   const memoryBytes = test?.needed.memoryBytes ?? 0
   const hasMemory = () =>
@@ -149,7 +165,10 @@ async function waitForMemory({ proxmox, pollUntil }: Context, { node, test }: Te
   await pollUntil(hasMemory, { intervalMs: staleMemoryMs / 4, timeoutMs: staleMemoryMs })
 }
 
-/** @throws if the copy cannot be deleted */
+/**
+ * Runs one guest's test and returns its record. If the test left no record, saves and returns a skip instead.
+ * @throws if the copy can't be deleted
+ */
 async function testGuest(
   context: Context,
   { n, vmid }: { n: number; vmid: number },
@@ -165,6 +184,7 @@ async function testGuest(
     if (!(error instanceof UserError)) throw error
     skipCode = error.code
 
+    // The test failed, so delete its copy if it left one behind.
     const copy = (await store.copies(job.cluster)).find((noted) => noted.job === job.id)
     if (copy) await deleteCopy(context, copy, n)
   }
@@ -176,6 +196,7 @@ async function testGuest(
   return { skipCode }
 }
 
+/** Builds the run's final chat message, with a table of results and buttons that open screenshots. */
 function describeRun(
   { payload, job, translate, strings }: Context,
   results: GuestResult[],
@@ -197,11 +218,11 @@ function describeRun(
     return [`${name} (${vmid})`, resultCell(result, language), describeTimes(result, language)]
   })
 
-  // People need the picture most where no agent has answered.
-  const pictured = tests
+  // Offer the screenshots of unconfirmed boots first, because that's where users need them most.
+  const testsWithScreenshot = tests
     .filter(({ screen }) => screen === 'saved')
     .sort((a, b) => Number(isProof(a)) - Number(isProof(b)))
-  const screenButtons = pictured
+  const screenButtons = testsWithScreenshot
     .slice(0, maxScreenButtons)
     .map((test) => screenButton(test, translate('screenOf', { name: test.name })))
 

@@ -1,8 +1,8 @@
 /**
- * Saves a schedule of restore tests.
+ * The worker for `backup test schedule`. It saves a schedule for regularly testing that backups can be restored.
  *
- * It changes nothing in Proxmox, and is a job only so that it is approved, audited and reported like any other change.
- * A crash can repeat `addSchedule`, which gets the same job id each time.
+ * This changes nothing in Proxmox. It only runs as a job so that it is approved, audited and reported like any other
+ * change. `addSchedule` may be called again after a crash, but it never adds two schedules for the same job ID.
  */
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'

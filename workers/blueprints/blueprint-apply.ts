@@ -1,11 +1,12 @@
 /**
- * Applies a blueprint, which is a file that describes a cluster: its nodes, storages, VMs and HA settings.
+ * The worker for `blueprint apply`. A blueprint is a file that describes a cluster's nodes, storages, VMs and HA
+ * settings.
  *
- * The command has turned what is missing into a list of ordinary jobs, such as `cluster-join` or `vm-create`. This job
- * holds the locks of all of them, runs them in order as child jobs, and stops at the first that fails. It skips what
- * somebody has created since the plan.
+ * The command has already turned whatever is missing from the cluster into a list of ordinary jobs ("parts"), such as
+ * `cluster-join` or `vm-create`. This job holds the locks of all parts, runs them in order as child jobs, and stops at
+ * the first failure. It skips anything that someone else has created in the meantime.
  *
- * After a crash every child runs again from its own stored steps, so the finished ones change nothing and the
+ * After a crash, each child job resumes from its own stored steps, so the finished ones change nothing and the
  * interrupted one continues.
  */
 import { z } from 'zod'
@@ -25,6 +26,7 @@ import haConfig from '../ha/ha-config.ts'
 import storageAdd from '../storage/storage-add.ts'
 import storageDownload from '../storage/storage-download.ts'
 
+/** The workers that a blueprint can use, by name. */
 const workers = {
   'ceph-setup': cephSetup,
   'cluster-create': clusterCreate,
@@ -36,13 +38,13 @@ const workers = {
 } as unknown as Record<Job['worker'], Worker>
 const workerNames = Object.keys(workers) as Job['worker'][]
 
-const part = z.object({ worker: z.enum(workerNames), title: z.string(), payload: z.unknown() })
-type Part = z.output<typeof part>
+const partSchema = z.object({ worker: z.enum(workerNames), title: z.string(), payload: z.unknown() })
+type Part = z.output<typeof partSchema>
 
 const toJobRequest = ({ worker, payload }: Part): JobRequest => workers[worker].job(payload)
 
 export default defineWorker({
-  payload: z.object({ name: z.string(), parts: z.array(part).min(1) }),
+  payload: z.object({ name: z.string(), parts: z.array(partSchema).min(1) }),
   permissions: Object.values(workers).flatMap(({ permissions }) => permissions ?? []),
   parts: (payload) => payload.parts.map(toJobRequest),
   locks: (payload) => [
@@ -62,38 +64,41 @@ export default defineWorker({
   },
   async run({ payload, proxmox, job, runStep, runChild, addCardFields, translate }) {
     const warnings: string[] = []
-    const readings: Outcome['verified'][] = []
-    for (const [i, current] of payload.parts.entries()) {
-      const name = numbered(current.title, i)
+    const verifications: Outcome['verified'][] = []
+    for (const [i, part] of payload.parts.entries()) {
+      const name = numbered(part.title, i)
       await addCardFields([{ name, value: translate('running') }])
       const markUnfinished = async (error: unknown): Promise<never> => {
         await addCardFields([{ name, value: translate('unfinished') }])
         throw error
       }
 
-      // The answer is stored, so that after a crash the child's own half-done work does not count as existing.
-      const exists = await runStep('parts', () => existsAlready(proxmox, current), i + 1).catch(markUnfinished)
+      // Store this check, so that after a crash we don't mistake the child's half-finished work for someone else's.
+      const exists = await runStep('parts', () => existsAlready(proxmox, part), i + 1).catch(markUnfinished)
       if (exists) {
-        readings.push(known({ exists }))
+        verifications.push(known({ exists }))
         await addCardFields([{ name, value: translate('existed') }])
         continue
       }
 
-      const request = toJobRequest(current)
+      const request = toJobRequest(part)
       const outcome = await runChild({ n: i + 1, of: payload.parts.length }, request).catch(markUnfinished)
-      // The payload chooses the worker, so its text is only known at run time.
-      const done = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
-      // A part whose result is unknown has a title that says so.
-      await addCardFields([{ name, value: outcome.title ?? `${translate('done')}: ${done}` }])
-      readings.push(outcome.verified)
+      // The worker depends on the payload, so the placeholders in its text can't be checked at compile time.
+      const doneText = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
+      // Prefer the part's own title, which it has if its result couldn't be verified.
+      await addCardFields([{ name, value: outcome.title ?? `${translate('done')}: ${doneText}` }])
+      verifications.push(outcome.verified)
       warnings.push(...(outcome.warnings ?? []))
     }
-    return { verified: known(readings), values: { name: payload.name, count: payload.parts.length }, warnings }
+    return { verified: known(verifications), values: { name: payload.name, count: payload.parts.length }, warnings }
   },
   leftovers: ({ payload, ...rest }) => listLeftoversOfParts(payload.parts.map(toJobRequest), rest),
 })
 
-/** Whether somebody has created the same in the meantime. Other workers check this on their own. */
+/**
+ * Returns whether the VM, cluster or downloaded file that this part would create already exists. Returns `false` for
+ * the other workers, which check this themselves.
+ */
 async function existsAlready(proxmox: Proxmox, { worker, payload }: Part): Promise<boolean> {
   const { vmid, name, storage, content, node } = payload as Record<string, string | number>
   switch (worker) {

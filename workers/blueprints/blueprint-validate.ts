@@ -1,11 +1,12 @@
 /**
- * Runs the drills of a blueprint (a file that describes a cluster) and compares their results with its expectations.
+ * The worker for `blueprint validate`. A blueprint is a file that describes a cluster. It can list drills (deliberate
+ * node failures) along with expected results, such as "web1 runs on pve2 within 180 s".
  *
- * An expectation is, for example, "web1 runs on pve2 within 180 s". The job stops after the first failed drill, so that
- * a faulty cluster is not disturbed further.
+ * This job runs the drills in order and compares each report with the expectations. It stops after the first failed
+ * drill, to avoid disturbing a faulty cluster any further.
  *
- * Each drill is a child job with stored steps of its own. After a crash, finished drills break nothing again and keep
- * their stored verdict, and the interrupted one continues.
+ * Each drill is a child job that stores its own progress. After a crash, finished drills keep their verdict and don't
+ * take a node down again, and the interrupted drill continues.
  */
 import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
@@ -23,8 +24,9 @@ import drill from '../drills/drill.ts'
 const expectedDrill = z.object({
   title: z.string(),
   drill: drill.payload,
-  /** Maximum downtime of the expected guests, in seconds. */
+  /** The maximum allowed downtime of the guests in `expect`, in seconds. */
   within: z.int(),
+  /** The guests that should recover, each with its HA ID (such as `vm:100`) and the node it should end up on. */
   expect: z.array(z.object({ sid: z.string(), name: z.string(), to: z.string() })),
 })
 type ExpectedDrill = z.output<typeof expectedDrill>
@@ -94,11 +96,11 @@ export default defineWorker({
       const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === drillId)
       const { passed, lines } = await runStep(
         'drills',
-        async () => compare(expected, await findReport(), drillId),
+        async () => compareWithReport(expected, await findReport(), drillId),
         i + 1,
       )
 
-      // A cancelled drill proves nothing against the cluster.
+      // Don't report a cancelled drill as failed, because it doesn't show that anything is wrong with the cluster.
       if (!passed) verdict = (await readStopRequest()) ? 'endedEarly' : 'failed'
       field.value = [translate(verdict), ...lines].join('\n')
       await addCardFields([field])
@@ -112,7 +114,11 @@ export default defineWorker({
     const result = translate(verdict)
     return { verified: known({ passedCount }), values: { name, result }, fields, warnings }
 
-    function compare({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {
+    /**
+     * Compares a drill's report with the expectations, and returns the verdict with lines of text that explain it. To
+     * pass, every expected guest must recover on the right node in time, and the drill itself must have passed.
+     */
+    function compareWithReport({ expect, within }: ExpectedDrill, report: DrillReport | undefined, id: string) {
       const guests = expect.map(({ sid, name, to }) => {
         const observed = report?.guests.find((guest) => guest.sid === sid)
         const node = observed?.to
@@ -134,6 +140,7 @@ export default defineWorker({
       return { passed: areAllMet && isAsPredicted, lines }
     }
   },
+  /** Writes the report of an interrupted drill, and clears Ceph's `noout` flag if a drill left it set. */
   async cleanUp(context, upids, results, failure) {
     const translate = createTranslate(drillJobTexts[context.job.language].strings)
     try {

@@ -1,13 +1,18 @@
 /**
- * Replaces the disk of an OSD, the Ceph daemon that stores data on one disk. It ends when all data has all its copies.
+ * The worker for `ceph osd replace`, which replaces the disk of an OSD (the Ceph daemon that stores data on one disk).
  *
- * The old OSD is marked out, which makes Ceph move its data elsewhere. Then it is stopped and destroyed, and the new
- * disk becomes an OSD. The method `add-first` creates the new OSD before all that, and `fewer-copies` does not wait for
- * the data to move. Without root's password, a person pastes the commands that need it.
+ * By default, the job does the following:
+ * 1. Marks the old OSD out, and waits for Ceph to move its data elsewhere.
+ * 2. Stops and destroys the old OSD.
+ * 3. Creates an OSD on the new disk.
+ * 4. Waits until all data is fully replicated again.
  *
- * After a crash an unfinished wait starts over, and a new disk that was detected stays chosen. Ceph reuses the id of a
- * destroyed OSD, so the stored step `destroy` is what tells the old OSD from its successor. If the job fails before
- * that step, `cleanUp` puts an OSD that was working back into service.
+ * The `add-first` method creates the new OSD first, and `fewer-copies` skips the wait in step 1. If we don't have
+ * root's password, the user is asked to paste the commands that need it.
+ *
+ * After a crash, an unfinished wait starts over, and a new disk that was already detected stays selected. Ceph reuses
+ * the ID of a destroyed OSD, so only the stored `destroy` step distinguishes the old OSD from its replacement. If the
+ * job fails before that step, `cleanUp` puts the old OSD back into service, provided that it was working.
  */
 import { z } from 'zod'
 import { describeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
@@ -114,12 +119,14 @@ export default defineWorker({
     const redundancy = await runStep('recover', () => waitUntilWhole(context))
     return { verified: known(redundancy), values: { osdId, node } }
 
+    /** Creates an OSD on the new disk, first waiting for the user to insert the disk if necessary. */
     async function addNewDisk(stepName: 'addFirst' | 'osd'): Promise<void> {
       const disk = newDisk === 'to-be-inserted' ? await runStep('insert', askForDisk) : newDisk
       await addCardFields([{ name: translate('newDisk'), value: describeDisk(disk) }])
       await addOsd(context, stepName, disk)
     }
 
+    /** Asks the user in the job's thread to insert the new disk, and returns the disk once it is detected. */
     async function askForDisk(): Promise<ChosenDisk> {
       let text = translate('swapHow', { size: formatSize(payload.minSizeBytes) })
       if (payload.deviceClass) text += ` ${translate('swapClass', { deviceClass: payload.deviceClass.name })}`
@@ -146,7 +153,7 @@ export default defineWorker({
 
     const redundancy = describeRedundancy(facts.status, job.language)
     const osd = facts.osds.find(({ id }) => id === osdId)
-    // Ceph gives the id of a destroyed OSD to the next new one.
+    // Once the old OSD is destroyed, an OSD with the same ID is a new one, because Ceph reuses IDs.
     if (!osd || results.has('destroy')) return [translate('destroyed', { osdId }), redundancy]
 
     const oldOsdLine = translate('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })

@@ -1,12 +1,12 @@
 /**
- * The job of `ceph setup`: creates what is missing of Ceph, Proxmox's distributed storage.
+ * The worker for `ceph setup`. It creates whichever parts of a Ceph installation are missing, in this order: packages,
+ * configuration, monitors, managers, OSDs (one storage daemon per disk), and a pool with its Proxmox storage.
  *
- * The order is packages, configuration, monitors (which keep Ceph's state), managers, OSDs (one daemon for each disk),
- * and a pool with its storage. Nothing of Ceph is removed, so a failed setup can be ordered again. Only disks that were
- * confirmed as holding data are wiped.
+ * It never removes any part of Ceph, so the user can simply repeat the command after a failure. A disk that contains
+ * data is only wiped if the user confirmed it with that data on it.
  *
- * The first step stores the list of what is missing. After a crash the job goes through that same list, where each node
- * and disk has its own iteration of a step, and continues with the first that is unfinished.
+ * The first step stores the list of what is missing (`layout`). Progress is stored separately for each node and disk,
+ * so after a crash the job goes through the same list and continues with the first unfinished item.
  */
 import { z } from 'zod'
 import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
@@ -34,16 +34,21 @@ import { known, observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
+/** The Ceph health events that are normal during a setup and shouldn't raise an alert. */
 const setupEvents = ['ceph.unhealthy', 'ceph.unavailable', 'ceph.degraded', 'ceph.mon-down', 'ceph.osd-down']
 const setupTimeoutMs = 3600_000
 
 export default defineWorker({
   payload: z.object({
     request: SetupRequest,
-    /** A blueprint cannot see the disks of hosts that have not joined yet, so it confirms any that are empty. */
+    /**
+     * The disks that the user agreed to use. A blueprint can't see the disks of hosts that haven't joined yet, so it
+     * passes `any-empty` to allow every empty disk.
+     */
     confirmedDisks: z.union([z.array(ChosenDisk), z.literal('any-empty')]),
-    /** Without it the job chooses the release, as it must for hosts that have not joined yet. */
+    /** The Ceph release that the user agreed to. If omitted, as for hosts that haven't joined yet, the job chooses. */
     confirmedRelease: z.string().optional(),
+    /** Whether the job can log in as root. If not, it needs the user's help with the steps that require root. */
     hasRoot: z.boolean(),
   }),
   permissions: [
@@ -55,9 +60,9 @@ export default defineWorker({
   ],
   needsRoot: ({ hasRoot }) => hasRoot,
   needsPerson: ({ hasRoot }) => !hasRoot,
-  // No other job may reboot a node while it gets its packages and OSDs.
   interruptible: true,
   pointOfNoReturn: 'pool',
+  // Lock the nodes too, so that no other job reboots one while we install its packages and create its OSDs.
   locks({ confirmedDisks }) {
     const disks = confirmedDisks === 'any-empty' ? [] : confirmedDisks
     return ['ceph', 'cluster', ...new Set(disks.map(({ node }) => `node:${node}`))]
@@ -110,7 +115,8 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, runStep, translate, signal } = context
     const { request, confirmedDisks, confirmedRelease } = payload
-    // Earlier releases stored this step without `keptOsds`.
+    // `keptOsds` holds warnings about existing OSDs that are down. It is missing if an earlier release stored this
+    // step.
     const {
       layout,
       installOptions,
@@ -130,7 +136,7 @@ export default defineWorker({
 
     await installCeph(context, layout.installNodes, installOptions, setupCommand(request))
 
-    // A new Ceph is unhealthy until it has its OSDs.
+    // A new Ceph cluster is unhealthy until it has its OSDs, so don't raise alerts for that.
     if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTimeoutMs })
     if (layout.needsInit) await initCeph(context, layout)
 
@@ -161,10 +167,11 @@ export default defineWorker({
       }
     })
   },
+  /** Describes how far a failed setup got: which nodes have Ceph, and how many monitors and OSDs exist. */
   async leftovers({ proxmox, results, translate }) {
     if (!results.has('check')) return []
 
-    // The cluster lists the versions of Ceph only once it is initialized, so each node is asked.
+    // Query each node, because the cluster only lists Ceph versions after Ceph has been initialized.
     const { members } = await proxmox.clusterStatus()
     const names = members.map(({ name }) => name).sort()
     const nodes = await requestEach(names, async (name) => ({
@@ -186,9 +193,10 @@ export default defineWorker({
   },
 })
 
+/** Returns whether the user has agreed to use this disk in its current state. */
 function isConfirmed(disk: ChosenDisk, confirmed: ChosenDisk[] | 'any-empty'): boolean {
   if (confirmed === 'any-empty') return !disk.hasData
 
-  // A disk that was confirmed as empty must not be wiped if it has data by now.
+  // A disk that was empty when the user confirmed it must not be wiped if it now contains data.
   return confirmed.some((confirmedDisk) => isSameDisk(confirmedDisk, disk) && (confirmedDisk.hasData || !disk.hasData))
 }
