@@ -1,12 +1,12 @@
 /**
- * Undoes `cluster shutdown`. The plan is made from its record and needs no node to answer, because the cluster may be
- * off.
+ * The `cluster start` command, which undoes `cluster shutdown`.
  *
- * That record lists the nodes and guests that ran, the Ceph flags that were set, and what was changed in high
- * availability (HA). workers/cluster/cluster-start.ts powers the nodes on, waits for quorum and puts the rest back.
+ * A shutdown leaves a record of the nodes and guests that were running, the Ceph flags it set, and what it changed in
+ * HA. We plan from that record, so no node has to respond while the cluster is still off.
+ * workers/cluster/cluster-start.ts then powers on the nodes, waits for quorum and restores the rest.
  *
- * Without a record Quorum does not know what ran, so it changes nothing and only offers to power on nodes. A start that
- * is scheduled for later is still accepted, because its shutdown may not have run yet.
+ * Without a record we don't know what was running, so we change nothing and only offer buttons to power on nodes. A
+ * start that is scheduled for later is accepted anyway, because the shutdown may not have run yet.
  */
 import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
@@ -32,6 +32,7 @@ import { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import clusterStart from '../../workers/cluster/cluster-start.ts'
 
 const maxWakeButtons = 3
+/** How many guests get their own shell command in `--explain`. */
 const maxExplainedGuests = 10
 
 const en = {
@@ -136,6 +137,7 @@ export default defineCommand({
     const plan = { title: translate('title', { cluster }), running: translate('running', { cluster }), node: noNode }
 
     const record = await services.power.readShutdown(cluster)
+    // There is nothing to undo if no shutdown is recorded, or if the cluster has already been started since.
     if (!record || record.phase === 'started') {
       if (!isForLater) return answerWithoutRecord(context)
 
@@ -158,7 +160,10 @@ export default defineCommand({
   },
 })
 
-/** A power device that may be another cluster's is never used. A node that is up needs none. */
+/**
+ * Throws if a node that we shut down would need a power device whose entry in quorum.yaml might belong to another
+ * cluster. Nodes that are already online are skipped, since they don't need their device.
+ */
 async function refuseAmbiguousDevices(
   { nodes }: ShutdownRecord,
   { proxmox, services: { powerDevices }, signal }: Context,
@@ -175,9 +180,11 @@ async function refuseAmbiguousDevices(
   }
 }
 
+/** Builds the fields that show how each node will be powered on, and the order in which the guests will start. */
 function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services, caller }: Context): Field[] {
-  const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
-  const nodeLabels = shutDown.map(
+  // `commandedAtMs` is only set on the nodes that Quorum shut down.
+  const shutDownNodes = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
+  const nodeLabels = shutDownNodes.map(
     ({ name }) => `${name} (${translate(`by-${services.powerDevices.powerControl(name).restore}`)})`,
   )
   const guestNames = joinGuestNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
@@ -188,6 +195,7 @@ function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services
   ]
 }
 
+/** Builds the shell commands and web interface clicks that would undo the shutdown by hand, for `--explain`. */
 function explainRecord(
   { guests, cephFlags, haChange, ignoredSids = [] }: ShutdownRecord,
   { translate }: Context,
@@ -209,6 +217,10 @@ function explainRecord(
   return { shell, clicks }
 }
 
+/**
+ * Builds the reply for when there is no shutdown to undo. It either says that all nodes are online, or offers
+ * `node wake` buttons for the nodes that we can power on.
+ */
 async function answerWithoutRecord({
   proxmox,
   cluster,
@@ -233,11 +245,14 @@ async function answerWithoutRecord({
     if (error instanceof Unreachable) return undefined
     throw error
   })
+  // No node responds, so take the node names from the configured power devices.
   if (!status) {
-    const withDevice = powerDevices.listPowerEntries().filter((node) => hasPowerDevice(powerDevices.powerControl(node)))
+    const nodesWithDevice = powerDevices
+      .listPowerEntries()
+      .filter((node) => hasPowerDevice(powerDevices.powerControl(node)))
     return offerToWake(
-      withDevice,
-      translate(withDevice.length > 0 ? 'allOffWithDevices' : 'allOff', { nodes: withDevice.join(', ') }),
+      nodesWithDevice,
+      translate(nodesWithDevice.length > 0 ? 'allOffWithDevices' : 'allOff', { nodes: nodesWithDevice.join(', ') }),
     )
   }
 

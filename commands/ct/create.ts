@@ -1,9 +1,9 @@
 /**
- * Creates a container from a template, which is downloaded if the node lacks it, and starts it.
+ * The `ct create` command, which creates a container from an OS template such as debian-13 and starts it.
+ * workers/guests/guest-provision.ts does the work, and first downloads the template if the node doesn't have it.
  *
- * A container template is an archive of a Linux system, such as debian-13. Containers are unprivileged by default:
- * their root user is an ordinary user on the node. In a privileged one, root can become root on the node, so that needs
- * an admin and a confirmation. workers/guests/guest-provision.ts does the work.
+ * Containers are unprivileged by default, so their root user is an ordinary user on the node. Root in a privileged
+ * container can become root on the node, so creating one needs the admin role and a confirmation.
  */
 
 import { z } from 'zod'
@@ -112,6 +112,7 @@ export default defineCommand({
     const { args, proxmox, translate, services, caller } = context
     const strings = services.strings[caller.language]
     const { name, privileged } = args
+    // Choose the node, storage and network, and then find the template.
     const planned = await planNewGuest(context, 'lxc', args)
     const { node, storage, diskGiB, cores, memoryMiB, bridge, sshKeys } = planned
     const template = await findTemplate(proxmox, planned, args.template)
@@ -126,7 +127,7 @@ export default defineCommand({
       rootfs: `${storage}:${diskGiB}`,
       unprivileged: !privileged,
       nameserver: args.dns,
-      // Recent versions of systemd need nesting. For a privileged container only root@pam may set it.
+      // Recent versions of systemd need nesting, but only root@pam may enable it for a privileged container.
       features: privileged ? undefined : 'nesting=1',
       net0: printOptions({ name: 'eth0', bridge, tag: planned.vlan, ...addressOptions(args) }),
     }
@@ -134,6 +135,7 @@ export default defineCommand({
     fields.push({ name: translate('unprivileged'), value: privileged ? strings.common.no : strings.common.yes })
     if (privileged) warnings.push(translate('privileged'))
 
+    // Build the equivalent shell command and clicks for `--explain`. `pct` reads the SSH keys from a file.
     const options = shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })
     const shellLine = `pct create ${args.vmid ?? shellNextVmid} ${quoteForShell(template.volid)} ${options}   # ${node}`
 

@@ -1,8 +1,8 @@
 /**
- * Ends the running drill early, and restores its node.
+ * The `drill abort` command, which ends the running drill (a deliberate node or storage failure) early.
  *
- * A drill makes a node or its storage fail on purpose. It runs as a job (workers/drills/drill.ts), so this command only
- * cancels that job, which undoes the fault before it ends.
+ * A drill runs as a job (workers/drills/drill.ts), so this command only has to cancel that job. The job undoes the
+ * failure before it exits.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
@@ -45,10 +45,10 @@ export default defineCommand({
   },
   examples: [{ input: 'drill abort', refuses: 'no-drill' }],
   async plan({ cluster, translate, services, caller, userError }) {
-    const running = await findRunningDrill(services, cluster)
-    if (!running) throw userError('no-drill', { cluster })
+    const runningDrill = await findRunningDrill(services, cluster)
+    if (!runningDrill) throw userError('no-drill', { cluster })
 
-    const { job, id } = running
+    const { job, id } = runningDrill
     return planAction({
       title: translate('title', { id }),
       fields: [],
@@ -56,6 +56,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         const result = await services.jobs.cancel(job.id, caller.identity)
+        // The drill may have finished since we looked it up.
         if (result === 'ended') throw userError('no-drill', { cluster })
         return {
           state: 'ok',

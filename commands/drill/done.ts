@@ -1,9 +1,10 @@
 /**
- * Tells a drill to stop waiting for its node: somebody has handled it, or it will not come back today.
+ * The `drill done` command, which tells a drill to stop waiting for its node, either because the user has dealt with
+ * the node or because it won't come back today.
  *
- * A drill makes a node fail on purpose. If it cannot bring the node back by itself, its job (workers/drills/drill.ts)
- * asks a person for help and waits. This command stores the answer that the job waits for, and is refused if the job
- * has not asked.
+ * A drill (workers/drills/drill.ts) makes a node fail on purpose. If it can't bring the node back automatically, it
+ * asks for help in the chat and waits. This command stores the reply that the drill is waiting for, and fails if the
+ * drill hasn't asked.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
@@ -54,10 +55,10 @@ export default defineCommand({
   },
   examples: [{ input: 'drill done', refuses: 'no-drill' }],
   async plan({ cluster, translate, services, caller, userError }) {
-    const running = await findRunningDrill(services, cluster)
-    if (!running) throw userError('no-drill', { cluster })
+    const runningDrill = await findRunningDrill(services, cluster)
+    if (!runningDrill) throw userError('no-drill', { cluster })
 
-    const { id, job } = running
+    const { id, job } = runningDrill
     return planAction({
       title: translate('title', { id }),
       fields: [],

@@ -1,3 +1,7 @@
+/**
+ * Defines the name and help text of the `drill` command group. A drill makes a node fail on purpose to measure how HA
+ * recovers its guests.
+ */
 import { defineGroup } from '../../src/core/command.ts'
 
 export default defineGroup({

@@ -1,3 +1,7 @@
+/**
+ * The `drill history` command, which lists a cluster's past drills (deliberate failures that test HA), newest first. It
+ * also shows a chart of their trend, and when each HA group was last tested.
+ */
 import { z } from 'zod'
 import { findLoneHost } from '../../src/cluster/guests/site-advice.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -15,7 +19,6 @@ import { describeTrend, drillTrend } from '../../src/features/drills/report/repo
 const maxRows = 20
 const resultTones = { passed: 'good', failed: 'bad', stopped: 'warning' } as const
 
-/** The drills of a cluster with their trend, and when each HA group was last tested. */
 export default defineCommand({
   aliases: { es: ['historial'] },
   role: 'viewer',
@@ -59,6 +62,7 @@ export default defineCommand({
     const reports = await services.drills.list(cluster)
     const title = translate('title', { count: reports.length })
     if (reports.length === 0) {
+      // Don't suggest a drill if there is only one node.
       return answer({ title, text: (await findLoneHost(proxmox, signal)) ? strings.ha.onlyNode : translate('none') })
     }
 
@@ -76,6 +80,7 @@ export default defineCommand({
       const mark = group.overdue ? '⚠️ ' : ''
       return `${mark}${groupName(group, context)}: ${describeProof(group, context)}`
     })
+    // `groupLines` is `undefined` if the groups couldn't be read, and empty if there are none.
     const lastTested = groupLines ? groupLines.join('\n') || labels.none : texts.unseen
 
     const columns = [labels.drill, labels.when, labels.node, labels.kind, translate('result'), labels.longest]

@@ -1,9 +1,12 @@
+/**
+ * The `drill overdue` command, which lists the HA groups and rules that no drill (a deliberate node failure) has tested
+ * within the configured time, or ever.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { overdueCard, readObstacles, readProvenGroups } from '../../src/features/drills/overdue.ts'
 
-/** The HA groups and rules that no drill has tested for longer than configured, or ever. */
 export default defineCommand({
   aliases: { es: ['vencidos'] },
   role: 'viewer',
@@ -23,6 +26,7 @@ export default defineCommand({
     const { drills, strings } = services
     const [groups, obstacles] = await Promise.all([
       readProvenGroups(proxmox, drills, { cluster, signal }),
+      // Find the nodes on which we shouldn't suggest a drill, for example because the cluster would lose quorum.
       readObstacles(proxmox, services.power, { cluster, signal }),
     ])
     return answer(

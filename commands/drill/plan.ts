@@ -1,9 +1,10 @@
 /**
- * What a drill would do and test, and the checks before it. Changes nothing.
+ * The `drill plan` command, which is the dry run of `drill run`. A drill makes a node fail on purpose to measure how HA
+ * recovers its guests. This command shows what the drill would test, its predicted effect on each guest, and the
+ * results of the safety checks.
  *
- * A drill makes a node fail on purpose, to measure how high availability (HA) recovers its guests. This is the dry run
- * of `drill run`. Some checks fail only because something else would go down too. These can be accepted by name, and if
- * no others fail, the card suggests the line that accepts them.
+ * Some checks only fail because something else would go down with the node. The user can accept that by name, as in
+ * `accept:web1`. If no other check fails, we suggest a `drill run` command with those names filled in.
  */
 import { z } from 'zod'
 import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
@@ -89,15 +90,18 @@ export default defineCommand({
     const { node, kind } = order
     const { checks, impact, withinSeconds } = plan
 
-    const failed = checks.filter(({ result }) => result === 'fail')
-    const isReady = failed.length === 0
-    const verdict = isReady ? translate('ready') : translate('blocked', { count: failed.length })
+    const failedChecks = checks.filter(({ result }) => result === 'fail')
+    const isReady = failedChecks.length === 0
+    const verdict = isReady ? translate('ready') : translate('blocked', { count: failedChecks.length })
 
-    const runLine = { node, id: formatOptions(acceptAll(order, failed)) }
-    const onlyLacksAcceptance = failed.every(({ accept }) => accept !== undefined)
-    let nextStep = translate('failed', { count: failed.length })
+    // Build the values for the suggested `drill run` command. `id` is the text after `kind:`, such as
+    // `shutdown accept:web1`.
+    const runLine = { node, id: formatOptions(acceptAll(order, failedChecks)) }
+    // True if `accept:` would resolve every failed check, including when none failed.
+    const canRunIfAccepted = failedChecks.every(({ accept }) => accept !== undefined)
+    let nextStep = translate('failed', { count: failedChecks.length })
     if (isReady) nextStep = translate('passed', runLine)
-    else if (onlyLacksAcceptance) nextStep = translate('unnamed', runLine)
+    else if (canRunIfAccepted) nextStep = translate('unnamed', runLine)
 
     const restartsGuests = impact.predictions.some(({ outcome }) => outcome === 'moves' || outcome === 'relocates')
     const downtime = restartsGuests ? translate('atMost', { time: formatDuration(withinSeconds) }) : translate('none')
@@ -106,10 +110,11 @@ export default defineCommand({
       title: translate('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict }),
       state: chooseCardState(checks),
       text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, strings)].join('\n'),
+      // For a storage drill, show how long the storage will be cut off instead of the guests' downtime.
       fields: [kind === 'storage' ? holdField(plan, strings) : { name: translate('downtime'), value: downtime }],
     }
-    if (onlyLacksAcceptance) card.actions = [commandButton(`drill run ${node} kind:${runLine.id}`, translate('run'))]
-    // What a drill would test is of no use to a person who cannot run one.
+    if (canRunIfAccepted) card.actions = [commandButton(`drill run ${node} kind:${runLine.id}`, translate('run'))]
+    // No drill can run without a second node, so in that case only show the checks in the chat.
     if (lacksSecondNode(checks)) card.abridged = { text: listChecks(checks, order, strings).join('\n') }
     if (impact.predictions.length > 0) {
       const rows = impact.predictions.map((prediction) => guestRow(prediction, strings))
@@ -125,6 +130,7 @@ function chooseCardState(checks: readonly DrillCheck[]): Message['state'] {
   return 'ok'
 }
 
+/** Formats each check's result as a line with an icon, starting with the failures. */
 function listChecks(checks: readonly DrillCheck[], order: DrillOrder, strings: Strings): string[] {
   return worstFirst.flatMap((result) => {
     const sentences = describeChecks(checks, result, order, strings)
@@ -132,6 +138,7 @@ function listChecks(checks: readonly DrillCheck[], order: DrillOrder, strings: S
   })
 }
 
+/** Builds the table row that says what will happen to a guest and, unless it is stopped anyway, why. */
 function guestRow(prediction: Prediction, strings: Strings): string[] {
   const { outcome, reason } = describeInDrill(prediction, strings)
   const isStopped = prediction.outcome === 'off'

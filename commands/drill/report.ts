@@ -1,3 +1,7 @@
+/**
+ * The `drill report` command, which shows the report of one drill (a deliberate failure that tests HA): the predicted
+ * and measured downtime of each guest, and a timeline. Without an ID, it shows the newest report.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -5,7 +9,6 @@ import { reportCard, reportFiles } from '../../src/features/drills/report/report
 import { describePicture, drillPicture } from '../../src/features/drills/report/report-picture.ts'
 import { chooseById } from '../../src/orders/job.ts'
 
-/** The report of one drill: prediction, measurement and timeline. */
 export default defineCommand({
   aliases: { es: ['informe'] },
   role: 'viewer',
@@ -47,9 +50,9 @@ export default defineCommand({
     }
 
     const strings = services.strings[caller.language]
-    const reader = { strings, ...caller }
-    const card = reportCard(report, reader, reports)
-    card.files = reportFiles(report, reader, reports)
+    const formatContext = { strings, ...caller }
+    const card = reportCard(report, formatContext, reports)
+    card.files = reportFiles(report, formatContext, reports)
 
     const pictureUrl = await services.drills.draw(drillPicture(report, strings))
     if (pictureUrl !== undefined) card.image = { alt: describePicture(report), url: pictureUrl }

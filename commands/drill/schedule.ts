@@ -1,8 +1,10 @@
 /**
- * Runs a drill again and again: approved once, announced before each run, and cancelled with one click.
+ * The `drill schedule` command, which schedules a recurring drill (a deliberate node failure that tests HA), as in
+ * `drill schedule pve1 every monday 10:00`. Without a node and time, it lists the existing schedules.
  *
- * A drill makes a node fail on purpose. Nobody confirms the single runs, so the schedule stores the effects that were
- * approved, and a run that would do more is skipped. workers/drills/drill-schedule.ts saves the schedule.
+ * A schedule is approved once. Each run is then announced in advance and can be cancelled with one click, but nobody
+ * confirms it. We therefore store the effects that were approved, and a run that would do more is skipped.
+ * workers/drills/drill-schedule.ts saves the schedule.
  */
 import { z } from 'zod'
 import { findLoneHost } from '../../src/cluster/guests/site-advice.ts'
@@ -28,9 +30,14 @@ import { previewRuns } from '../../src/features/schedules/schedule.ts'
 import drillSchedule from '../../workers/drills/drill-schedule.ts'
 
 const minuteMs = 60_000
+/** The choices for `notice:`, which is how long before a run it is announced. */
 const minutesByNotice = { '1m': 1, '10m': 10, '1h': 60, '4h': 240, '1d': 1440 }
+/** The choices for `window:`, which is how late a run may still start if something is blocking it. */
 const minutesByWindow = { none: 0, '30m': 30, '1h': 60, '2h': 120, '4h': 240 }
-/** These checks may pass by the time of the first drill and are repeated before each one, so they are ignored here. */
+/**
+ * The safety checks that we ignore when scheduling. They may pass by the time of the first run, and they are repeated
+ * before every run anyway.
+ */
 const transientChecks: readonly CheckCode[] = [
   'quorum',
   'margin',
@@ -179,8 +186,9 @@ export default defineCommand({
     const { node } = order
     const noticeMs = minutesByNotice[notice] * minuteMs
     const withinMs = minutesByWindow[window] * minuteMs
-    const { pattern, next } = readTimes({ node, when, tz, noticeMs }, userError)
+    const { pattern, next } = parseRunTimes({ node, when, tz, noticeMs }, userError)
 
+    // Reject the schedule if a check fails that isn't expected to pass by itself later.
     const lastingChecks = plan.checks.filter(({ code }) => !transientChecks.includes(code))
     const failure = describeFailure(lastingChecks, order, strings)
     if (failure) throw userError('checks-failed', failure)
@@ -203,8 +211,12 @@ export default defineCommand({
   },
 })
 
-/** The cron pattern of a typed time, and its next three runs. */
-function readTimes(
+/**
+ * Converts the time that the user typed to a cron pattern, and previews the next three runs that can still be announced
+ * in time.
+ * @throws UserError if the time zone or the time is invalid, or if the drill would run more than once an hour
+ */
+function parseRunTimes(
   { node, when, tz, noticeMs }: { node: string; when: string; tz: string; noticeMs: number },
   userError: UserErrorFactory<typeof text.en.errors>,
 ) {

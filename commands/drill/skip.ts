@@ -1,3 +1,7 @@
+/**
+ * The `drill skip` command, which cancels the next run of a drill schedule and keeps the later ones. It does the same
+ * as the button on that run's announcement.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -7,7 +11,6 @@ import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { formatRunTime } from '../../src/features/schedules/describe-run.ts'
 import { nextOpenRun, nextRunAfter } from '../../src/features/schedules/schedule.ts'
 
-/** Cancels the next run of a drill schedule. The button on its announcement does the same. */
 export default defineCommand({
   aliases: { es: ['omitir'] },
   role: 'operator',
@@ -49,8 +52,9 @@ export default defineCommand({
   examples: [{ input: 'drill skip zz0000', refuses: 'no-schedule' }],
   async plan({ args, cluster, translate, services, caller, userError }) {
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill skip' })
-    const at = nextOpenRun(schedule, Date.now())
-    if (at === undefined) throw userError('nothing-next', { id: schedule.id })
+    // Find the next run that hasn't been decided yet. This may be a run that is already due and waiting to start.
+    const runAtMs = nextOpenRun(schedule, Date.now())
+    if (runAtMs === undefined) throw userError('nothing-next', { id: schedule.id })
 
     const node = nameFaultTarget(schedule.order)
     return planAction({
@@ -58,14 +62,15 @@ export default defineCommand({
       fields: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        const result = await services.drills.cancelRun(schedule, at, caller.identity)
+        const result = await services.drills.cancelRun(schedule, runAtMs, caller.identity)
         if (result === 'too-late') throw new UserError('drill-decided')
 
-        const after = nextRunAfter(schedule, at)
-        const next = after === undefined ? translate('never') : formatRunTime(schedule, after, caller)
+        const followingRunAtMs = nextRunAfter(schedule, runAtMs)
+        const next =
+          followingRunAtMs === undefined ? translate('never') : formatRunTime(schedule, followingRunAtMs, caller)
         return {
           state: 'ok',
-          title: translate('done', { node, time: formatRunTime(schedule, at, caller) }),
+          title: translate('done', { node, time: formatRunTime(schedule, runAtMs, caller) }),
           text: translate('after', { next }),
         }
       },

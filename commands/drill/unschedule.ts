@@ -1,3 +1,4 @@
+/** The `drill unschedule` command, which ends a drill schedule. A drill that is already running continues. */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -5,7 +6,6 @@ import { arg } from '../../src/core/values/args.ts'
 import { findSchedule } from '../../src/features/drills/find.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
 
-/** Ends a drill schedule. A drill that is already running continues. */
 export default defineCommand({
   aliases: { es: ['desprogramar'] },
   role: 'operator',

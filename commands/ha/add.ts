@@ -1,13 +1,15 @@
 /**
- * Puts a guest under high availability (HA), so that Proxmox restarts it on another node if its own node fails.
+ * The `ha add` command, which puts one or more guests under HA, so that Proxmox restarts them on another node if their
+ * own node fails. workers/ha/ha-config.ts writes the changes and, unless HA is disarmed, waits until HA has applied
+ * them.
  *
- * Proxmox also accepts guests that cannot start anywhere else, for example with a disk on local storage, and that shows
- * only when the node fails. So the plan refuses them, unless `anyway:true` is given. If one of several guests is
- * refused, none is added.
+ * Proxmox also accepts guests that can't start anywhere else, for example because a disk is on local storage, and the
+ * problem only shows when the node fails. We reject such guests unless the user passes `anyway:true`. If one of several
+ * guests is rejected, none is added.
  *
- * The nodes that a guest prefers are an HA group before Proxmox VE 9, and a node affinity rule from then on;
- * `snapshot.rules` exists only in the second case. "Failback" means that HA moves the guest back when a preferred node
- * returns. workers/ha/ha-config.ts writes the changes and, unless HA is disarmed, waits until it has applied them.
+ * A guest's preferred nodes are an HA group before Proxmox VE 9, and a node affinity rule from then on. The code tells
+ * the versions apart by `snapshot.rules`, which only exists from version 9. "Failback" means that HA moves a guest back
+ * when its preferred node returns.
  */
 
 import { z } from 'zod'
@@ -160,6 +162,7 @@ export default defineCommand({
     ])
     refuseWithoutQuorum(snapshot, cluster)
 
+    // Find the requested group or rule, if any. Drafts are rules without guests, which only Quorum stores.
     const groups = listGroups(snapshot, drafts)
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
@@ -167,8 +170,10 @@ export default defineCommand({
     if (args.failback !== undefined && !snapshot.rules)
       requireGroupFailback(snapshot, group, { failback: args.failback })
 
-    const areSeveral = guests.length > 1
-    const joins = group && areSeveral ? planJoins(snapshot, guests, groups, group) : []
+    // A guest that is already under HA is normally an error. But when several guests are added to a group, such a guest
+    // simply joins the group.
+    const hasSeveralGuests = guests.length > 1
+    const joins = group && hasSeveralGuests ? planJoins(snapshot, guests, groups, group) : []
     const newGuests = guests.filter(({ sid }) => joins.every((join) => join.sid !== sid))
     const differsIn = guests.flatMap(({ sid }) => listDifferingArguments(snapshot, sid, args, groups))
     for (const facts of newGuests) refuseIfManaged(snapshot, facts, { state: args.state, group, differsIn }, userError)
@@ -177,15 +182,18 @@ export default defineCommand({
     const settings = buildSettings(snapshot, { ...args, group: rule, failback })
     const sids = guests.map(({ sid }) => sid)
     const title = guests.map(({ guest }) => guestTitle(guest)).join(', ')
-    const planned = [
+    // Compute the changes to the HA configuration. A node drain turns failback off temporarily, and
+    // `reconcileDrainHolds` updates the marks that record this.
+    const requestedChanges = [
       ...newGuests.map(({ sid }): HaChange => ({ what: 'resource', id: sid, was: null, to: settings })),
       ...joins.map(({ change }) => change),
       ...(rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sids, rule)),
     ]
-    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, planned, []))
+    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, requestedChanges, []))
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule ?? title }).withMetGoal()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
+    // Check that the new guests could start on other nodes (`checkNewGuest` throws if not), and collect warnings.
     const startFacts = await readStartFacts(
       proxmox,
       newGuests.map(({ config }) => config),
@@ -197,42 +205,47 @@ export default defineCommand({
       return checkNewGuest(context, facts, { snapshot, changes, startFacts, failback, anyway: args.anyway })
     })
 
-    const warnings = areSeveral ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()
+    const warnings = hasSeveralGuests ? nameWarnings(guests, guestWarnings) : guestWarnings.flat()
     const isDisarmed = disarmedState(snapshot) !== undefined
     warnings.push(...warnOfTooFewNodes(snapshot, voters, caller.language))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
-    const awaited = isDisarmed ? [] : newGuests.map(({ sid, guest }) => ({ sid, name: guest.name }))
+    // The job waits for the new guests to reach the requested state, unless HA is disarmed.
+    const awaitedGuests = isDisarmed ? [] : newGuests.map(({ sid, guest }) => ({ sid, name: guest.name }))
     const savedDrafts = draftsAfter(groups, changes)
-    const payload: HaConfigPayload = { changes, savedDrafts, ...awaitGuests(awaited, args.state) }
+    const payload: HaConfigPayload = { changes, savedDrafts, ...awaitGuests(awaitedGuests, args.state) }
 
     const plan = planChanges(snapshot, changes, strings, warnings)
-    if (areSeveral) plan.fields = summarizeChanges(snapshot, changes, strings)
+    if (hasSeveralGuests) plan.fields = summarizeChanges(snapshot, changes, strings)
     plan.fields.push(...describeDrainEffects(snapshot, changes, await services.drains.list(cluster), strings))
 
+    // Put each guest's node and configuration digest in `state`, so that a confirmation expires if they change.
     const [first, ...further] = guests.map(({ guest, config }) => ({ node: guest.node, config: config.digest }))
     const jobPlan = planJob(haConfig.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
       ...plan,
       node: first!.node,
-      state: { ha: plan.state, ...first, ...(areSeveral && { further }) },
+      state: { ha: plan.state, ...first, ...(hasSeveralGuests && { further }) },
     })
+    // Add warnings about the migrations that the changes will trigger, and about guests that couldn't fail over.
     return withFailoverCheck(context, jobPlan, { anyway: args.anyway })
   },
 })
 
 /**
- * Before Proxmox VE 9 the group decides about failback, so a line may only ask for what the group does anyway.
+ * Throws unless the requested failback setting matches the group's. Before Proxmox VE 9, failback is a setting of the
+ * group, so it can't be chosen for a single guest.
  * @throws UserError `ha-no-failback`
  */
 function requireGroupFailback(snapshot: HaSnapshot, group: NodeGroup | undefined, wanted: { failback: boolean }): void {
-  // A drain disables the failback of a group only until it ends.
+  // A node drain only disables the group's failback temporarily, so treat it as enabled in that case.
   const isHeldByDrain = listDrainHolds(snapshot).some(({ id }) => id === group?.name)
   const failsBack = !group?.nofailback || isHeldByDrain
   if (wanted.failback !== failsBack) refuseOwnFailback(group, wanted)
 }
 
+/** Returns the warnings for a guest that is already under HA and only joins the group. */
 function warnOfJoin(
   { translate, services, caller }: Context,
   join: Join,
@@ -245,7 +258,10 @@ function warnOfJoin(
   return [translate('onlyJoins'), ...moves]
 }
 
-/** @throws UserError `ha-already`, which suggests the `ha set` command that does what was asked for */
+/**
+ * Throws if the guest is already under HA.
+ * @throws UserError `ha-already`, which suggests an `ha set` command if the requested state or group differs
+ */
 function refuseIfManaged(
   snapshot: HaSnapshot,
   { sid, guest: { name, vmid } }: GuestFacts,
@@ -263,7 +279,10 @@ function refuseIfManaged(
   throw userError('ha-already', { name, vmid, next }).withMetGoal({ differsIn })
 }
 
-/** Lists the arguments that the HA settings of a guest do not match. That is `guest` itself if HA does not watch it. */
+/**
+ * Returns the names of the arguments that don't match the guest's current HA settings. In a pasted block of commands,
+ * this decides whether `ha add` counts as already done. The list includes `guest` if HA isn't watching the guest.
+ */
 function listDifferingArguments(
   snapshot: HaSnapshot,
   sid: string,
@@ -300,6 +319,6 @@ function buildSettings(snapshot: HaSnapshot, requested: RequestedSettings): Reso
   const { state, restart: maxRestart, relocate: maxRelocate, failback, group, comment } = requested
   if (snapshot.rules) return { state, maxRestart, maxRelocate, failback, comment }
 
-  // Before Proxmox VE 9 the guest itself names its group, and failback is a setting of that group.
+  // Before Proxmox VE 9, the group is a setting of the guest, and failback is a setting of the group.
   return { state, maxRestart, maxRelocate, group, comment }
 }

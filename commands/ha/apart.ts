@@ -1,7 +1,8 @@
 /**
- * Keeps guests on different nodes, so that no single failure stops them all.
+ * The `ha apart` command, which keeps guests on different nodes so that a single failure can't stop them all.
  *
- * This is a negative resource affinity rule of Proxmox VE 9. workers/ha/ha-config.ts saves it.
+ * It creates a negative resource affinity rule, which needs Proxmox VE 9. `haRuleCommand` does the planning, and
+ * workers/ha/ha-config.ts saves the rule.
  */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
 import { defineTexts } from '../../src/core/language.ts'

@@ -1,9 +1,10 @@
 /**
- * Arms HA again after it was disarmed, and gives it back the guests that `cluster shutdown` has taken out of it.
+ * The `ha arm` command, which turns HA back on after it was disarmed. While HA is disarmed, Proxmox neither fences
+ * (resets) failed nodes nor recovers their guests. Proxmox only queues the request to arm, so workers/ha/ha-arm.ts
+ * waits for the new state.
  *
- * While high availability (HA) is disarmed, Proxmox neither fences (resets) failed nodes nor recovers their guests.
- * Only versions that can disarm have the entry `fencing` in their HA status, so its absence is the version check.
- * Proxmox only queues the request, so workers/ha/ha-arm.ts waits for the new state.
+ * The command also hands back to HA any guests that `cluster shutdown` set to `ignored` and that are still in that
+ * state. This part works even if HA is already armed.
  */
 
 import { z } from 'zod'
@@ -75,10 +76,11 @@ export default defineCommand({
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 
+    // Only versions that can disarm HA have a `fencing` entry in their status, so this doubles as the version check.
     const fencing = entries.find(({ type }) => type === 'fencing')
     const state = fencing?.armedState ?? ''
     const isDisarmed = state === 'disarmed' || state === 'disarming'
-    const sids = await readOwedSids({ proxmox, services, cluster }, entries)
+    const sids = await findSidsToRestore({ proxmox, services, cluster }, entries)
     if (!fencing && sids.length === 0) throw userError('cannot-disarm')
     if (!isDisarmed && sids.length === 0) throw userError('is-armed').withMetGoal()
 
@@ -101,7 +103,11 @@ export default defineCommand({
   },
 })
 
-async function readOwedSids(
+/**
+ * Returns the HA IDs, such as `vm:100`, of the guests that `cluster shutdown` set to `ignored` and that should now be
+ * set to `started` again. Skips guests that have since been deleted or replaced.
+ */
+async function findSidsToRestore(
   { proxmox, services, cluster }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster'>,
   entries: readonly HaEntry[],
 ): Promise<string[]> {
@@ -109,7 +115,8 @@ async function readOwedSids(
   const sids = listLeftIgnored(record, entries)
   if (!record || sids.length === 0) return []
 
-  // HA would start what a running shutdown has stopped, and a running start returns the guests itself.
+  // Leave the guests alone during a shutdown or start of the cluster. HA would restart what the shutdown has stopped,
+  // and a start restores the guests itself.
   if ((await services.work.listUnfinished(cluster, isPowerJob)).length > 0) return []
 
   const goneVmids = await findGoneGuests(proxmox, record)

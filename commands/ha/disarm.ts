@@ -1,12 +1,11 @@
 /**
- * Suspends high availability (HA) in the whole cluster, for work on the network.
+ * The `ha disarm` command, which suspends HA in the whole cluster, typically for work on the network.
  *
- * A node that runs HA guests resets itself when it has been without quorum for 60 s, so that the others can safely take
+ * A node that runs HA guests resets itself after 60 seconds without quorum, so that the other nodes can safely take
  * over its guests. This is called fencing, and restarting a switch can trigger it on every node. Disarming turns off
  * both fencing and recovery until `ha arm`.
  *
- * Only versions that can disarm have the entry `fencing` in their HA status. Proxmox only queues the request, so
- * workers/ha/ha-arm.ts waits for the new state.
+ * Proxmox only queues the request, so workers/ha/ha-arm.ts waits for the new state.
  */
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
@@ -77,9 +76,12 @@ export default defineCommand({
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 
+    // Only versions that can disarm HA have a `fencing` entry in their status, so this doubles as the version check.
     const fencing = entries.find(({ type }) => type === 'fencing')
     if (!fencing) throw userError('cannot-disarm')
     const state = fencing.armedState ?? ''
+    // The state is `disarming` or `disarmed`. In a pasted block of commands, that counts as success if the mode
+    // matches.
     if (state.startsWith('disarm')) {
       const refusal = userError('is-disarmed', { mode: fencing.resourceMode ?? '' })
       throw fencing.resourceMode === args.mode ? refusal.withMetGoal() : refusal

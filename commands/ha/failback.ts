@@ -1,12 +1,13 @@
 /**
- * Moves guests back to the nodes where they ran before an incident. `node undrain` does that after planned maintenance.
+ * The `ha failback` command, which moves guests back to the nodes where they ran before a failure. For example, after
+ * pve1 has failed and returned, it moves web1 from pve2 back to pve1. (`node undrain` does the same after planned
+ * maintenance.)
  *
- * When a node fails, high availability (HA) restarts its guests elsewhere. Proxmox moves a guest back only if a rule
- * prefers the old node, so the earlier places come from Quorum's own incidents. For example, after pve1 has failed and
- * returned, `ha failback` moves web1 from pve2 back to pve1.
+ * Proxmox only moves a recovered guest back if a rule prefers its old node. So we take each guest's previous node, its
+ * `home`, from the incidents that Quorum has recorded.
  *
- * A guest is left alone, with the reason on the card, if somebody has migrated it since or if an HA rule would undo or
- * forbid the move. workers/ha/ha-failback.ts migrates the others one at a time.
+ * We skip a guest and show the reason if, for example, it has been migrated since the failure or an HA rule would undo
+ * or forbid the move. workers/ha/ha-failback.ts migrates the others one at a time.
  */
 import { z } from 'zod'
 import { type HaSnapshot, refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
@@ -155,41 +156,45 @@ export default defineCommand({
       throw userError('incident-elsewhere', { incident: namedIncident.id, other: namedIncident.cluster })
     }
     const { nodes } = await proxmox.resources({ signal })
-    const choice = { incident: namedIncident?.id, node: args.node && findAnyNode(nodes, args.node, cluster).name }
+    // Find the guests that are away from their previous node, limited to the incident or node that the user specified.
+    const filter = { incident: namedIncident?.id, node: args.node && findAnyNode(nodes, args.node, cluster).name }
 
     const incidents = await visibleIncidents(context)
     if (namedIncident && !incidents.some(({ id }) => id === namedIncident.id)) incidents.push(namedIncident)
-    const awayGuests = await findAwayGuests(proxmox, incidents, choice, signal)
+    const awayGuests = await findAwayGuests(proxmox, incidents, filter, signal)
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
-    const relevantDrains = drainedNodes.filter((node) => node === (choice.node ?? node))
+    // Keep all drained nodes, or only the specified node if there is one.
+    const relevantDrains = drainedNodes.filter((node) => node === (filter.node ?? node))
     if (awayGuests.length === 0) {
-      const card = { title: translate('nothing'), text: explainNothing(context, choice) }
-      return answer(pointToUndrain(context, card, relevantDrains))
+      const card = { title: translate('nothing'), text: explainNothing(context, filter) }
+      return answer(addUndrainHints(context, card, relevantDrains))
     }
 
+    // Decide which guests can move back. Those that were migrated, deleted or replaced since the failure need no
+    // migration checks.
     const sids = new Set(awayGuests.filter(({ since }) => since === 'unchanged').map(({ sid }) => sid))
     const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
     refuseWithoutQuorum(facts.snapshot.ha, cluster)
 
     const { moves, left } = planFailback(facts, awayGuests, drainedNodes)
-    const leftFields = left.map((guest) => describeLeftGuest(context, guest, facts.snapshot.ha))
+    const skippedFields = left.map((guest) => describeSkippedGuest(context, guest, facts.snapshot.ha))
     if (moves.length === 0) {
-      const card = { title: translate('noneMovable'), fields: mergeIfMany(leftFields) }
-      return answer(pointToUndrain(context, card, relevantDrains))
+      const card = { title: translate('noneMovable'), fields: mergeIfMany(skippedFields) }
+      return answer(addUndrainHints(context, card, relevantDrains))
     }
 
-    // The latest incident that has left guests elsewhere may be months old, and not the one that the person has in mind.
+    // Show since when the guests have been away. The incident may be months old, and not the one the user has in mind.
     const earliestMs = Math.min(...awayGuests.map(({ awaySinceMs }) => awaySinceMs))
     const awaySince = { name: translate('awaySince'), value: timestampMarkup(earliestMs, caller, 'minute') }
 
-    const restarted = moves.filter((move) => kindOfMove(move) === 'restarts').map(({ name }) => name)
+    const restartedNames = moves.filter((move) => kindOfMove(move) === 'restarts').map(({ name }) => name)
     const values = { count: moves.length, nodes: [...new Set(moves.map(({ target }) => target))].join(', ') }
     return planJob(haFailback.job({ moves }), {
       title: translate('title', values),
       running: translate('running', values),
       node: moves[0]!.target,
-      fields: [awaySince, ...mergeIfMany([...moves.map((move) => describeMove(move, strings)), ...leftFields])],
-      warnings: restarted.length > 0 ? [translate('restarts', { names: restarted.join(', ') })] : [],
+      fields: [awaySince, ...mergeIfMany([...moves.map((move) => describeMove(move, strings)), ...skippedFields])],
+      warnings: restartedNames.length > 0 ? [translate('restarts', { names: restartedNames.join(', ') })] : [],
       explain: {
         shell: moves.map(moveLine),
         clicks: moves.map(({ name, target }) => translate('click', { name, node: target })),
@@ -198,16 +203,20 @@ export default defineCommand({
   },
 })
 
-function explainNothing({ translate }: Context, choice: FailbackFilter): string {
-  if (choice.node !== undefined) return translate('noneOfNode', { node: choice.node })
-  if (choice.incident !== undefined) return translate('noneOfIncident', { incident: choice.incident })
+/** Returns the sentence that says there is nothing to move back, mentioning the node or incident that was specified. */
+function explainNothing({ translate }: Context, filter: FailbackFilter): string {
+  if (filter.node !== undefined) return translate('noneOfNode', { node: filter.node })
+  if (filter.incident !== undefined) return translate('noneOfIncident', { incident: filter.incident })
   return translate('noneKnown')
 }
 
 const maxUndrainButtons = 3
 
-/** Somebody who finds nothing to move back may mean the guests of a drained node. */
-function pointToUndrain({ translate }: Context, card: Answer, drainedNodes: readonly string[]): Answer {
+/**
+ * Adds a hint and a `node undrain` button for the first few drained nodes. A user who finds nothing to move back may
+ * have meant the guests of a drained node.
+ */
+function addUndrainHints({ translate }: Context, card: Answer, drainedNodes: readonly string[]): Answer {
   const nodes = drainedNodes.slice(0, maxUndrainButtons)
   if (nodes.length === 0) return card
 
@@ -216,10 +225,11 @@ function pointToUndrain({ translate }: Context, card: Answer, drainedNodes: read
   return { ...card, text: lines.filter(Boolean).join('\n'), actions }
 }
 
-/** These guests are not where the incident left them, or will not remain there, so "stays" would be wrong. */
+/** The reasons for which we don't say that the guest "stays", because it no longer exists or HA is about to move it. */
 const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'byItself']
 
-function describeLeftGuest({ translate, services, caller }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
+/** Builds the field that explains why a guest isn't moved back. */
+function describeSkippedGuest({ translate, services, caller }: Context, guest: LeftGuest, ha: HaSnapshot): Field {
   const strings = services.strings[caller.language]
   const { sid, name, home } = guest
   if ('stay' in guest) return describeStay(guest.stay, home, strings)
@@ -233,7 +243,7 @@ function describeLeftGuest({ translate, services, caller }: Context, guest: Left
   return { name: `${name} (${sid})`, value }
 }
 
-/** Before Proxmox VE 9 a cluster has groups in place of rules. */
+/** Returns the key of the text for `reason`. Before Proxmox VE 9, we use texts that mention groups instead of rules. */
 function chooseText<Reason extends FailbackReason>(reason: Reason, { rules }: HaSnapshot) {
   if (rules) return reason
   if (reason === 'bounces') return 'groupBounces'
@@ -242,7 +252,10 @@ function chooseText<Reason extends FailbackReason>(reason: Reason, { rules }: Ha
 
 const maxSingleFields = 12
 
-/** With many guests, those with the same move or reason share a field. */
+/**
+ * Shortens a long list of per-guest fields by merging those with the same move or reason. A merged field has the move
+ * or reason as its name, and the guests as its value.
+ */
 function mergeIfMany(fields: Field[]): Field[] {
   if (fields.length <= maxSingleFields) return fields
 

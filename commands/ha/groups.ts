@@ -1,7 +1,7 @@
+/** The `ha groups` command, which is a shorter name for `ha group list`. */
 import type { Command } from '../../src/core/command.ts'
 import list from './group/list.ts'
 
-/** The short name of `ha group list`. */
 export default {
   ...list,
   aliases: { es: ['grupos'] },

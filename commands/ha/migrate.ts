@@ -1,8 +1,9 @@
 /**
- * Has HA migrate a guest to another node: a VM live, a container with a restart.
+ * The `ha migrate` command, which asks HA to migrate a guest to another node. A running VM migrates live, while a
+ * container is restarted.
  *
- * Proxmox only queues the request for its high availability (HA) manager, which may drop it without an error. So
- * workers/ha/ha-move.ts follows the guest and reports where it ends up.
+ * Proxmox only queues the request for its HA manager, which may drop it without an error. So workers/ha/ha-move.ts
+ * watches the guest and reports where it ends up.
  */
 import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
 import { defineTexts } from '../../src/core/language.ts'

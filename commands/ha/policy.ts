@@ -1,9 +1,13 @@
 /**
- * Shows or sets what high availability (HA) does with the guests of a node that is shut down or rebooted on purpose.
+ * The `ha policy` command, which shows or sets what HA does with a node's guests when the node is deliberately shut
+ * down or rebooted:
  *
- * `migrate` moves them away first. `failover` stops them, and recovers them elsewhere if the node stays away. `freeze`
- * stops them until the node returns. `conditional`, the default of Proxmox, is `failover` for a shutdown and `freeze`
- * for a reboot. The policy applies to the whole cluster; workers/ha/ha-policy.ts sets it.
+ * - `migrate` moves them to other nodes first.
+ * - `failover` stops them, and recovers them elsewhere if the node stays offline.
+ * - `freeze` stops them until the node returns.
+ * - `conditional`, the Proxmox default, acts like `failover` for a shutdown and like `freeze` for a reboot.
+ *
+ * The policy applies to the whole cluster. workers/ha/ha-policy.ts sets it.
  */
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
@@ -104,6 +108,7 @@ export default defineCommand({
   },
 })
 
+/** Describes what a policy does on a reboot. Except for `conditional`, the text compares this with a shutdown. */
 function describeReboot(policy: keyof Strings['ha']['policies'], ha: Strings['ha']): string {
   return policy === 'conditional' ? ha.policies.conditional.reboot : ha.rebootComparedToShutdown[policy]
 }

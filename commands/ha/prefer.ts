@@ -1,11 +1,12 @@
 /**
- * Saves the nodes that guests prefer: as a node affinity rule, or as an HA group before Proxmox VE 9. A rule must have
- * a guest, so one without any is kept as a draft in Quorum until `ha add GUEST prefer:NAME` adds the first.
+ * The `ha prefer` command, which saves the nodes that guests should run on. For example, after
+ * `ha prefer web pve1:2 pve2:1 guests:100`, HA runs VM 100 on pve1 while that node is online, and otherwise on pve2.
  *
- * For example, with `ha prefer web pve1:2 pve2:1 guests:100`, high availability (HA) runs VM 100 on pve1 while that
- * node is online, and otherwise on pve2. `snapshot.rules` exists only on versions that have rules.
+ * The preference is saved as a node affinity rule, or as an HA group before Proxmox VE 9. The code tells the versions
+ * apart by `snapshot.rules`, which only exists from version 9. workers/ha/ha-config.ts writes the changes.
  *
- * A draft is saved at once. Everything else is written by workers/ha/ha-config.ts.
+ * Proxmox doesn't accept a rule without guests. We store such a rule in Quorum as a draft, immediately and without a
+ * job, until `ha add GUEST prefer:NAME` adds its first guest.
  */
 import { z } from 'zod'
 import {
@@ -141,11 +142,17 @@ export default defineCommand({
     if (isResourceAffinity) throw userError('is-a-bond', { rule })
     if (snapshot.rules && failback !== undefined) throw userError('failback-of-guest', { failback: String(failback) })
 
+    // Compute the changes. A node drain turns failback off temporarily and leaves a mark. If the user set `failback:`
+    // explicitly, `reconcileDrainHolds` removes this group's mark.
     const sids = args.guests === undefined ? [] : findNamedGuests(snapshot, args.guests, cluster).map(sidOf)
     const request = { rule, nodes, strict, failback, sids }
-    const planned = snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request)
-    const chosenIds = failback === undefined ? [] : [rule]
-    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups: [] }, planned, chosenIds))
+    const requestedChanges = snapshot.rules
+      ? [computeRuleChange(snapshot, request)]
+      : computeGroupChanges(snapshot, request)
+    const idsWithExplicitFailback = failback === undefined ? [] : [rule]
+    const changes = withoutUnchanged(
+      reconcileDrainHolds({ snapshot, groups: [] }, requestedChanges, idsWithExplicitFailback),
+    )
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule }).withMetGoal()
 
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
@@ -157,6 +164,7 @@ export default defineCommand({
     const values = { rule, nodes: formatRankedNodes(nodes, ' ') }
 
     if (isDraft) {
+      // A draft has no guests, so `--explain` shows the commands with a placeholder guest.
       const exampleChange = computeRuleChange(snapshot, { ...request, sids: ['vm:ID'] })
       return planAction({
         title: translate('title', values),
@@ -181,11 +189,15 @@ export default defineCommand({
       running: snapshot.rules ? translate('running', values) : interpolate(saving, { group: rule }),
       ...plan,
     })
+    // Add warnings about the migrations that the changes will trigger, and about guests that couldn't fail over.
     return withFailoverCheck(context, jobPlan)
   },
 })
 
-/** A setting that is undefined stays as it is, and the guests are added to those that the rule has. */
+/**
+ * The requested changes to a rule or group. A setting that is `undefined` keeps its current value, and `sids` (HA IDs
+ * such as `vm:100`) are added to the existing members.
+ */
 interface AffinityRequest {
   rule: string
   nodes: { node: string; priority: number }[]
@@ -194,6 +206,7 @@ interface AffinityRequest {
   sids: string[]
 }
 
+/** Returns the change that creates or updates the node affinity rule, for Proxmox VE 9 and later. */
 function computeRuleChange({ rules = [] }: HaSnapshot, { rule, nodes, strict, sids }: AffinityRequest): HaChange {
   const existingRule = rules.find((candidate) => candidate.rule === rule)
   const current = existingRule ? ruleSettings(existingRule) : null
@@ -208,7 +221,7 @@ function computeRuleChange({ rules = [] }: HaSnapshot, { rule, nodes, strict, si
   }
 }
 
-/** Before Proxmox VE 9 the group is saved first, and then each guest names it. */
+/** Returns the changes for versions before Proxmox VE 9: save the group first, and then assign each guest to it. */
 function computeGroupChanges(snapshot: HaSnapshot, request: AffinityRequest): HaChange[] {
   const { rule, nodes, strict, failback, sids } = request
   const existingGroup = snapshot.groups?.find(({ group }) => group === rule)

@@ -1,8 +1,11 @@
+/**
+ * The `ha relocate` command, which asks HA to stop a guest and start it on another node. It is meant for guests that
+ * can't migrate live.
+ */
 import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import haMove from '../../workers/ha/ha-move.ts'
 
-/** Has HA stop a guest and start it on another node, for guests that cannot migrate live. */
 export default haMoveCommand(haMove, {
   how: 'relocate',
   aliases: { es: ['reubicar'] },
