@@ -1,13 +1,14 @@
 /**
- * The job of `cluster create`: turns a standalone Proxmox host into a cluster with one node.
+ * The worker for `cluster create`, which turns a standalone Proxmox host into a cluster with one node.
  *
- * Proxmox allows this only to root@pam, so the job logs in with root's password. The task restarts corosync (cluster
- * membership) and pmxcfs (the shared configuration), and the API refuses tokens meanwhile. So the job polls until the
- * host has quorum, a majority of the votes, and then until the task has ended, which may still restart them.
+ * Only root@pam may do this, so the job logs in with root's password. Proxmox's task restarts corosync (cluster
+ * membership) and pmxcfs (the shared configuration), and the API rejects tokens in the meantime. The job therefore
+ * polls until the host has quorum, and then until the task has finished, since it may still restart those services.
  *
- * A job with `asksForPassword` declares no need for root. Any worker can run it, and it cannot reach a configured password.
+ * A job with `asksForPassword` doesn't declare that it needs root. Any worker process can run it, and it has no access
+ * to configured passwords.
  *
- * After a crash the job logs in again, asking for the password if it is not configured, and finds its `clustercreate`
+ * After a crash, the job logs in again (asking for the password if it isn't configured) and finds its `clustercreate`
  * task by the cluster's name.
  */
 import { z } from 'zod'
@@ -29,18 +30,20 @@ import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
 
-/** Corosync and pmxcfs restart; until then the API refuses tokens. */
+/** How long to wait for quorum. The API rejects our tokens until corosync and pmxcfs have restarted. */
 const quorumTimeoutMs = 120_000
 
 export default defineWorker({
   payload: z.object({
     name: z.string(),
+    /** The name of the host that becomes the cluster's first node. */
     first: z.string(),
+    /** The host's IP address for corosync's first network link. `link1` is for a second, redundant link. */
     link0: z.string().optional(),
     link1: z.string().optional(),
-    /** More hosts join right after this job, so the warning about a single node is omitted. */
+    /** Set if more hosts will join right after this job, which suppresses the warning about having only one node. */
     more: z.boolean().optional(),
-    /** The requester enters root's password, outside of the chat. */
+    /** Set if the requester enters root's password (outside the chat) instead of using a configured one. */
     asksForPassword: z.literal(true).optional(),
   }),
   permissions: [{ rootOnly: 'POST /cluster/config' }, { path: '/', privileges: ['Sys.Audit'] }],
@@ -121,17 +124,18 @@ export default defineWorker({
     const { name, first, link0, link1 } = payload
 
     const hostCheck = await runStep('look', () => checkHost(proxmox, payload))
-    // Earlier releases stored `true` as the result of this step.
+    // Fall back to the payload's links if an earlier release stored this step, whose result was just `true`.
     const links = hostCheck.links ?? { link0, link1 }
 
     const root = payload.asksForPassword ? createLoginsByEnteredPassword(proxmox) : configuredRoot
     const login = { host: first, cluster: job.cluster }
     const password = await readRootPassword({ root, strings, secret }, 'password', login)
-    const host = await logInAsRoot(root, login, password).catch((error: unknown) => {
+    const rootClient = await logInAsRoot(root, login, password).catch((error: unknown) => {
       const wasMistyped = error instanceof UserError && error.code === 'root-password' && !root.password(login)
       if (!wasMistyped) throw error
 
-      // The usual advice is `job retry`, which does not repeat a job that was confirmed.
+      // The standard error suggests `job retry`, which doesn't work for a job that needed confirmation. Suggest the
+      // full `cluster create` command instead.
       const typedLinks = Object.entries({ link0, link1 }).flatMap(([link, ip]) => (ip ? `${link}:${ip}` : []))
       const nameAndLinks = [name, ...typedLinks].join(' ')
       throw userError('create-mistyped-password', { place: first, nameAndLinks }).withCode('root-password')
@@ -142,18 +146,19 @@ export default defineWorker({
       const upid = await startTaskOnce('create', {
         node: first,
         types: ['clustercreate'],
-        by: host,
+        by: rootClient,
         isOurs: async ({ id }) => id === name,
-        send: () => host.createCluster({ clustername: name, ...links }),
+        send: () => rootClient.createCluster({ clustername: name, ...links }),
       })
 
       let status: Observed<ClusterStatus> | undefined
+      // Returns `true` once the new cluster has quorum, or `undefined` to keep polling. Throws if the task has failed.
       const checkQuorum = async () => {
         status = await observe(proxmox.clusterStatus())
         const cluster = status.isKnown ? status.value.cluster : undefined
         if (cluster?.quorate && cluster.name === name) return true
 
-        const failure = await readFailure(host, upid)
+        const failure = await readFailure(rootClient, upid)
         if (failure !== undefined) throw userError('create-failed', { name, first }, { raw: failure })
         return undefined
       }
@@ -178,7 +183,7 @@ export default defineWorker({
         }
       })
     } finally {
-      await host.close()
+      await rootClient.close()
     }
   },
   async leftovers({ payload: { first }, proxmox, translate }) {
@@ -188,8 +193,9 @@ export default defineWorker({
 })
 
 /**
- * Returns the corosync links that the cluster is created with.
- * @throws UserError if another host answers, if it is in another cluster, if its addresses do not fit, or if root has a second factor
+ * Checks that the host can become a cluster, and returns the corosync links to create the cluster with.
+ * @throws UserError if a different host responds, the host is already in another cluster, its addresses don't match the
+ *   links or `/etc/hosts`, or root uses two-factor authentication
  */
 async function checkHost(
   proxmox: ProxmoxPort,
@@ -209,7 +215,7 @@ async function checkHost(
   const wrongAddress = findWrongHostsEntry({ name: first, hosts, addresses })
   if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { host: first, address: wrongAddress })
 
-  // Nobody should enter a password that cannot be used.
+  // Check for two-factor authentication now, so that the user isn't asked for a password that we can't log in with.
   const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
   if (hasSecondFactor) throw new UserError('second-factor-in-job', { place: first }).withCode('root-second-factor')
 

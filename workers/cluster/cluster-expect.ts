@@ -1,12 +1,14 @@
 /**
- * The job of `cluster expect`: gives a cluster its quorum back when too many of its nodes are dead.
+ * The worker for `cluster expect`, which restores quorum when too many of a cluster's nodes are dead.
  *
- * A cluster accepts changes only with quorum, a majority of the expected votes. `pvecm expected 1` lowers that number,
- * but Proxmox has no API for it. So the job posts the line for a person to run, and waits. The line is dangerous if a
- * missing node is still running, so the job refuses if a BMC (a server's management controller) reports power, and
- * fails when such a node returns.
+ * A cluster only accepts changes if it has a majority of the expected votes. A command such as `pvecm expected 1`
+ * lowers that number, but Proxmox has no API for it. So the job posts the command for a user to run, and waits for
+ * quorum.
  *
- * The job sends no change itself. After a crash it shows the line in the same message again, and its wait starts over.
+ * The command is dangerous if a missing node is actually still running. The job therefore refuses to post it if that
+ * node's BMC (management controller) reports that the power is on, and fails if a missing node comes back.
+ *
+ * The job makes no changes itself. After a crash, it shows the command again in the same message and restarts the wait.
  */
 import { z } from 'zod'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
@@ -23,8 +25,8 @@ const maxButtonCount = 4
 export default defineWorker({
   payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
   permissions: [readPermissions.cluster],
-  // It must not wait for `cluster`: a drill that has lost its node holds that lock for hours.
   interruptible: true,
+  // Don't use the `cluster` lock, because a failover drill whose node hasn't come back holds it for hours.
   locks: () => ['expected-votes'],
   text: {
     en: {
@@ -61,12 +63,13 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, powerDevices, runStep, pollUntil, translate, userError } = context
     const { node, voteCount, offline } = payload
+    // Throws if a dead node still has power, and returns the nodes whose BMC couldn't be read.
     const unreadNodes = await runStep('check', () => refuseIfPowered(powerDevices, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline })
-      const returned = status.members.find((member) => isUp(member) && offline.includes(member.name))
-      if (returned) throw userError('votes-changed', { node: returned.name })
+      const returnedNode = status.members.find((member) => isUp(member) && offline.includes(member.name))
+      if (returnedNode) throw userError('votes-changed', { node: returnedNode.name })
       return status.cluster?.quorate ? status : undefined
     }
 

@@ -1,12 +1,14 @@
 /**
- * The worker of `cluster join ADDRESS`, for a host that quorum.yaml does not list. It logs in on the host to learn its
- * name, runs the worker cluster-join under that name, and rewords the errors whose advice fits only a listed host.
+ * The worker for `cluster join ADDRESS`, which adds a host that isn't listed in quorum.yaml. It logs in to the host to
+ * find out its name, runs the regular `cluster-join` worker with that name, and rewrites the errors whose advice only
+ * makes sense for a listed host.
  *
- * A typed address must never receive a password from quorum.yaml. So `permissions` has no `rootOnly`, which keeps those
- * passwords out of reach, and the requester enters root's password of the host and of the cluster.
+ * A password from quorum.yaml must never be sent to an address that a user typed. So `permissions` has no `rootOnly`
+ * entry, which denies the job access to those passwords, and the requester enters the root passwords of both the host
+ * and the cluster.
  *
- * After a crash the host's name comes from the stored step `identify`. Passwords are kept in memory only, so those that
- * are still needed are asked for again.
+ * After a crash, the job uses the host name stored by the `identify` step. Passwords are only kept in memory, so it
+ * asks again for any that it still needs.
  */
 
 import { z } from 'zod'
@@ -25,7 +27,7 @@ import { CertificateMismatch } from '../../src/proxmox/errors/errors.ts'
 import { isProxmoxVe } from '../../src/proxmox/http/login.ts'
 import clusterJoin from './cluster-join.ts'
 
-/** Returns the name of the host at the address. */
+/** The step that stores the name of the host at the given address. */
 const identifyHost = defineStep('identify').returning<string>()
 
 const { en, es } = clusterJoin.text
@@ -35,12 +37,12 @@ const wrongPasswordEs = { ...wrongPasswordEn, says: clusterErrorsEs['root-passwo
 export default defineWorker({
   payload: NewHost.extend({
     ...forEachLink(() => z.string().optional()),
-    /** The requester agreed that data which only this host has is lost. */
+    /** Whether the requester has accepted losing the data that exists only on this host. */
     lose: z.boolean(),
   }),
   permissions: [{ path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
-  // A join that is cancelled halfway leaves a member without a vote, which can cost the cluster its quorum.
+  // Cancelling a join halfway leaves a member without a vote, which can cost the cluster its quorum.
   unstoppable: true,
   text: {
     en: {
@@ -58,7 +60,7 @@ export default defineWorker({
     const { payload, proxmox, job, runStep } = context
     const { endpoint, fingerprint } = payload
     const address = formatAddress(endpoint)
-    // `identify` keeps the password here, so that it is asked for once. As a step's result it would be stored in Redis.
+    // `identify` saves the password here so that we only ask once. Returning it from the step would store it in Redis.
     let password: Secret | undefined
 
     try {
@@ -66,14 +68,16 @@ export default defineWorker({
       const root = openNewHostAccess(payload, proxmox, { name, password })
       return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
     } catch (error) {
+      // If the name belongs to an existing member, the host may be a reinstalled node that needs different advice.
       if (error instanceof UserError && error.code === 'join-name-in-use') {
         throw await explainRejoin(proxmox, error, { node: String(error.values.node), nameOrAddress: address })
       }
       throw rewordError(error, endpoint)
     }
 
+    /** Asks the user for the host's root password, logs in, and returns the host's node name. */
     async function identify(): Promise<string> {
-      // Nobody is asked for a password unless Proxmox answers there, with the certificate that was approved.
+      // Before asking for a password, check that the address runs Proxmox and has the approved certificate.
       const isProxmox = await isProxmoxVe({ endpoint, tls: { fingerprints: [fingerprint] } })
       if (!isProxmox) throw new UserError('join-not-proxmox', { address })
 
@@ -93,8 +97,9 @@ export default defineWorker({
 })
 
 /**
- * These errors suggest `cluster join {host}`, and only the address can be typed for a host that is not listed.
- * `join-name-taken` is left out because it also suggests `cluster remove {host}`, which needs the name.
+ * The errors that suggest running `cluster join {host}`. An unlisted host can only be joined by its address, so we
+ * substitute the address for `{host}`. `join-name-taken` is excluded because it also suggests `cluster remove {host}`,
+ * which needs the name.
  */
 export const codesSuggestingJoin: ReadonlySet<string> = new Set<SharedErrorCode>([
   'join-link-found',
@@ -108,10 +113,12 @@ export const codesSuggestingJoin: ReadonlySet<string> = new Set<SharedErrorCode>
   'join-no-vote',
 ])
 
+/** Adapts an error from `cluster-join` to a host that is only known by its address. Other errors are unchanged. */
 function rewordError(error: unknown, endpoint: string): unknown {
   const address = formatAddress(endpoint)
   const cause = error instanceof UserError ? error.cause : error
-  // A member's certificate can mismatch too. That one is set in quorum.yaml, so its advice stays.
+  // Check which endpoint had the wrong certificate. For a cluster member, which is configured in quorum.yaml, the
+  // original advice still applies.
   const hasHostChangedCertificate =
     cause instanceof CertificateMismatch && new URL(cause.endpoint).origin === new URL(endpoint).origin
   if (hasHostChangedCertificate) return new UserError('join-certificate-changed', { address })

@@ -1,12 +1,13 @@
 /**
- * The job of `cluster remove`: removes a node from the cluster, after deleting its replication jobs if that was
- * requested, and enabling the failback that its drain has disabled. No HA rule names the node, so no guest returns to it.
+ * The worker for `cluster remove`, which removes a node from the cluster. Before that, it deletes the node's
+ * replication jobs if requested, and re-enables any HA failback that was disabled when the node was drained. That is
+ * safe because no HA rule mentions the node, so no guest will move back to it.
  *
- * Proxmox allows this only to root@pam and starts no task for it. So the job logs in as root on one remaining member,
- * and then waits until another one no longer lists the node.
+ * Only root@pam may remove a node, and Proxmox starts no task that we could wait for. So the job logs in as root on one
+ * of the remaining members, and then waits until another member no longer lists the node.
  *
- * After a crash the job logs in again, asking for the password if it is not configured. Each deletion is sent only if
- * the cluster still lists what it would delete.
+ * After a crash, the job logs in again (asking for the password if it isn't configured). It only deletes what the
+ * cluster still lists.
  */
 
 import { z } from 'zod'
@@ -17,6 +18,7 @@ import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.
 import { bestEffort, known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
+/** How long to wait for the node to disappear from the member list. */
 const goneTimeoutMs = 30_000
 
 export default defineWorker({
@@ -87,7 +89,7 @@ export default defineWorker({
     forgetRemovedNodes,
   }) {
     const { node, replication } = payload
-    // Earlier releases stored this step without `failbacks`.
+    // `failbacks` is missing if an earlier release stored this step.
     const {
       cluster,
       witnesses,
@@ -99,20 +101,21 @@ export default defineWorker({
     const [actingNode, confirmingNode] = witnesses
     const login = { host: actingNode, cluster: job.cluster }
     const password = await readRootPassword({ root, strings, secret }, 'password', login)
-    const member = await logInAsRoot(root, login, password, { host: node })
+    const rootClient = await logInAsRoot(root, login, password, { host: node })
+    // Returns whether the node is missing from the member list, without querying the nodes in `avoid`.
     const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
 
     try {
       for (const [i, id] of replicationJobs.entries()) {
         const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
-        const send = () => member.deleteReplication(id)
+        const send = () => rootClient.deleteReplication(id)
         await applyOnce('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
       }
 
-      for (const [i, place] of failbacks.entries()) {
-        const { what, id } = place
-        const isDone = async (): Promise<boolean> => !(await isMarkedByDrain(proxmox, place, node))
-        const send = (): Promise<void> => releaseFailback(member, place, node)
+      for (const [i, failback] of failbacks.entries()) {
+        const { what, id } = failback
+        const isDone = async (): Promise<boolean> => !(await isMarkedByDrain(proxmox, failback, node))
+        const send = (): Promise<void> => releaseFailback(rootClient, failback, node)
         await applyOnce('failback', { call: `PUT /cluster/ha/${what}s/${id}`, id, isDone, send }, i + 1)
       }
 
@@ -121,10 +124,10 @@ export default defineWorker({
         call: 'DELETE /cluster/config/nodes/{node}',
         id: node,
         isDone: () => isGone([node]),
-        send: () => member.removeNode(node),
+        send: () => rootClient.removeNode(node),
       })
     } finally {
-      await member.close()
+      await rootClient.close()
     }
 
     return runStep('check', async () => {
@@ -132,6 +135,7 @@ export default defineWorker({
       const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
       if (!isRemoved) throw userError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
 
+      // Refresh Quorum's own list of nodes now, instead of waiting for the next periodic refresh.
       await bestEffort(Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()]), 'it is repeated every minute')
       await bestEffort(forgetRemovedNodes(job.cluster), 'it is repeated every minute')
       return {

@@ -1,11 +1,13 @@
 /**
- * The job of `cluster shutdown`: shuts down the guests and then the nodes. Its steps are in `runShutdown`.
+ * The worker for `cluster shutdown`, which shuts down the guests and then the nodes. The steps are implemented in
+ * `runShutdown`.
  *
- * Each change is first written into a shutdown record, from which `cluster start` puts everything back. The job reads
- * all that it needs when it runs, so the UPS rule can order it without a plan when the battery runs low.
+ * Each change is first written to a shutdown record, which `cluster start` later uses to restore everything. The job
+ * reads all the facts it needs at run time, so Quorum's UPS monitoring can also queue it directly when the battery runs
+ * low.
  *
- * After a crash it continues from its stored steps, unless they are out of date. It then ends early, and the UPS rule
- * orders a new shutdown if the power is still ending.
+ * After a crash, the job resumes from its stored steps. If those are out of date, it ends early instead, and the UPS
+ * monitoring queues a new shutdown if the power is still running out.
  */
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -25,7 +27,7 @@ export default defineWorker({
   ],
   interruptible: true,
   pointOfNoReturn: 'nodes',
-  // On battery there is no time to wait for the locks of other jobs.
+  // On battery power, there is no time to wait for other jobs to release their locks.
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   run: runShutdown,

@@ -1,12 +1,15 @@
 /**
- * The job of `cluster start`: puts a cluster back as it was before `cluster shutdown`.
+ * The worker for `cluster start`, which returns a cluster to the state it was in before `cluster shutdown`.
  *
- * It can begin while no node answers, since it works from the record that the shutdown has stored. It brings back the
- * nodes, then Ceph, then the guests that were running, stops guests that started only because their node booted, and
- * restores HA. What it cannot put back stays in the record for the next start.
+ * It works from the record that the shutdown stored, so it can begin while all nodes are still off. In order, it:
+ * 1. Brings the nodes back.
+ * 2. Restores Ceph.
+ * 3. Starts the guests that were running.
+ * 4. Stops the guests that only started because their node booted.
+ * 5. Restores HA.
  *
- * Each of these phases is one step. After a crash the interrupted phase runs again from its beginning, with the copy of
- * the record that the first step has stored.
+ * Whatever it can't restore stays in the record for the next `cluster start`. After a crash, the interrupted phase runs
+ * again from its beginning, using the copy of the record that the first step stored.
  */
 import { nooutPermission } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
@@ -37,22 +40,24 @@ export default defineWorker({
   interruptible: true,
   pointOfNoReturn: 'ha',
   locks: () => ['power'],
-  // A guest whose start is interrupted is killed.
+  // Interrupting a guest's start task would kill the guest.
   unstoppable: true,
   text: startTexts,
   async run(context) {
     const { payload, job, power, runStep, translate } = context
     const { cluster } = job
 
-    // The step stores a copy, because the job removes from the record whatever it has restored.
+    // Store a copy of the record, because the job removes entries from the original once they are restored.
     const record = await runStep('read', () => power.readShutdown(cluster))
     if (!record || record.phase === 'started')
       return { verified: known(record?.phase), values: { cluster }, isSkipped: true }
+    // An automatic start after a power outage must not undo a shutdown that a user requested.
     if (payload.orderedBy === 'ups' && record.orderedBy !== 'ups') {
       return { verified: known(record.orderedBy), title: translate('notByUps', { cluster }), isSkipped: true }
     }
 
     await expectClusterToStart(context)
+    // Give up if the UPS is on battery and either this start is automatic or the battery is running low.
     await requirePower(context)
 
     const missingNodes = await runStep('nodes', () => bringNodesBack(context, record))
@@ -68,7 +73,7 @@ export default defineWorker({
     })
   },
   async cleanUp(context, _upids, results) {
-    // Somebody who cancels the start before there is quorum wants the cluster to stay off.
+    // A user who cancels the start before the cluster has quorum wants it to stay off.
     const isCancelledEarly = !results.has('nodes') && (await context.readStopRequest()) !== undefined
     if (isCancelledEarly) await expectClusterToStayOff(context)
   },
@@ -79,7 +84,8 @@ export default defineWorker({
       observe(proxmox.cephFlags(options)),
     ])
 
-    // The first line says that work is left, whatever can be read. A cluster without Ceph fails the read of its flags.
+    // Always say that the start is unfinished, and add details if we could read them. Reading the Ceph flags fails on a
+    // cluster without Ceph.
     const lines = [translate('left')]
     if (entries.isKnown && disarmedState({ entries: entries.value })) lines.push(translate('leftDisarmed'))
     if (flags.isKnown && flags.value.includes('noout')) lines.push(translate('flagsKept', { flags: 'noout' }))

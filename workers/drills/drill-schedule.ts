@@ -1,8 +1,9 @@
 /**
- * Saves a schedule of recurring drills, which are tests that break a node on purpose.
+ * The worker for `drill schedule`. It saves a schedule of recurring drills, which take a node down on purpose to test
+ * how the cluster recovers.
  *
- * It changes nothing in Proxmox, and is a job only so that it is approved, audited and reported like any other change.
- * A crash can repeat `addSchedule`, which gets the same job id each time.
+ * This changes nothing in Proxmox. It only runs as a job so that it is approved, audited and reported like any other
+ * change. `addSchedule` may be called again after a crash, but it gets the same job ID each time.
  */
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'

@@ -1,9 +1,10 @@
 /**
- * Deletes a disk that is detached from its guest. Proxmox lists such a disk under a key like `unused0`, and destroys
- * the volume when that key is removed.
+ * The worker for `vm disk delete`, which deletes a disk that is detached from its guest. Proxmox lists a detached disk
+ * under a configuration key such as `unused0`, and destroys the volume when that key is removed.
  *
- * These keys are reused. So the request carries the digest (a hash of the configuration) from the plan, and Proxmox
- * refuses it if anything has changed. After a crash the job looks for the volume's id, not for the key.
+ * Proxmox reuses these keys, so `unused0` could refer to a different disk by the time the job runs. We therefore send
+ * the digest (hash) of the configuration that the command saw, and Proxmox rejects the request if anything has changed.
+ * For the same reason, after a crash the job looks for the volume ID instead of the key.
  */
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'

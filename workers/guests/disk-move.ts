@@ -1,9 +1,11 @@
 /**
- * Moves one disk of a guest to another storage, optionally in another format.
+ * The worker for `vm disk move`, which moves one of a guest's disks to another storage and can convert its format.
  *
- * Proxmox copies the disk in a task, and deletes the old volume only when the guest uses the new one. It refuses the
- * request if the configuration no longer has the digest (hash) that the plan saw. After a crash the job waits for the
- * same task instead of starting a second copy.
+ * Proxmox copies the disk in a task, and only deletes the old volume once the guest uses the new one. We send the
+ * digest (hash) of the configuration that the command saw, so Proxmox rejects the request if the configuration has
+ * changed since.
+ *
+ * After a crash, the job waits for the same task instead of starting a second copy.
  */
 import { z } from 'zod'
 import { formatOf } from '../../src/cluster/guests/config/drives.ts'
@@ -52,13 +54,13 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const { drives } = parseConfig(await proxmox.guestConfig(guest))
-      const moved = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
-      if (moved?.storage !== storage) throw new UserError('not-there-after', { what: `${disk}: ${storage}` })
-      if (format !== undefined && formatOf(moved) !== format) {
+      const movedDisk = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
+      if (movedDisk?.storage !== storage) throw new UserError('not-there-after', { what: `${disk}: ${storage}` })
+      if (format !== undefined && formatOf(movedDisk) !== format) {
         throw new UserError('not-there-after', { what: `${disk}: ${format}` })
       }
 
-      return { verified: known(moved.volid), values: { guest: guestTitle(payload), disk, storage } }
+      return { verified: known(movedDisk.volid), values: { guest: guestTitle(payload), disk, storage } }
     })
   },
   leftovers: async (context) => [...(await describeGuestNow(context)), ...(await describeLeftCopies(context))],

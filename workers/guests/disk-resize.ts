@@ -1,8 +1,10 @@
 /**
- * Grows a disk of a guest. The partition and file system inside a VM are left to its owner.
+ * The worker for `vm disk resize`, which grows a guest's disk. For a VM, the user still has to grow the partition and
+ * file system inside it.
  *
- * The payload has the final size, not the increase, so a run after a crash cannot grow the disk twice. `growDisk` waits
- * for a task where Proxmox starts one: for containers, and for VMs since Proxmox VE 8.
+ * The payload holds the final size instead of the increase, so repeating the job after a crash can't grow the disk
+ * twice. `growDisk` waits for the resize task if Proxmox starts one, which it does for containers and, since Proxmox VE
+ * 8, for VMs.
  */
 import { z } from 'zod'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'

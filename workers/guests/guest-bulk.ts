@@ -1,14 +1,14 @@
 /**
- * Runs the same job on many guests, a few at a time, as in `vm stop tag:lab`.
+ * Runs the same job on many guests, a few at a time, for commands such as `vm stop tag:lab`.
  *
- * The worker for a single guest runs as a child job for each of them. A child that fails does not stop the others:
- * the card lists its guest with the reason. The job fails only if every child does.
+ * Each guest gets a child job that runs the regular single-guest worker. A failed child doesn't stop the others, and
+ * the chat message lists its guest with the reason. The job as a whole only fails if every child does.
  *
- * A guest is locked only during its turn, so another job may have stopped or moved it since the plan. Each child finds
- * its guest again.
+ * A guest is only locked while its child runs, so another job may have stopped or moved it since the command was
+ * entered. Each child therefore looks up its guest again.
  *
- * The result of each child is stored, including a failure. After a crash only the unfinished children run, each from
- * its own stored steps.
+ * Every child's result is stored, even a failure. After a crash, only the unfinished children run, and each resumes
+ * from its own stored steps.
  */
 
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -33,6 +33,7 @@ import guestPower from './guest-power.ts'
 import snapshotCreate from './snapshot-create.ts'
 import snapshotDelete from './snapshot-delete.ts'
 
+/** The step that stores the child jobs' results, with one iteration per guest. */
 const runEach = defineStep('each').returning<PartResult>()
 
 const workers = {
@@ -43,7 +44,8 @@ const workers = {
   'backup-run': backupRun,
 }
 
-const listParts = ({ worker, guests, options }: BulkPayload): JobRequest[] =>
+/** Builds one child job per guest. They all use the same worker and options. */
+const listChildJobs = ({ worker, guests, options }: BulkPayload): JobRequest[] =>
   guests.map((guest) => workers[worker].job({ ...options, ...guest } as never))
 
 const maxListedReasons = 10
@@ -89,56 +91,61 @@ const text = defineTexts({
 
 export default defineWorker({
   payload: BulkPayload,
-  // Each command also names the worker for a single guest, with its privileges.
+  // Each command also declares its single-guest worker, which lists the remaining privileges.
   permissions: [readPermissions.guests],
-  parts: listParts,
+  parts: listChildJobs,
   locks: ({ guests }) => guests.flatMap(listGuestLocks),
+  // Use the lock priority of the first child, since all children run the same action.
   precedence(payload) {
-    const { worker, payload: part } = listParts({ ...payload, guests: payload.guests.slice(0, 1) })[0]!
-    return worker.precedence?.(part)
+    const { worker, payload: childPayload } = listChildJobs({ ...payload, guests: payload.guests.slice(0, 1) })[0]!
+    return worker.precedence?.(childPayload)
   },
   text,
   async run({ payload, runChildren, translate, strings, userError }) {
     const { guests, title, limit } = payload
-    const results = await runChildren(runEach, listParts(payload), limit)
+    const results = await runChildren(runEach, listChildJobs(payload), limit)
 
     const errors = results.flatMap(({ error }) => error ?? [])
     if (errors.length === guests.length) throw explainTotalFailure(guests, errors, { strings, userError })
 
-    const rows = results.flatMap(({ error, warnings = [] }, i) => {
+    const problemRows = results.flatMap(({ error, warnings = [] }, i) => {
       const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
       return problem === '' ? [] : [[guestTitle(guests[i]!), problem, error?.hint ?? '']]
     })
     const skipped = guests.filter((_, i) => results[i]?.isSkipped)
 
-    const counts = { done: guests.length - rows.length, count: guests.length }
+    const counts = { done: guests.length - problemRows.length, count: guests.length }
     const result = translate(skipped.length === guests.length ? 'nothing' : 'count', counts)
     const outcome: OutcomeWith<'title' | 'result'> = {
       verified: known(results),
       values: { title, result },
       fields: optionalField(translate('skipped'), joinGuestNames(skipped, strings)),
     }
-    if (rows.length > 0) {
-      outcome.table = { columns: ['Guest', translate('problem'), strings.guests.nextStep], rows }
-      outcome.warnings = [translate('problems', { count: rows.length })]
+    if (problemRows.length > 0) {
+      outcome.table = { columns: ['Guest', translate('problem'), strings.guests.nextStep], rows: problemRows }
+      outcome.warnings = [translate('problems', { count: problemRows.length })]
     }
     return outcome
   },
+  /** After a failure or cancellation, lists the guests by status: done, failed, begun or not begun. */
   async leftovers({ payload, results, translate, strings }) {
-    const findPartState = (n: number) => {
+    const getChildState = (n: number) => {
       const stored = results.get(runEach.forIteration(n))
       if (stored) return stored.error ? 'leftFailed' : 'leftDone'
       return results.child(n).has('find') ? 'leftBegun' : 'leftWaiting'
     }
 
     return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {
-      const guests = payload.guests.filter((_, i) => findPartState(i + 1) === state)
+      const guests = payload.guests.filter((_, i) => getChildState(i + 1) === state)
       return guests.length === 0 ? [] : translate(state, { names: joinGuestNames(guests, strings) })
     })
   },
 })
 
-/** Lists each reason once, with the guests that it applies to. `errors` has one entry for each guest, so at least one. */
+/**
+ * Builds the error for when every child has failed. It lists each distinct reason once, with the affected guests.
+ * @param errors one error per guest, in the same order, so it is never empty
+ */
 function explainTotalFailure(
   guests: BulkPayload['guests'],
   errors: readonly MessageError[],

@@ -1,11 +1,13 @@
 /**
- * Changes the configuration of a guest, and says for each change whether it is in effect.
+ * Changes a guest's configuration, for commands such as `vm disk add` and `vm nic remove`, and reports whether each
+ * change is already in effect.
  *
- * Proxmox applies some changes to a running guest at once, and keeps others pending until the guest restarts.
- * Cloud-init settings also need a restart. The request carries the digest (hash) of the configuration that the plan
- * saw, so Proxmox refuses it if somebody has changed anything since.
+ * On a running guest, Proxmox applies some changes immediately and keeps others pending until the next restart.
+ * Cloud-init settings also need a restart. We send the digest (hash) of the configuration that the command saw, so
+ * Proxmox rejects the request if someone has changed anything since.
  *
- * After a crash the job first compares the configuration with the wanted values, and sends nothing if it has them all.
+ * After a crash, the job first compares the configuration with the requested values, and sends nothing if they all
+ * match.
  */
 import { z } from 'zod'
 import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
@@ -26,8 +28,10 @@ import { findGuest } from '../../src/core/guests/find.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
+/** Matches the configuration keys of disks and container mount points, such as `scsi0` or `mp1`. */
+const diskKeyPattern = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 
+/** Returns the change that renames the guest, if any. The key is `name` for VMs and `hostname` for containers. */
 const findRename = (changes: readonly ConfigChange[]): ConfigChange | undefined =>
   changes.find(({ key }) => key === 'name' || key === 'hostname')
 
@@ -55,26 +59,27 @@ export default defineWorker({
     const { changes, digest } = payload
     const guest = await locateGuest(context)
 
-    const findMissing = async () => {
+    const findMissingChange = async () => {
       const config = await proxmox.guestConfig(guest)
       return changes.find((setting) => !hasChange(config, setting))
     }
     await applyOnce('change', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(guest.vmid),
-      isDone: async () => !(await findMissing()),
+      isDone: async () => !(await findMissingChange()),
       send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
     })
 
     return runStep('check', async () => {
       const [missing, pending, { status }] = await Promise.all([
-        findMissing(),
+        findMissingChange(),
         proxmox.pendingChanges(guest),
         proxmox.guestState(guest),
       ])
       if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
 
       const rename = findRename(changes)
+      // The cluster's guest list lags behind, so wait for the new name to appear before the user's next command.
       if (rename) await waitUntilListed(context, ({ name }) => name === rename.after)
 
       const verified = known({ status, pendingKeys: pending.map(({ key }) => key) })
@@ -93,7 +98,10 @@ export default defineWorker({
       }
     })
   },
-  /** Proxmox keeps a change that it could not apply to the running guest. */
+  /**
+   * Lists the changes that a failed job did make. Proxmox keeps a change even if it couldn't apply it to the running
+   * guest.
+   */
   async leftovers({ payload, proxmox, job, translate }) {
     const guest = findGuest((await proxmox.resources()).guests, String(payload.vmid), job.cluster)
     const [config, pending] = await Promise.all([proxmox.guestConfig(guest), proxmox.pendingChanges(guest)])
@@ -104,7 +112,10 @@ export default defineWorker({
         translate(pending.some((entry) => entry.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
       )
 
-    const mayHaveAllocated = payload.changes.some((setting) => diskKey.test(setting.key) && !hasChange(config, setting))
+    // A failed disk change may have created a volume without attaching it.
+    const mayHaveAllocated = payload.changes.some(
+      (setting) => diskKeyPattern.test(setting.key) && !hasChange(config, setting),
+    )
     return mayHaveAllocated ? [...descriptions, ...(await describeLeftCopies({ payload, proxmox, job }))] : descriptions
   },
 })

@@ -1,19 +1,20 @@
 /**
- * Deletes a stopped guest, the disks in its configuration, and its entries in backup and replication jobs. Other
- * volumes with its VMID stay: they may be those of an earlier guest, or of another cluster on the same storage.
+ * The worker for `vm delete`. It deletes a stopped guest, the disks in its configuration, and its entries in backup and
+ * replication jobs. Other volumes with the same VMID are kept, because they may belong to an earlier guest or to
+ * another cluster that uses the same storage.
  *
- * This cannot be undone, so the first step checks that the guest is still what a person confirmed: its configuration
- * has the same digest (hash), and HA does not manage it. It may have migrated meanwhile.
+ * Deleting can't be undone, so the first step checks that the guest is still what the user confirmed: its configuration
+ * has the same digest (hash), and HA doesn't manage it. It's fine if the guest has migrated in the meantime.
  *
- * After a crash that check is not repeated once it is stored, since the guest may be gone. The job finds its delete
- * task again and waits for it.
+ * After a crash, that check isn't repeated if it has already passed, since the guest may be gone by then. The job finds
+ * its delete task again and waits for it.
  */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** How long the cluster may list a guest after it was deleted. */
+/** How long a deleted guest may still appear in the cluster's guest list. */
 const goneTimeoutMs = 20_000
 
 export default defineWorker({
@@ -21,7 +22,7 @@ export default defineWorker({
     vmid: z.int().min(100),
     kind: z.enum(['qemu', 'lxc']),
     name: z.string(),
-    /** Digest of the configuration that was confirmed. */
+    /** The digest of the configuration at the time the user confirmed the deletion. */
     digest: z.string().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
@@ -82,7 +83,7 @@ export default defineWorker({
     return runStep('check', async () => {
       const isGone = async () => {
         const { guests } = await proxmox.resources()
-        // Another job may have given the freed VMID to a new guest already.
+        // Compare the node and name too, because another job may already have reused the VMID for a new guest.
         const isListed = guests.some((guest) => guest.vmid === vmid && guest.node === node && guest.name === name)
         return isListed ? undefined : true
       }

@@ -1,11 +1,11 @@
 /**
- * Sets or removes the expiry date of a temporary guest or snapshot.
+ * The worker for `vm keep`, which sets or removes the expiry date of a temporary guest or snapshot.
  *
- * The date is a line in the description on Proxmox. Redis holds only a reminder to ask people when the date comes,
- * which the last step replaces.
+ * The date is stored in Proxmox, as a line in the description. Redis only holds a reminder to ask users what to do when
+ * the date arrives, and the job's last step replaces that reminder.
  *
- * The lifetime counts from the time of the order, so a run after a crash computes the same date, and writes it only if
- * the description lacks it.
+ * The lifetime is counted from when the user entered the command, so after a crash the job computes the same date. It
+ * only writes the date if the description doesn't already have it.
  */
 import { z } from 'zod'
 import {
@@ -25,8 +25,9 @@ import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
 
 export default defineWorker({
   payload: GuestId.extend({
+    /** The name of the snapshot to keep. If omitted, the job applies to the guest itself. */
     snapshot: z.string().optional(),
-    /** Seconds from now. Without a lifetime it never expires. */
+    /** Seconds until the guest or snapshot expires. If omitted, it never expires. */
     lifetime: z.int().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
@@ -58,7 +59,7 @@ export default defineWorker({
     return runStep('check', async () => {
       const hasDate = await effect.isDone()
       if (!hasDate) throw new UserError('not-there-after', { what: strings.guests.expires })
-      // A restore could bring the old date back into the description, and with it the old question.
+      // Remove the old reminder. Otherwise a restore that brings back the old date would make it apply again.
       await expiries.forget(job.cluster, { vmid, snapshot })
       const what = snapshot === undefined ? guestTitle(payload) : `${guestTitle(payload)}: snapshot ${snapshot}`
       return {
@@ -70,6 +71,7 @@ export default defineWorker({
   },
 })
 
+/** Builds the change that writes `expiresAt` into a snapshot's description, or removes the date if it is undefined. */
 function snapshotExpiryChange(
   proxmox: ProxmoxWriter,
   guest: GuestRef,

@@ -1,8 +1,9 @@
 /**
- * Migrates a guest to another node, and reads its state there. Guests that HA manages use `ha-move` instead.
+ * The worker for `vm migrate`. It migrates a guest to another node and checks its state there. Guests that are managed
+ * by HA use the `ha-move` worker instead.
  *
- * The migration task runs on the node that the guest leaves. The first step stores that node, so after a crash the job
- * finds the task there, even if the guest has arrived by then.
+ * The migration task runs on the source node. The first step stores that node, so that after a crash the job can find
+ * the task there, even if the guest has already arrived on the target.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -21,8 +22,11 @@ import { defineWorker } from '../../src/core/worker.ts'
 export default defineWorker({
   payload: GuestId.extend({
     target: z.string(),
+    /** Whether the guest was running when the migration was planned. */
     running: z.boolean(),
+    /** Whether to migrate disks on local storage too. */
     localDisks: z.boolean(),
+    /** The storage on the target node to put the local disks on. */
     storage: z.string().optional(),
   }),
   permissions: [
@@ -45,7 +49,7 @@ export default defineWorker({
     const { payload, proxmox, runStep, strings } = context
     const { target, running } = payload
     const guest = await locateGuest(context)
-    // It is there already if Redis has lost the steps of an earlier run.
+    // The guest can already be on the target if it was migrated by an earlier attempt whose progress Redis has lost.
     if (guest.node !== target) await migrateGuest(context, guest, payload)
     return runStep('check', async () => {
       const { status } = await proxmox.guestState({ ...guest, node: target })

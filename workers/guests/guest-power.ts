@@ -1,13 +1,15 @@
 /**
- * Starts, stops, shuts down, reboots, resets, pauses or resumes a guest, and reads the result back.
+ * The worker for the power commands, such as `vm start`. It starts, stops, shuts down, reboots, resets, pauses or
+ * resumes a guest, and then verifies the result.
  *
- * A successful task does not prove that result. For a guest that HA (Proxmox's high-availability manager) controls, the
- * task only passes on the request. A VM's reboot leaves the start to a second task, and a VM that was frozen by a disk
- * error can freeze again right after it is resumed. The step `check` waits for each of these. If HA takes too long, the
- * job ends with a warning, because HA may still act.
+ * A successful Proxmox task doesn't prove that the action worked, so the `check` step handles three special cases:
+ * - For a guest managed by HA, the task only passes the request on to HA (`waitForHa`). If HA takes too long, the job
+ *   ends with a warning instead of an error, because HA may still act.
+ * - A VM that was frozen by a disk error can freeze again right after it is resumed (`checkNotFrozenAgain`).
+ * - A VM's reboot task only shuts it down, and a second task starts it again (`waitForReboot`).
  *
- * After a crash the task is found again by its type and VMID, so a guest is not rebooted twice. An unfinished `check`
- * starts over.
+ * After a crash, the job finds its task again by type and VMID, so a guest isn't rebooted twice. An unfinished `check`
+ * step starts over.
  */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -26,9 +28,9 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker, type OutcomeWith } from '../../src/core/worker.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
-const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
+const powerActions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 
-/** Proxmox's task types. HA takes over a start or stop of a guest that it manages. */
+/** Returns the task types that Proxmox may use for an action. HA has its own for starting and stopping guests. */
 function listTaskTypes(kind: 'qemu' | 'lxc', action: PowerAction): string[] {
   if (action === 'suspend') return ['qmpause']
 
@@ -38,29 +40,31 @@ function listTaskTypes(kind: 'qemu' | 'lxc', action: PowerAction): string[] {
   return [directType]
 }
 
-/** The HA manager works in rounds of 10 s, and so does the HA service of the node. */
+/** How long to wait for HA to act. The HA manager and the node's HA service each work in 10-second rounds. */
 const haTimeoutMs = 180_000
-/** When a reboot task has ended, the node still has to start the guest again. */
+/** How long to wait for the node to start the guest again after the reboot task has finished. */
 const rebootTimeoutMs = 60_000
-/** A resumed VM repeats the write that failed, and freezes again within this time if that still fails. */
-const freezesAgainMs = 4000
-const forcedStopMs = 10_000
+/** How long to watch a resumed VM. It retries the failed write, and freezes within this time if that fails again. */
+const refreezeTimeoutMs = 4000
+/** How long to wait for the guest to stop after its shutdown or reboot task was interrupted. */
+const forcedStopTimeoutMs = 10_000
 
-const asksSystem = (action: PowerAction): boolean => action === 'shutdown' || action === 'reboot'
+/** Returns whether the action asks the guest's operating system to shut down, and waits for it. */
+const isGracefulAction = (action: PowerAction): boolean => action === 'shutdown' || action === 'reboot'
 
-/** A guest in one of these conditions has a process that does not work, so a start cannot help. */
+/** The conditions in which a guest already has a process that isn't working, so starting it wouldn't help. */
 const unstartableConditions: readonly GuestCondition[] = ['halted', 'frozen', 'start-failed', 'unfamiliar']
 
 type PowerOutcome = OutcomeWith<'guest' | 'now'>
 
 export default defineWorker({
   payload: GuestId.extend({
-    action: z.enum(actions),
+    action: z.enum(powerActions),
     /** For `shutdown` and `reboot`: how long the guest may take to shut down. */
     timeoutSeconds: z.int().min(1).optional(),
-    /** For `shutdown`: stop it hard when the timeout ends. */
+    /** For `shutdown`: whether to force the guest off when the timeout expires. */
     force: z.boolean().optional(),
-    /** For one of many guests: a running one is not started, and nothing else is done to a stopped one. */
+    /** Set in bulk jobs. Skips `start` if the guest is running, and skips the other actions if it is stopped. */
     maySkip: z.boolean().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
@@ -69,9 +73,10 @@ export default defineWorker({
     return [{ vmid, effect: action === 'reboot' || action === 'reset' ? 'restarts' : 'stops' }]
   },
   locks: listGuestLocks,
+  // A forced stop doesn't wait for the guest's lock if a shutdown or reboot is holding it.
   precedence({ action }) {
     if (action === 'stop') return 'overrules'
-    return asksSystem(action) ? 'yields' : undefined
+    return isGracefulAction(action) ? 'yields' : undefined
   },
   text: {
     en: {
@@ -152,10 +157,10 @@ export default defineWorker({
       }
     })
     const { node, before, isSkipped, wasFrozen } = initial
-    // Only a part of a bulk job is skipped, and no card shows the title of a part.
+    // Only the children of a bulk job are skipped. Their titles are never shown, so this one is a placeholder.
     if (isSkipped) return { verified: known(initial), title: guest, isSkipped }
 
-    // Proxmox would answer that it is already running.
+    // Report a broken guest's condition instead of starting it, since Proxmox would just say that it's running.
     if (action === 'start' && before && unstartableConditions.includes(before.condition))
       return describeResult(before, node)
 
@@ -165,14 +170,15 @@ export default defineWorker({
       id: String(vmid),
       send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
     })
-    const taskEnd = await waitForTask('act', upid).catch(requireOverruled)
+    const taskEnd = await waitForTask('act', upid).catch(rethrowUnlessForcedStop)
     if (taskEnd === 'overruled') {
       const values = { guest, now: translate('did-stop') }
       return { verified: known('stopped'), values, warnings: [translate('overruled')] }
     }
     const { starttime } = taskEnd
 
-    // The task type tells whether HA took it over. The HA configuration may have changed since.
+    // Use the task type (`hastart` or `hastop`, the sixth field of the task ID) to see whether HA took over. The HA
+    // configuration may have changed since the task started.
     const isDoneByHa = (taskEnd.upid.split(':')[5] ?? '').startsWith('ha')
 
     return runStep('check', async () => {
@@ -182,50 +188,56 @@ export default defineWorker({
       return action === 'reboot' ? waitForReboot() : describeResult(await checkState(), node)
     })
 
-    /** A forced stop, from Quorum or from Proxmox's web interface, first interrupts the task that waits for the guest. */
-    async function requireOverruled(error: unknown): Promise<'overruled'> {
+    /**
+     * Returns `overruled` if a shutdown or reboot task failed because someone forced the guest off, and rethrows any
+     * other error. A forced stop, whether from Quorum or Proxmox's web interface, first interrupts the waiting task.
+     */
+    async function rethrowUnlessForcedStop(error: unknown): Promise<'overruled'> {
       const isInterrupted = error instanceof UserError && /interrupt/.test(error.raw ?? '')
-      if (!isInterrupted || !asksSystem(action)) throw error
+      if (!isInterrupted || !isGracefulAction(action)) throw error
 
-      const findStop = async () =>
+      const checkStopped = async () =>
         judgeState(await proxmox.guestState({ node, kind, vmid })).condition === 'stopped' || undefined
-      if (!(await pollUntil(findStop, { intervalMs: 1000, timeoutMs: forcedStopMs }))) throw error
+      if (!(await pollUntil(checkStopped, { intervalMs: 1000, timeoutMs: forcedStopTimeoutMs }))) throw error
       return 'overruled'
     }
 
+    /** Builds the job's result, with a warning if the guest should be running but isn't working normally. */
     function describeResult(reading: ConditionReading, finalNode: string): PowerOutcome {
       const warnings = wantedState === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
       const now = warnings.length > 0 ? translate('notWorking') : translate(`did-${action}`, { node: finalNode })
       const fields = finalNode === node ? [] : [{ name: strings.labels.node, value: finalNode }]
 
-      // Proxmox cannot tell whether a system boots, so people can look.
+      // Proxmox can't tell whether the operating system boots, so offer a screenshot.
       const isBooting = kind === 'qemu' && (action === 'start' || action === 'reset')
       const actions = isBooting ? [guestButton('vm screen', vmid, strings)] : []
       return { verified: known(reading), values: { guest, now }, fields, warnings, actions }
     }
 
+    /** Waits for HA to carry out the request. Throws if HA gives up starting the guest, and warns on a timeout. */
     async function waitForHa(): Promise<PowerOutcome> {
-      let latest: ConditionReading | undefined
+      let latestReading: ConditionReading | undefined
       let startError: string | undefined
       const findResult = async (): Promise<PowerOutcome | 'given-up' | undefined> => {
-        // HA may start it on another node.
+        // Look up the guest's node each time, because HA may start it on a different one.
         const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
         if (!location) return undefined
 
-        latest =
+        latestReading =
           wantedState === 'running'
             ? await readCondition(proxmox, location)
             : judgeState(await proxmox.guestState(location))
-        if (wantedState === 'running' && latest.condition === 'stopped') {
+        if (wantedState === 'running' && latestReading.condition === 'stopped') {
           startError = (await readStartError(proxmox, location, starttime)) ?? startError
-          // Until then HA tries again, also on another node.
+          // After a failed start, HA keeps retrying, possibly on another node, until it enters the `error` state.
           if (startError !== undefined && location.haState === 'error') return 'given-up'
         }
 
-        const hasEnded = wantedState === 'running' ? hasStartEnded(latest) : latest.condition === wantedState
-        // Until its manager has learnt of the stop, HA drops any further request for the guest.
-        const isStopOpen = wantedState === 'stopped' && location.haState === 'request_stop'
-        return hasEnded && !isStopOpen ? describeResult(latest, location.node) : undefined
+        const hasSettled =
+          wantedState === 'running' ? hasStartEnded(latestReading) : latestReading.condition === wantedState
+        // Wait until the HA manager has noticed the stop too, because it drops new requests for the guest until then.
+        const isStopPending = wantedState === 'stopped' && location.haState === 'request_stop'
+        return hasSettled && !isStopPending ? describeResult(latestReading, location.node) : undefined
       }
 
       const result = await pollUntil(findResult, {
@@ -237,12 +249,14 @@ export default defineWorker({
 
       const warnings = [translate('late', { vmid })]
       if (startError !== undefined) warnings.push(startError)
-      return { verified: known(latest), values: { guest, now: translate('waiting') }, warnings }
+      return { verified: known(latestReading), values: { guest, now: translate('waiting') }, warnings }
     }
 
+    /** Waits for the guest to start again after the reboot task. Throws `not-back` if it doesn't. */
     async function waitForReboot(): Promise<PowerOutcome> {
       const findRestart = async (): Promise<ConditionReading | 'left-to-ha' | { error: string } | undefined> => {
         const { uptime, haManaged } = await proxmox.guestState({ node, kind, vmid })
+        // An uptime that reaches back to before the task means that the guest hasn't restarted yet.
         const isOldProcess = uptime > (await proxmox.nodeTime(node)) - starttime
         if (isOldProcess) return undefined
 
@@ -254,23 +268,23 @@ export default defineWorker({
         return error === undefined ? undefined : { error }
       }
 
-      const end = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
-      if (end === 'left-to-ha') return waitForHa()
-      if (!end) throw userError('not-back', { name, vmid })
-      if ('error' in end) return failStart(userError('not-back', { name, vmid }, { raw: end.error }))
-      return describeResult(end, node)
+      const restart = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
+      if (restart === 'left-to-ha') return waitForHa()
+      if (!restart) throw userError('not-back', { name, vmid })
+      if ('error' in restart) return failStart(userError('not-back', { name, vmid }, { raw: restart.error }))
+      return describeResult(restart, node)
     }
 
-    /** The guest was read as stopped, and the card would keep the state from the plan. */
+    /** Shows the guest as stopped in the chat message, which would otherwise keep its earlier state, then throws. */
     async function failStart(error: UserError): Promise<never> {
       await addCardFields([{ name: strings.labels.status, value: strings.guestStates.stopped }])
       throw error
     }
 
     async function checkNotFrozenAgain(): Promise<void> {
-      const findFreeze = async () =>
+      const checkFrozen = async () =>
         judgeGuest(await proxmox.guestState({ node, kind, vmid })) === 'frozen' || undefined
-      const isFrozen = await pollUntil(findFreeze, { intervalMs: 1000, timeoutMs: freezesAgainMs })
+      const isFrozen = await pollUntil(checkFrozen, { intervalMs: 1000, timeoutMs: refreezeTimeoutMs })
       if (isFrozen) throw userError('frozen-again', { name, vmid })
     }
 
@@ -285,19 +299,22 @@ export default defineWorker({
     const { payload, results, translate, isCancelled } = context
     const lines = await describeGuestNow(context)
 
-    // The task only waits for the guest's system, which does not learn that the task was stopped.
-    if (isCancelled && asksSystem(payload.action) && results.has('find')) lines.push(translate('mayStillStop'))
+    // Cancelling only stops the task that waits. The guest's operating system may still go on to shut down.
+    if (isCancelled && isGracefulAction(payload.action) && results.has('find')) lines.push(translate('mayStillStop'))
     return lines
   },
 })
 
-/** Whether the action had no effect. A guest that was started and does not work gets a warning instead, which names its state. */
+/**
+ * Returns whether the action had no effect. A guest that did start but isn't working normally isn't treated as a
+ * failure. It gets a warning that describes its state instead.
+ */
 function hasFailed(action: PowerAction, { condition }: ConditionReading): boolean {
   if (action === 'resume') return condition !== 'works'
   if (stateAfter[action] === 'running') return ['stopped', 'unknown', 'frozen'].includes(condition)
   return condition !== stateAfter[action]
 }
 
-/** Whether a start has come to a result, good or bad. */
+/** Returns whether a guest has finished starting, whether or not it now works. */
 const hasStartEnded = (reading: ConditionReading): boolean =>
   reading.condition !== 'stopped' && reading.condition !== 'unknown' && !isInTransition(reading)

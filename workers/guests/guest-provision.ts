@@ -1,11 +1,12 @@
 /**
- * Creates a guest that needs no installation: a VM from a cloud image, or a container from a template.
+ * The worker for `vm create` and `ct create` when the guest needs no installation, because it is a VM made from a cloud
+ * image or a container made from a template.
  *
- * It downloads the image if the node lacks it, creates the guest, grows a VM's disk, and optionally starts the guest
- * and waits for its IP address.
+ * The job downloads the image if the node doesn't have it, creates the guest and grows a VM's disk. If requested, it
+ * then starts the guest and waits for its IP address.
  *
- * After a crash the job keeps its VMID and finds each of its tasks again. The guest's description holds the job's id,
- * so a person's retry of a failed job also continues with that guest instead of creating a second one.
+ * After a crash, the job keeps its VMID and finds its tasks again. It writes its job ID into the guest's description,
+ * so a `job retry` after a failure also continues with that guest instead of creating a second one.
  */
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
@@ -31,18 +32,18 @@ export default defineWorker({
     name: z.string(),
     node: z.string(),
     vmid: z.int().min(100).optional(),
-    /** The image or template, if the node does not have it yet. */
+    /** The image or template to download. Omitted if the node already has it. */
     download: storageDownload.payload.optional(),
-    /** The parameters of the call that creates the guest. */
+    /** The parameters for the Proxmox API call that creates the guest. */
     params: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).optional()),
-    /** The disk of a VM is as large as its image at first. */
+    /** The size to grow a VM's disk to. Initially, the disk is only as large as its image. */
     diskBytes: z.number().optional(),
     start: z.boolean(),
-    /** A guest without a fixed address gets one by DHCP. */
+    /** The guest's static IP address. If omitted, it gets one through DHCP. */
     address: z.string().optional(),
-    /** Who can log in with an SSH key. */
+    /** The name of the account that accepts the SSH key. */
     user: z.string().optional(),
-    /** Seconds, for a temporary guest. */
+    /** Seconds until a temporary guest expires. Omitted for a permanent guest. */
     lifetime: z.int().optional(),
   }),
   permissions: [
@@ -102,7 +103,8 @@ export default defineWorker({
     if (diskBytes !== undefined) {
       await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
 
-      // Proxmox lists only the size of an image's file, so the plan cannot know that the disk inside is larger.
+      // Tell the user if the disk ended up larger than requested. The command can't predict this, because Proxmox only
+      // lists the size of the image file, not of the disk inside it.
       const config = await bestEffort(proxmox.guestConfig(guest), 'it only adds a note to the card')
       const bytes = parseConfig(config ?? {}).disks.find(({ key }) => key === 'scsi0')?.bytes ?? 0
       if (bytes > diskBytes)
@@ -114,14 +116,14 @@ export default defineWorker({
     await startNewGuest(context, guest)
     return runStep('address', async () => {
       const address = payload.address ?? (await waitForAddress(context, guest))
-      const started = await describeStartedGuest(context, guest, { address, user })
-      if (address === undefined && started.warnings.length === 0)
-        started.warnings.push(interpolate(strings.newGuest.noAddress, { name, vmid }))
+      const startOutcome = await describeStartedGuest(context, guest, { address, user })
+      if (address === undefined && startOutcome.warnings.length === 0)
+        startOutcome.warnings.push(interpolate(strings.newGuest.noAddress, { name, vmid }))
 
       return {
-        ...started,
+        ...startOutcome,
         values,
-        fields: [...fields, ...started.fields],
+        fields: [...fields, ...startOutcome.fields],
         actions: [guestButton('vm show', vmid, strings)],
       }
     })

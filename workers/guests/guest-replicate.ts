@@ -1,11 +1,12 @@
 /**
- * Replicates a guest now. A replication job is Proxmox's schedule for copying a guest's disks to another node.
+ * The worker for `vm replicate`, which immediately runs a guest's replication job. A replication job is Proxmox's
+ * schedule for copying a guest's disks to another node.
  *
- * The API can only make such a job due, and starts no task for it. So this worker polls the replication's state until
- * an attempt that began after the order has ended.
+ * The API can only mark a replication as due, and doesn't return a task. So this worker polls the replication's status
+ * until an attempt that began after the user's command has finished.
  *
- * After a crash, the request is not sent again if the replication is due or such an attempt has begun. The wait starts
- * over.
+ * After a crash, the request isn't sent again if the replication is already due or a new attempt has begun. The wait
+ * starts over.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -83,27 +84,31 @@ export default defineWorker({
       })
     }
 
+    // Whether the latest attempt began after the user entered the command.
     const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
     await applyOnce('schedule', {
       call: `POST /nodes/${node}/replication/${id}/schedule_now`,
       async isDone() {
         const run = await readRun()
-        // Proxmox makes a replication due by resetting the time of its last attempt.
+        // Proxmox marks a replication as due by resetting the time of its last attempt to 0.
         return run.lastTrySeconds === 0 || hasBegun(run)
       },
       send: () => proxmox.scheduleReplication(node, id),
     })
 
     return runStep('wait', async () => {
-      const findEnded = async (): Promise<ReplicationRun | undefined> => {
+      const findFinishedRun = async (): Promise<ReplicationRun | undefined> => {
         const run = await readRun()
         return hasBegun(run) && !run.isRunning ? run : undefined
       }
-      const ended = await pollUntil(findEnded, { intervalMs: 2000, timeoutMs: waitMinutes * 60_000 })
-      if (!ended) throw userError('replication-slow', { minutes: waitMinutes })
-      if (ended.hasFailed) throw userError('replication-failed', { node, id }, { raw: ended.error })
+      const finishedRun = await pollUntil(findFinishedRun, { intervalMs: 2000, timeoutMs: waitMinutes * 60_000 })
+      if (!finishedRun) throw userError('replication-slow', { minutes: waitMinutes })
+      if (finishedRun.hasFailed) throw userError('replication-failed', { node, id }, { raw: finishedRun.error })
 
-      return { verified: known(ended.lastTrySeconds), values: { guest: guestTitle(payload), target: ended.target } }
+      return {
+        verified: known(finishedRun.lastTrySeconds),
+        values: { guest: guestTitle(payload), target: finishedRun.target },
+      }
     })
   },
 })

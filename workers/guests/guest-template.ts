@@ -1,9 +1,9 @@
 /**
- * Converts a stopped guest to a template, from which new guests are cloned.
+ * The worker for `vm template`, which converts a stopped guest into a template for cloning new guests.
  *
- * For a VM, Proxmox returns a task, which the job finds again after a crash. For a container it returns none, so
- * `template: 1` in the configuration is the only sign that the request has arrived. The last step waits for that value
- * in both cases.
+ * For a VM, Proxmox returns a task, which the job finds again after a crash. For a container there is no task, so
+ * `template: 1` in the configuration is the only sign that the request arrived. In both cases, the last step waits for
+ * that value.
  */
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
@@ -61,6 +61,7 @@ export default defineWorker({
       if (!isConverted) {
         throw new UserError('not-there-after', { what: `${guestTitle(payload)}: ${strings.guestStates.template}` })
       }
+      // The cluster's guest list lags behind, so wait for it to show the template before the user's next command.
       await waitUntilListed(context, ({ template }) => template)
 
       return {

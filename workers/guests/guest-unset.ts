@@ -1,8 +1,9 @@
 /**
- * Removes a key from a guest's configuration that Proxmox lets only root@pam remove: a lock, or a device of the node.
+ * The worker for `vm unlock` and `vm device remove`. Both remove a key from a guest's configuration that only root@pam
+ * may remove: a lock, or a device passed through from the node.
  *
- * The job logs in as root for this one request, and reads with its ordinary token. After a crash it logs in again,
- * asking for the password if it is not configured, and sends the request only if the key is still there.
+ * The job logs in as root for that one request, and uses its regular API token for everything else. After a crash, it
+ * logs in again (asking for the password if it isn't configured) and only sends the request if the key is still there.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'

@@ -1,11 +1,11 @@
 /**
- * Takes a snapshot of a guest, for a VM optionally with its memory.
+ * The worker for `vm snapshot`, which takes a snapshot of a guest. A VM's snapshot can include its memory.
  *
- * An interrupted snapshot would leave the guest locked, so a cancelled job lets the task end. A temporary snapshot gets
- * its expiry date as a line in its description.
+ * Interrupting a snapshot would leave the guest locked, so cancelling the job doesn't stop the task. For a temporary
+ * snapshot, we add the expiry date as a line in its description.
  *
- * After a crash the job waits for the same task. The expiry date counts from the time of the order, so it stays the
- * same.
+ * After a crash, the job waits for the same task. The expiry date stays the same too, because it is counted from when
+ * the user entered the command.
  */
 import { z } from 'zod'
 import { computeExpiry, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
@@ -29,7 +29,7 @@ export default defineWorker({
     snapshot: z.string(),
     withMemory: z.boolean(),
     description: z.string().optional(),
-    /** Seconds until the channel is asked whether to delete it. */
+    /** For a temporary snapshot: seconds until we ask in the chat channel whether to delete it. */
     lifetime: z.int().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
@@ -62,10 +62,10 @@ export default defineWorker({
     })
 
     return runStep('check', async () => {
-      const taken = await readGuestSnapshot(proxmox, guest, snapshot)
-      if (!taken) throw new UserError('not-there-after', { what: snapshot })
+      const createdSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
+      if (!createdSnapshot) throw new UserError('not-there-after', { what: snapshot })
       return {
-        verified: known(taken.takenAt),
+        verified: known(createdSnapshot.takenAt),
         values: { guest: guestTitle(payload), snapshot },
         fields: await scheduleExpiry(context, payload, snapshot),
         actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, strings.guests.buttons['vm rollback'])],

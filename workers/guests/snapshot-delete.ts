@@ -1,8 +1,9 @@
 /**
- * Deletes a snapshot. The current state of the guest does not change, and a snapshot that does not exist is skipped.
+ * The worker for `vm delsnapshot`, which deletes a snapshot without affecting the guest's current state. If the
+ * snapshot doesn't exist, the job is reported as skipped.
  *
- * Whether it existed is stored before the task starts. So after a crash the job waits for its own task and reports a
- * deletion, not "nothing to do".
+ * The job stores whether the snapshot existed before it starts the task. After a crash, it therefore waits for its task
+ * and reports a deletion, instead of finding the snapshot gone and reporting "nothing to do".
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
