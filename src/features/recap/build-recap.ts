@@ -1,10 +1,12 @@
 /**
- * Decides what belongs in a recap, the answer to "what happened since last night?" for a cluster, a node or a guest. It
- * neither reads nor writes texts.
+ * Selects the contents of a recap, which answers "what happened since last night?" for a cluster, node or guest. It
+ * works on data that has already been fetched (`Sources`), and leaves the wording to other files.
  *
- * The sources overlap: one backup can be a job in Quorum's audit trail, a task in Proxmox and an incident. A backup
- * that is listed as failed is left out of the changes, and so is a resolved incident that says no more than that list.
- * Proxmox reuses VMIDs, so a recap of one guest covers only the time in which it had its VMID.
+ * The sources overlap: the same backup can appear as a job in Quorum's audit trail, a Proxmox task and an incident. To
+ * avoid duplicates, a backup that is listed as failed is left out of the changes, and a resolved incident is dropped if
+ * it adds nothing to that list.
+ *
+ * Proxmox reuses VMIDs, so a guest's recap only covers the time during which that guest had its VMID.
  */
 import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { isSilence, judgeGuest } from '../../core/evidence/guest-condition.ts'
@@ -21,12 +23,14 @@ import type { Sources } from './read-sources.ts'
 import type { Change, FailedBackup, Recap, RecapGap, RecapSubject } from './recap.ts'
 
 /**
- * @param typedSubject the guest or node that it is about, as typed
- * @throws UserError as `findGuest`
+ * Builds the recap for the period from `sources.sinceMs` until now.
+ * @param typedSubject the guest or node as the user typed it. If omitted, the recap covers the whole cluster.
+ * @throws UserError if the subject is unknown or ambiguous
  */
 export function buildRecap(sources: Sources, typedSubject?: string): Recap {
   const { cluster, sinceMs, nowMs, resources, tasks } = sources
 
+  // "Ordered" changes were requested through Quorum, and "outside" changes were made directly in Proxmox.
   const orderedChanges = findOrderedChanges(sources)
   const changes = [...orderedChanges, ...findOutsideChanges(sources, orderedChanges)].sort((a, b) => a.atMs - b.atMs)
   const history = new GuestHistory(resources.guests, changes, sources.incidents)
@@ -42,6 +46,7 @@ export function buildRecap(sources: Sources, typedSubject?: string): Recap {
     (incident) => incident.state === 'resolved' && endOfIncidentMs(incident) >= sinceMs,
   )
 
+  // Successful backups that Quorum didn't start, such as scheduled ones, are only counted.
   const orderedUpids = new Set(orderedChanges.flatMap(({ order }) => order?.upids ?? []))
   const routineBackups = tasks.filter(
     (task) => isEndedBackup(task) && hasSucceeded(task) && !orderedUpids.has(task.upid) && endOfTaskMs(task) >= sinceMs,
@@ -66,6 +71,7 @@ export function buildRecap(sources: Sources, typedSubject?: string): Recap {
   }
 }
 
+/** Returns the names of guests that have stopped showing signs of life but aren't part of an open incident. */
 function listSilentGuests({ resources, incidents, signals, nowMs }: Sources, subject: RecapSubject): string[] {
   const open = incidents.filter(({ state }) => state !== 'resolved')
   const reported = new Set(open.flatMap(activeFaultsOf).map(({ fault }) => fault.guest))
@@ -77,6 +83,7 @@ function listSilentGuests({ resources, incidents, signals, nowMs }: Sources, sub
   return silent.filter(({ vmid, node }) => isAbout({ vmid, node, atMs: nowMs }, subject)).map(({ name }) => name)
 }
 
+/** Resolves what the user typed to a node or guest. If both have that name, the node wins. */
 function findSubject(
   typedSubject: string | undefined,
   { resources, cluster }: Sources,
@@ -88,6 +95,7 @@ function findSubject(
   return node ? { kind: 'node', node: node.name } : history.findSubject(typedSubject, cluster)
 }
 
+/** Lists the failed backups, each with the user who requested it if it was started through Quorum. */
 function listFailedBackups(sources: Sources, history: GuestHistory, orderedChanges: readonly Change[]): FailedBackup[] {
   const hasUnreadNodes = sources.gaps.some(({ kind }) => kind === 'nodes')
   const failures = findFailedBackups({
@@ -103,10 +111,11 @@ function listFailedBackups(sources: Sources, history: GuestHistory, orderedChang
   return failures.map((failure) => ({ ...failure, requester: actorsByUpid.get(failure.upid) }))
 }
 
+/** Returns when the incident was resolved or last had an event, whichever is later. */
 export const endOfIncidentMs = ({ resolved, lastAt }: Incident): number =>
   Math.max(Date.parse(resolved?.at ?? lastAt), Date.parse(lastAt))
 
-/** An incident of failed backups says no more than their own section, if that has them all. */
+/** Returns whether the incident is about failed backups that the recap's backup section already lists in full. */
 function isCoveredByBackupSection({ kind, timeline }: Incident, failedUpids: ReadonlySet<string>): boolean {
   const failures = timeline.filter(({ event }) => event?.kind === 'backup.failed')
   return kind === 'backup.failed' && failures.every(({ event }) => failedUpids.has(event?.upid ?? ''))
@@ -118,17 +127,19 @@ const hadVmidAt = ({ fromMs, untilMs }: GuestSubject, atMs: number): boolean => 
 
 function isIncidentAbout(incident: Incident, subject: RecapSubject): boolean {
   if (subject.kind === 'cluster') return true
+  // A power cut affects every node, and every guest that existed at the time.
   if (isPowerCut(incident)) return subject.kind === 'node' || hadVmidAt(subject, Date.parse(incident.openedAt))
 
   const events = incident.timeline.flatMap(({ event }) => event ?? [])
   if (subject.kind === 'node') {
+    // So does losing quorum or contact with the cluster, as far as nodes are concerned.
     const isClusterOutage = incident.problems.some(({ key }) => key === 'quorum' || key === 'unseen')
     return isClusterOutage || incident.node === subject.node || events.some(({ node }) => node === subject.node)
   }
 
   const isSubject = ({ guest = '' }: { guest?: string | undefined }): boolean => vmidOfSid(guest) === subject.vmid
   const affected = incident.affected.find(isSubject)
-  // The incident knows of a deletion that was before the period.
+  // The incident may know that the VMID's previous owner was deleted, even if that was before the recap's period.
   const isOfFormerGuest = affected?.isDeleted && affected.name !== subject.name
   if (isOfFormerGuest || !hadVmidAt(subject, Date.parse(incident.openedAt))) return false
   return affected !== undefined || events.some(isSubject)
@@ -140,7 +151,8 @@ function isChangeAbout({ atMs, vmids, nodes, deed, order }: Change, subject: Rec
   if (!hadVmidAt(subject, atMs)) return false
   if (vmids.includes(subject.vmid)) return true
 
-  // Rules and schedules start no task, and name their guests without a VMID.
+  // Jobs that change rules or schedules start no Proxmox task and have no VMID, so look for the guest's name in the
+  // job's title.
   const titleWords = order?.title?.split(/[\s,:()]+/) ?? []
   return deed.kind === 'command' && titleWords.includes(subject.name)
 }
@@ -151,9 +163,11 @@ function isAbout({ vmid, node, atMs }: Pick<FailedBackup, 'vmid' | 'node' | 'atM
   return vmid === subject.vmid && hadVmidAt(subject, atMs)
 }
 
+/** Lists the data that couldn't be read and may be relevant to the subject. */
 function listGaps({ gaps }: Sources, subject: RecapSubject, failures: readonly FailedBackup[]): RecapGap[] {
   if (subject.kind === 'node') return gaps.filter((gap) => !('nodes' in gap) || gap.nodes.includes(subject.node))
 
-  const mayLackFailure = subject.kind === 'guest' && failures.some(({ vmid }) => vmid === undefined)
-  return mayLackFailure ? [...gaps, { kind: 'backupLogs' }] : gaps
+  // A failed backup that we couldn't attribute to any guest might have been this guest's.
+  const mayMissFailure = subject.kind === 'guest' && failures.some(({ vmid }) => vmid === undefined)
+  return mayMissFailure ? [...gaps, { kind: 'backupLogs' }] : gaps
 }

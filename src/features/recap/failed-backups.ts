@@ -1,9 +1,10 @@
 /**
- * For a recap: finds the backups that failed, and whether a later one made up for each.
+ * Finds the failed backups for a recap (a summary of recent events), and whether each guest has been backed up
+ * successfully since.
  *
- * Proxmox runs a backup job as one `vzdump` task that names no guest, so the results come from task logs, of which only
- * a few are read. "No backup since" is claimed only if nothing unread could hide one; otherwise the later success is
- * `unknown`.
+ * Proxmox runs a backup job as a single `vzdump` task with an empty `id`, so the per-guest results have to come from
+ * the task logs, and we only fetch a few of those. We therefore only claim "no backup since" if no unread log or node
+ * could contain a success. Otherwise `laterSuccess` is `unknown`.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -13,9 +14,10 @@ import { type BackupResult, parseBackupLine } from '../watch/backup-results.ts'
 import type { GuestHistory } from './guest-history.ts'
 import type { FailedBackup } from './recap.ts'
 
-/** What the logs that were read say about each guest, by UPID. */
+/** The per-guest results from the task logs that we fetched, keyed by task ID (UPID). */
 export type BackupLogs = ReadonlyMap<string, readonly BackupResult[]>
 
+/** How many logs we fetch at most for failed backups, and for the successful backup jobs that followed. */
 const maxFailedLogs = 8
 const maxLaterLogs = 8
 
@@ -23,7 +25,10 @@ export const isEndedBackup = ({ type, exit }: Task): boolean => type === 'vzdump
 
 export const endOfTaskMs = ({ starttime, endtime = starttime }: Task): number => endtime * 1000
 
-/** The task of a backup job names no guest: only its log does. This reads the newest failed ones, and the jobs after them. */
+/**
+ * Fetches and parses the logs of the newest failed backups since `sinceMs`, and of the newest successful backup jobs
+ * after the first failure. Logs that can't be fetched are left out. `tasks` must be sorted oldest first.
+ */
 export async function readBackupLogs(
   proxmox: Pick<Proxmox, 'taskLog'>,
   tasks: readonly Task[],
@@ -51,20 +56,21 @@ export async function readBackupLogs(
 }
 
 interface BackupFacts {
-  /** Oldest first. */
+  /** Sorted oldest first. */
   tasks: readonly Task[]
   logs: BackupLogs
   history: Pick<GuestHistory, 'keyOf'>
+  /** Whether some nodes' task lists couldn't be fetched. */
   hasUnreadNodes: boolean
 }
 
-/** Lists the failures, oldest first. */
+/** Lists the failed backups, oldest first. */
 export function findFailedBackups({ tasks, logs, history, hasUnreadNodes }: BackupFacts): FailedBackup[] {
   const failures: FailedBackup[] = []
   const nextSuccessMsByGuest = new Map<string, number>()
   let mayMissSuccess = hasUnreadNodes
 
-  // Going from the newest to the oldest, each failure finds the success that came next.
+  // Iterate from newest to oldest, so that we already know the next success when we reach a failure.
   for (const task of tasks.filter(isEndedBackup).reverse()) {
     const { upid, node, id, exit = '' } = task
     const atMs = endOfTaskMs(task)
@@ -72,6 +78,7 @@ export function findFailedBackups({ tasks, logs, history, hasUnreadNodes }: Back
 
     for (const result of results.toReversed()) {
       const vmid = Number(result.vmid)
+      // VMIDs get reused, so use a key that distinguishes the guests that have had this one.
       const guestKey = history.keyOf(vmid, atMs)
       if (result.outcome === 'done') {
         nextSuccessMsByGuest.set(guestKey, atMs)
@@ -82,13 +89,17 @@ export function findFailedBackups({ tasks, logs, history, hasUnreadNodes }: Back
       failures.push({ atMs, node, upid, vmid, error: result.error, laterSuccess })
     }
 
-    const blamesGuest = results.some(({ outcome }) => outcome === 'failed')
-    if (!hasSucceeded(task) && !blamesGuest) failures.push({ atMs, node, upid, error: exit, laterSuccess: 'unknown' })
+    // If the task failed but no guest's backup is known to have failed, report the task itself.
+    const hasGuestFailure = results.some(({ outcome }) => outcome === 'failed')
+    if (!hasSucceeded(task) && !hasGuestFailure)
+      failures.push({ atMs, node, upid, error: exit, laterSuccess: 'unknown' })
+    // A backup job whose log we haven't read may have backed up any guest.
     if (id === '' && !logs.has(upid)) mayMissSuccess = true
   }
   return failures.reverse()
 }
 
+/** Returns a task's per-guest results from its log or, for a single-guest task, from its exit status. */
 function listResults(task: Task, logs: BackupLogs): readonly BackupResult[] {
   const { upid, id: vmid, exit: error = '' } = task
   const logged = logs.get(upid) ?? []

@@ -1,9 +1,9 @@
 /**
- * Tells apart and names the guests that have had the same VMID, because Proxmox reuses the number after a deletion.
+ * Distinguishes and names the guests that have had the same VMID, since Proxmox reuses the ID after a deletion.
  *
- * If web1 was VM 100 until Monday and db1 has been since, a recap must not attribute web1's reboot to db1. So a guest
- * is identified by its VMID and the number of earlier deletions of it. Proxmox's tasks have no names, so these are
- * collected from incidents, the titles of Quorum's jobs, and the current list.
+ * If web1 was VM 100 until Monday and db1 has been VM 100 since, a recap of the week must not attribute web1's reboot
+ * to db1. So we identify a guest by its VMID plus the number of times that VMID was deleted before. Proxmox tasks don't
+ * include guest names, so we collect them from incidents, the titles of Quorum's jobs and the current guest list.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { UserError } from '../../core/errors.ts'
@@ -12,7 +12,7 @@ import type { Guest } from '../../proxmox/port.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import type { Change, RecapSubject } from './recap.ts'
 
-/** Plans name a guest as `VM 100 (web1)`, or without its name as `CT 101`. */
+/** Extracts the guests from a job's English or Spanish title, where they appear as `VM 100 (web1)` or `CT 101`. */
 export function listGuestsInTitle(title = ''): { vmid: number; name: string | undefined }[] {
   const matches = [...title.matchAll(/\b(?:VM|CT|[Cc]ontainer|[Cc]ontenedor) (\d{3,9})\b(?: \(([\w.-]+)\))?/g)]
   return matches.map(([, vmid, name]) => ({ vmid: Number(vmid), name }))
@@ -24,13 +24,13 @@ interface KnownName {
   atMs: number
 }
 
-/** Knows only the deletions that are among the given changes. */
+/** Looks up which guest had a VMID at a given time. It only knows about the deletions in `changes`. */
 export class GuestHistory {
   readonly #guests: readonly Guest[]
   readonly #deletionsMsByVmid = new Map<number, number[]>()
   readonly #namesByKey = new Map<string, KnownName>()
 
-  /** @param changes oldest first */
+  /** @param changes sorted oldest first */
   constructor(guests: readonly Guest[], changes: readonly Change[], incidents: readonly Incident[]) {
     this.#guests = guests
 
@@ -39,17 +39,17 @@ export class GuestHistory {
       for (const vmid of vmids) this.#deletionsMsByVmid.set(vmid, [...this.#listDeletions(vmid), atMs])
     }
 
-    // Of the names of a renamed guest, the last one counts.
+    // Later calls overwrite earlier ones, so a renamed guest that still exists ends up with its current name.
     for (const { affected, openedAt } of incidents) {
-      for (const { guest, name } of affected) this.#learnName(vmidOfSid(guest), name, Date.parse(openedAt))
+      for (const { guest, name } of affected) this.#recordName(vmidOfSid(guest), name, Date.parse(openedAt))
     }
     for (const { order, atMs } of changes) {
-      for (const { vmid, name } of listGuestsInTitle(order?.title)) this.#learnName(vmid, name, atMs)
+      for (const { vmid, name } of listGuestsInTitle(order?.title)) this.#recordName(vmid, name, atMs)
     }
-    for (const { vmid, name } of guests) this.#learnName(vmid, name, Number.POSITIVE_INFINITY)
+    for (const { vmid, name } of guests) this.#recordName(vmid, name, Number.POSITIVE_INFINITY)
   }
 
-  /** The same for two times if the same guest had the VMID at both. */
+  /** Returns a key for the guest that had the VMID at that time, such as `100/1` after one deletion of VM 100. */
   keyOf(vmid: number, atMs: number): string {
     return `${vmid}/${this.#listDeletions(vmid).filter((deletedMs) => deletedMs < atMs).length}`
   }
@@ -59,9 +59,9 @@ export class GuestHistory {
   }
 
   /**
-   * The guest that has this name or VMID, or else the last one that had it. Any VMID is accepted, since a deleted guest may
-   * have left no name.
-   * @throws UserError as `findGuest`
+   * Finds the current guest with this name or VMID, or else the last guest that had it. Any valid VMID is accepted,
+   * because a deleted guest may have left no trace of its name.
+   * @throws UserError from `findGuest` if the name is unknown or ambiguous
    */
   findSubject(typedGuest: string, cluster: string): RecapSubject {
     try {
@@ -75,16 +75,18 @@ export class GuestHistory {
   }
 
   #findFormerGuest(typedGuest: string): RecapSubject | undefined {
+    // Matches `100`, `vm:100` or `ct:100`.
     const vmid = Number(/^(?:(?:vm|ct):)?([1-9]\d{2,8})$/i.exec(typedGuest)?.[1])
     if (vmid) return this.#toSubject(vmid, this.#listDeletions(vmid).at(-1) ?? Number.POSITIVE_INFINITY)
 
-    const namesakes = [...this.#namesByKey.values()].filter(
+    const nameMatches = [...this.#namesByKey.values()].filter(
       ({ name }) => name.toLowerCase() === typedGuest.toLowerCase(),
     )
-    const last = namesakes.sort((a, b) => a.atMs - b.atMs).at(-1)
+    const last = nameMatches.sort((a, b) => a.atMs - b.atMs).at(-1)
     return last && this.#toSubject(last.vmid, last.atMs)
   }
 
+  /** Describes the guest that had the VMID at `atMs`, including the period during which it had it. */
   #toSubject(vmid: number, atMs: number): RecapSubject {
     const deletionsMs = this.#listDeletions(vmid)
     return {
@@ -100,7 +102,7 @@ export class GuestHistory {
     return this.#deletionsMsByVmid.get(vmid) ?? []
   }
 
-  #learnName(vmid: number, name: string | undefined, atMs: number): void {
+  #recordName(vmid: number, name: string | undefined, atMs: number): void {
     if (name) this.#namesByKey.set(this.keyOf(vmid, atMs), { vmid, name, atMs })
   }
 }

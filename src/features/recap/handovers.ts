@@ -1,10 +1,11 @@
 /**
- * Announces a change of the person on call: a recap of the ended shift in each cluster's channels, and a direct message
- * to the person who takes over. During quiet hours nobody is mentioned, and the direct message waits.
+ * Announces on-call handovers. When Ben takes over from Ana, each cluster's channels get a recap of what happened
+ * during Ana's shift, and Ben gets a direct message. During quiet hours the recap mentions nobody, and the direct
+ * message is held back until they end.
  *
- * Every worker compares the schedule with the last shift stored in Redis. The messages go into the outbox first, under
- * keys made from the ended shift, and the new shift is stored last. After a crash in between, the same handover is
- * found again and no message is posted twice.
+ * Every worker compares the on-call schedule with the last shift stored in Redis. We first put the messages into the
+ * outbox (the delivery queue), under keys derived from the finished shift, and store the new shift last. After a crash
+ * in between, the same handover is detected again and the keys prevent duplicate messages.
  */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
@@ -32,17 +33,18 @@ interface Options {
   prefix: string
   recordCrypto: RecordCrypto
   services: DispatchServices
+  /** Returns the chat channels in which this cluster's handovers are posted. */
   posts(cluster: string): readonly IncidentChannel[]
-  /** A person's accounts, the one for direct messages first. */
+  /** Returns a user's chat accounts. The first is the one that receives direct messages. */
   accountsOf(person: string): readonly Identity[]
   renderContextOf(person: string, account: Identity): Promise<RenderContext>
 }
 
 const purpose = 'oncall-shift'
-/** A shift that has not changed is stored again this often, so that a later worker knows how long none has run. */
+/** How often we store an unchanged shift again, so that after downtime a worker knows how long none was running. */
 const storeIntervalMs = 60_000
 
-/** Call `postIfDue` regularly in every worker. */
+/** Detects and announces handovers. Every worker should call `postIfDue` regularly. */
 export class Handovers {
   readonly #options: Options
   readonly #key: string
@@ -56,12 +58,14 @@ export class Handovers {
     const { redis, recordCrypto, services } = this.#options
     const { oncall } = services
 
-    // Read the shift before the schedule: a shift that is newer than the schedule would look like a handover back.
+    // Read the stored shift before the schedule. If another worker stored a shift that is newer than our copy of the
+    // schedule, it would look like a handover back to the previous user.
     const storedShift = recordCrypto.unwrap<Shift>(purpose, 'current', await redis.get(this.#key))
     const swaps = await oncall.swaps()
     const nowMs = oncall.now()
 
     const { shift, handover } = followShift(storedShift, nowMs, { plan: oncall.plan, swaps })
+    // There is no shift if no on-call rotation is configured.
     if (!shift) {
       if (storedShift) await redis.del(this.#key)
       return
@@ -70,17 +74,19 @@ export class Handovers {
     const isQuiet = quietUntil(nowMs, oncall.plan) !== undefined
     if (storedShift && handover) {
       const mentioned = isQuiet ? [] : this.#options.accountsOf(handover.to)
-      for (const cluster of services.clusterNames) await this.#post(cluster, handover, storedShift, mentioned)
+      for (const cluster of services.clusterNames) await this.#postHandover(cluster, handover, storedShift, mentioned)
     }
 
+    // `untoldAfter` holds the previous shift until the new user has been sent their direct message.
     if (shift.untoldAfter && !isQuiet) {
       await this.#notifyPerson(shift, shift.untoldAfter)
       await this.#store({ ...shift, untoldAfter: undefined })
       return
     }
 
-    const isStored = storedShift?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShift.seenAtMs < storeIntervalMs
-    if (!isStored) await this.#store(shift)
+    const isStoredRecently =
+      storedShift?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShift.seenAtMs < storeIntervalMs
+    if (!isStoredRecently) await this.#store(shift)
   }
 
   async #store(shift: Shift): Promise<void> {
@@ -88,7 +94,13 @@ export class Handovers {
     await redis.set(this.#key, recordCrypto.wrap(purpose, 'current', shift))
   }
 
-  async #post(cluster: string, handover: Handover, storedShift: Shift, mentioned: readonly Identity[]): Promise<void> {
+  /** Posts the handover in each of the cluster's channels that doesn't have it yet. */
+  async #postHandover(
+    cluster: string,
+    handover: Handover,
+    storedShift: Shift,
+    mentioned: readonly Identity[],
+  ): Promise<void> {
     const { outbox, hash } = this.#options.services
     let recap: Recap | undefined
 
@@ -109,16 +121,20 @@ export class Handovers {
     }
   }
 
+  /** Builds the recap of the finished shift, going back at most `maxDays`. */
   async #readRecap(cluster: string, { shiftSinceMs }: Handover): Promise<Recap> {
     const { services } = this.#options
     const context = { proxmox: services.clusters.get(cluster), services, cluster }
-    const present = await readClusterNow(context)
+    const clusterNow = await readClusterNow(context)
 
     const lengthMs = Math.min(services.oncall.now() - shiftSinceMs, maxDays * 86_400_000)
-    return buildRecap(await readSources(context, present, present.nowMs - lengthMs))
+    return buildRecap(await readSources(context, clusterNow, clusterNow.nowMs - lengthMs))
   }
 
-  /** The message has nothing about a cluster, since the person may have no role in their direct messages. */
+  /**
+   * Tells the user that they are now on call. The message contains no cluster details, because the user may not have a
+   * role that applies in direct messages.
+   */
   async #notifyPerson({ person, sinceMs }: Shift, predecessor: Predecessor): Promise<void> {
     const { outbox, hash } = this.#options.services
     const [account] = this.#options.accountsOf(person)

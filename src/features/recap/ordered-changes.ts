@@ -1,12 +1,13 @@
 /**
- * For a recap: turns the entries of Quorum's audit trail into changes, one for each job that somebody ordered.
+ * Turns Quorum's audit trail into the changes that a recap lists, such as "Ana rebooted web1". There is one change for
+ * each job that a user requested ("ordered").
  *
- * Proxmox's task list names only Quorum's API token, while the audit trail knows the person and the approvers. A job
- * leaves several entries there: `ordered`, an `effect` for each write, a `upid` for each Proxmox task, and `ended`.
- * They are grouped by job and become, for example, "Ana rebooted web1".
+ * Proxmox's task list only shows Quorum's API token, while the audit trail has the requester and the approvers. Each
+ * job leaves several audit entries, which we group by job ID: `ordered`, an `effect` for each write, a `upid` for each
+ * Proxmox task, and `ended`.
  *
- * The trail is dated by Quorum's clock and tasks by the cluster's. All times are converted to the cluster's, so that
- * both sort into one history.
+ * Audit entries are timestamped with Quorum's clock and tasks with the cluster's. We convert all times to the cluster's
+ * clock, so that both can be sorted into one timeline.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { AuditKind, AuditRecord } from '../../core/audit.ts'
@@ -23,6 +24,7 @@ type AuditSources = Pick<
   'cluster' | 'records' | 'tasks' | 'resources' | 'clockOffsetMs' | 'nowMs' | 'failedDrills'
 >
 
+/** The verbs for guest commands whose path isn't simply `vm <verb>`. */
 const guestVerbsByPath: Readonly<Record<string, GuestVerb>> = {
   'backup run': 'backup',
   'backup restore': 'restore',
@@ -44,28 +46,33 @@ const nodeVerbsByPath: Readonly<Record<string, NodeVerb>> = {
   'oncall maintenance': 'maintenance',
 }
 
-/** Only admins may list rights and the team. */
+/** Returns whether the command changes permissions or the team, which only admins are allowed to see. */
 const isAuditOnly = (path = ''): boolean => /^(?:access|team) /.test(path)
 
-/** These change nothing that lasts, or are told with their incident or job. */
+/** Returns whether the command has no lasting effect, or is already reported as part of its incident or job. */
 const isRoutine = (path = ''): boolean => /^(?:incident |job |class |language$|node update-check$)/.test(path)
 
-/** A request for confirmation already has the id of its future job. Only these entries show that the job was queued. */
+/** The kinds of entry that prove a job was queued. A job ID isn't enough, since confirmation requests have one too. */
 const queuedJobKinds: readonly AuditKind[] = ['ordered', 'retried', 'started', 'effect', 'upid', 'cancelled', 'ended']
 
+/** How soon after an abort a `too-late` entry must follow for us to treat both as the same attempt. */
 const maxAbortDelayMs = 30_000
 
-/** The VMID of a task, if it is about a guest. */
+/** Returns the VMID of the guest that a task is about, or `undefined` for other tasks. */
 export const vmidOfTask = ({ id }: Pick<Task, 'id'>): number | undefined =>
   /^[1-9]\d{2,8}$/.test(id) ? Number(id) : undefined
 
-/** The jobs of the cluster, and its maintenance windows. Lines that were refused, or never confirmed, have no job. */
+/**
+ * Lists the cluster's jobs, maintenance windows and aborted UPS shutdowns as changes. Commands that were rejected or
+ * never confirmed have no job and are left out.
+ */
 export function findOrderedChanges(sources: AuditSources): Change[] {
   const recordsByJob = new Map<string, AuditRecord[]>()
   const ordersByJob = new Map<string, AuditRecord>()
 
   for (const record of sources.records) {
     const { kind, cluster, path } = record
+    // Opening a maintenance window doesn't run a job, so use the key of its chat message as the ID.
     const job = opensWindow(record) ? record.card : record.job
     if (job === undefined || cluster !== sources.cluster || isAuditOnly(path) || isRoutine(path)) continue
 
@@ -87,7 +94,10 @@ export function findOrderedChanges(sources: AuditSources): Change[] {
   return [...jobs, ...findAborts(sources, lookups)]
 }
 
-/** An abort is recorded before it is tried. If the countdown ends in between, the next entry says so. */
+/**
+ * Lists the aborts of a UPS shutdown countdown. An abort is logged as a `rejected` entry before it is attempted. If the
+ * countdown ran out in between, a `too-late` entry follows and we skip the abort.
+ */
 function findAborts({ records, cluster }: AuditSources, lookups: Lookups): Change[] {
   const attempts = records.filter((record) => record.cluster === cluster && record.line === 'abort cluster shutdown')
 
@@ -102,30 +112,41 @@ function findAborts({ records, cluster }: AuditSources, lookups: Lookups): Chang
   })
 }
 
-/** The same command ends a window, which it then names by its id, such as `end:w-4f2a`. */
+/**
+ * Returns whether the entry opens a maintenance window. The same command also closes windows, but then its command line
+ * contains the window's ID, as in `end:w-4f2a`.
+ */
 const opensWindow = ({ kind, path, line = '' }: AuditRecord): boolean =>
   kind === 'ended' && path === 'oncall maintenance' && !/\bw-[\da-f]+\b/.test(line)
 
-/** A job that is tried or planned again is `j-1-r1`. Only the first one is sure to have the entry with the plan. */
+/**
+ * Strips the retry suffix from a job ID, so `j-1-r1` becomes `j-1`. Only the first attempt is guaranteed to have the
+ * `ordered` entry with the job's title.
+ */
 const withoutRetry = (job: string): string => job.replace(/-r\d+$/, '')
 
 interface Lookups {
   tasksByUpid: ReadonlyMap<string, Task>
+  /** Node names, keyed by their lowercase form. */
   nodesByWord: ReadonlyMap<string, string>
   clockReadings: readonly ClockReading[]
+  /** The job IDs of failed HA drills. Such a job only ends with a warning if it managed to restore its node. */
   failedDrills: ReadonlySet<string>
 }
 
-/** How far the cluster's clock was ahead at a time of the audit trail. */
+/** A sample of how far the cluster's clock was ahead (`offsetMs`) at a given time in the audit trail (`auditMs`). */
 interface ClockReading {
   auditMs: number
   offsetMs: number
 }
 
-/** Clocks that differ may also run at different speeds, as in the lab. Each task of a job then shows the difference of its time. */
+/**
+ * Samples the offset between the two clocks over time. Clocks that differ may also run at different speeds, as in the
+ * simulated lab, so we compare each task's start time with the timestamp of its audit entry.
+ */
 function listClockReadings({ records, cluster, nowMs, clockOffsetMs }: AuditSources): ClockReading[] {
-  const present = { auditMs: nowMs - clockOffsetMs, offsetMs: clockOffsetMs }
-  if (clockOffsetMs === 0) return [present]
+  const currentReading = { auditMs: nowMs - clockOffsetMs, offsetMs: clockOffsetMs }
+  if (clockOffsetMs === 0) return [currentReading]
 
   const readings: ClockReading[] = []
   for (const record of records) {
@@ -135,32 +156,37 @@ function listClockReadings({ records, cluster, nowMs, clockOffsetMs }: AuditSour
     const auditMs = Date.parse(record.at)
     readings.push({ auditMs, offsetMs: parseUpid(upid).starttime * 1000 - auditMs })
   }
-  return [...readings, present]
+  return [...readings, currentReading]
 }
 
-/** Between two readings, the difference of the clocks is taken to have changed evenly. */
+/** Converts an entry's timestamp to the cluster's clock, interpolating linearly between the nearest samples. */
 function toClusterMs({ at }: AuditRecord, { clockReadings }: Lookups): number {
   const atMs = Date.parse(at)
   const previous = clockReadings.findLast(({ auditMs }) => auditMs <= atMs)
   const next = clockReadings.find(({ auditMs }) => auditMs > atMs)
   if (!previous || !next) return atMs + (previous ?? next)!.offsetMs
 
-  const share = (atMs - previous.auditMs) / (next.auditMs - previous.auditMs)
-  return atMs + previous.offsetMs + Math.round(share * (next.offsetMs - previous.offsetMs))
+  const fraction = (atMs - previous.auditMs) / (next.auditMs - previous.auditMs)
+  return atMs + previous.offsetMs + Math.round(fraction * (next.offsetMs - previous.offsetMs))
 }
 
+/**
+ * Builds the change for one job from its audit entries. Returns an empty list if the job was never queued, has no known
+ * requester, stopped because its plan had changed, or succeeded on guests without sending Proxmox anything.
+ */
 function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | undefined, lookups: Lookups): Change[] {
   if (!records.some(({ kind }) => queuedJobKinds.includes(kind))) return []
 
   const { path = '', line, plan, approvals = [] } = orderRecord ?? records[0]!
   const end = records.findLast(({ kind }) => kind === 'ended' || kind === 'cancelled')
 
-  // The entries of a cancellation name the person who cancelled.
+  // Skip `asked` entries and cancellations when looking for the requester. The latter name the user who cancelled.
   const isByRequester = ({ kind, result }: AuditRecord): boolean =>
     kind !== 'cancelled' && kind !== 'asked' && result !== 'cancelled'
   const who = records.find(isByRequester)?.who
   if (!who || end?.result === 'plan-changed') return []
 
+  // Work out which guests and nodes were affected, from the job's title, its command line and its tasks.
   const upids = [...new Set(records.flatMap((record) => record.upids ?? []))].filter(isUpid)
   const startedTasks = upids.map(parseUpid)
   const tasks = upids.flatMap((upid) => lookups.tasksByUpid.get(upid) ?? [])
@@ -195,17 +221,22 @@ function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | un
   return [change]
 }
 
-/** A request to HA starts no task, and only its entry names the guest, as `vm:100`. */
+/** Returns the VMIDs in the job's HA requests. These start no task, so only the audit entry has the ID (`vm:100`). */
 function listHaVmids(records: readonly AuditRecord[]): number[] {
   const ids = records.map(({ effect }) => effect?.id ?? '')
   return ids.filter((id) => /^(?:vm|ct):\d+$/.test(id)).map(vmidOfSid)
 }
 
-/** A job can wait in the queue for long before it sends its first call. */
+/**
+ * Returns the entry for the job's first write, or else its first entry. A job can wait in the queue for a long time.
+ */
 const findBeginning = (records: readonly AuditRecord[]): AuditRecord =>
   records.find(({ kind }) => kind === 'effect') ?? records[0]!
 
-/** A task is dated by the cluster itself, so the first one relates the clocks best. Calls without a task can precede it. */
+/**
+ * Returns when the job began, on the cluster's clock. The first task is the best reference, because the cluster
+ * timestamps it itself. From its start time we subtract the time spent on earlier writes that started no task.
+ */
 function findStartMs(
   records: readonly AuditRecord[],
   tasks: readonly Pick<Task, 'starttime'>[],
@@ -223,6 +254,7 @@ function findStartMs(
   return (firstTaskSeconds - leadSeconds) * 1000
 }
 
+/** Returns the nodes whose names appear as whole words in the text, ignoring case. */
 function findNodes(text: string | undefined, { nodesByWord }: Lookups): string[] {
   const words = text?.toLowerCase().match(/[\w.-]+/g) ?? []
   return [...new Set(words.flatMap((word) => nodesByWord.get(word) ?? []))]
@@ -232,7 +264,8 @@ function toOutcome(end: AuditRecord | undefined, titledVmids: readonly number[])
   if (!end) return 'unconfirmed'
   if (end.kind === 'cancelled' || end.result === 'cancelled') return 'cancelled'
 
-  // A job on one guest has made its change in spite of a warning. Any other may warn of a guest for which it failed.
+  // A job on a single guest has made its change despite a warning. For any other job, the warning may mean that it
+  // failed for some of the guests.
   if (end.result === 'warning') return titledVmids.length === 1 ? 'done' : 'mixed'
   return end.result === 'ok' ? 'done' : 'failed'
 }
@@ -241,11 +274,16 @@ interface JobFacts {
   path: string
   outcome: Ending
   vmids: readonly number[]
+  /** The nodes mentioned in the command line. */
   typedNodes: readonly string[]
+  /** The nodes mentioned in the job's title. */
   titledNodes: readonly string[]
 }
 
-/** A job gets a sentence of its own only if that is sure to be true. Of any other, the title is quoted. */
+/**
+ * Chooses how the recap describes a job. We only use a specific sentence, such as "rebooted web1", if it is certain to
+ * be true. Otherwise we return `command`, and the recap quotes the job's title.
+ */
 function chooseDeed({ path, outcome, vmids, typedNodes, titledNodes }: JobFacts): ChangeAction {
   const nodeVerb = nodeVerbsByPath[path]
   const nodes = typedNodes.length > 0 ? typedNodes : titledNodes
@@ -254,11 +292,12 @@ function chooseDeed({ path, outcome, vmids, typedNodes, titledNodes }: JobFacts)
 
   const vmPath = path.replace(/^ct /, 'vm ')
   const verb = guestVerbsByPath[vmPath] ?? guestVerbs.find((candidate) => vmPath === `vm ${candidate}`)
-  // A job on many guests that stops early has tasks for only some of them, and a clone or a restore can name a source and a copy.
+  // With several VMIDs, the list may be wrong: a job that stopped early only has tasks for some of its guests, and a
+  // clone or restore can mention both the source and the copy.
   const hasReachedAll =
     (outcome === 'done' || outcome === 'mixed') && verb !== 'clone' && verb !== 'restore' && verb !== 'create'
-  const namesItsGuests = vmids.length === 1 || (vmids.length > 1 && hasReachedAll)
-  if (!verb || !namesItsGuests) return { kind: 'command' }
+  const isGuestListReliable = vmids.length === 1 || (vmids.length > 1 && hasReachedAll)
+  if (!verb || !isGuestListReliable) return { kind: 'command' }
 
   return { kind: 'guests', verb, destination: verb === 'migrate' ? node : undefined }
 }

@@ -1,14 +1,14 @@
 /**
- * Keeps the incident of a power cut, through which people are alerted, in agreement with what the UPS monitor has
- * stored.
+ * When a cluster's UPS switches to battery, the UPS monitor stores the outage in Redis. `OutageReporter` mirrors that
+ * outage into an incident, which is what alerts users and shows the outage as a chat message (a card).
  *
- * It runs in a loop of its own, so that the shutdown never waits for an incident. It asks Proxmox nothing, since the
- * cluster may be off. Its events go straight to the incident, so a running shutdown or start cannot mute them as
- * expected.
+ * It runs in its own loop, so that a shutdown never has to wait for an incident update, and it never queries Proxmox,
+ * which may be off. It adds its events directly to the incident, so a running shutdown or start job can't mute them as
+ * expected side effects.
  *
  * Each round compares the stored outage with the stored incident and commits the difference, unless another process has
- * changed the incident meanwhile. So several workers can run it at once, and the next round makes up for a crash before
- * the commit.
+ * changed the incident in the meantime. Several workers can therefore run it concurrently, and after a crash before the
+ * commit the next round catches up.
  */
 import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
@@ -38,16 +38,19 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   power: Pick<Power, 'readShutdown' | 'findUpsRule'>
   severities: Severities
   outbox: Outbox & { find(key: string): Promise<Card | undefined> }
+  /** The chat channels in which incidents are posted. */
   posts: readonly IncidentChannel[]
+  /** Returns the context for rendering a message in this language. */
   readerIn(language: Language): RenderContext
   hash(value: unknown): string
-  /** The clock of incidents, in milliseconds. */
+  /** Returns the current time on the clock that timestamps incidents, in milliseconds. */
   now(): number
 }
 
-/** An outage that ends in one of these stages leaves the start to a person. */
-const unstartedStages: readonly OutageStage[] = ['left-to-person', 'start-incomplete', 'start-failed']
+/** The final stages in which Quorum hasn't fully restarted the cluster, so a user has to do it. */
+const manualStartStages: readonly OutageStage[] = ['left-to-person', 'start-incomplete', 'start-failed']
 
+/** Returns the outage to report next. A finished outage that is still waiting to be reported comes first. */
 const findUnreportedOutage = ({ endedOutage, outage }: UpsRecord): Outage | undefined => endedOutage ?? outage
 
 const buildEventKey = (kind: string, { beganAtMs }: Outage, incident?: Incident): string =>
@@ -60,33 +63,37 @@ export class OutageReporter {
     this.#options = options
   }
 
-  /** Updates the incident once. If another process is faster, it stores nothing. */
+  /** Runs one round of updating the incident. Stores nothing if another process updates the incident first. */
   async report(): Promise<void> {
     const { cluster, ups, incidents, posts, outbox } = this.#options
     const initial = findUnreportedOutage(await ups.read(cluster))
     if (!initial) return
 
-    // The UPS is read again after the incident, so that an older state never replaces a newer one.
+    // Read the UPS state again after the incident, so that we never overwrite the incident with older information.
     const before = await this.#findIncident(initial)
     const record = await ups.read(cluster)
     const outage = findUnreportedOutage(record)
     if (outage?.beganAtMs !== initial.beganAtMs) return
 
     const incident = this.#applyEvents(before, await this.#readFacts(outage, record, before))
-    const powerCut = this.#describe(outage, record, incident)
+    const powerCut = this.#buildPowerCut(outage, record, incident)
 
     if (incident !== before || JSON.stringify(powerCut) !== JSON.stringify(before.powerCut)) {
       const after = { ...incident, powerCut, version: (before?.version ?? 0) + 1 }
-      if (!before) await this.#closeFormerCards(outage, record)
+      if (!before) await this.#closeLegacyCards(outage, record)
       if (!(await incidents.commit(cluster, [{ before, after }]))) return
       await postIncident(after, { posts, outbox, store: incidents })
     }
 
+    // Drop a finished outage once its incident has no power problem left, or once the next outage has begun.
     const isFinished = !hasProblem(incident, 'power') || record.outage !== undefined
-    if (record.endedOutage && isFinished) await this.#forget(outage)
+    if (record.endedOutage && isFinished) await this.#clearEndedOutage(outage)
   }
 
-  /** An outage that begins before the cluster is back from the last one continues its incident. */
+  /**
+   * Returns the incident that this outage belongs to, or `undefined` if it needs a new one. An outage that begins
+   * before the cluster has recovered from the previous one continues that unresolved incident.
+   */
   async #findIncident(outage: Outage): Promise<Incident | undefined> {
     const { cluster, incidents, hash, now } = this.#options
     const recent = (await incidents.recent(cluster, now())).filter(isPowerCut)
@@ -101,7 +108,8 @@ export class OutageReporter {
     const { cluster, power } = this.#options
     const shutdown = await power.readShutdown(cluster)
 
-    // A cluster that was off already, as over the holidays, keeps no incident open.
+    // Only count the cluster as off if it was shut down during this incident. A cluster that was already off, for
+    // example over the holidays, shouldn't keep the incident open.
     const firstCutAtMs = Number((incident && mainEvent(incident)?.values?.outage) ?? outage.beganAtMs)
     const isClusterOff =
       isUnfinished(shutdown) && (outage.owesStart || (shutdown.updatedAtMs ?? shutdown.beganAtMs) >= firstCutAtMs)
@@ -110,6 +118,7 @@ export class OutageReporter {
     return { outage, failedAtMs, isClusterOff, isSilent: record.silence?.phase === 'alerted' }
   }
 
+  /** Returns the incident with the events that it is still missing, creating the incident if there is none. */
   #applyEvents(before: Incident | undefined, facts: OutageFacts): Incident {
     const { cluster, toCardTime, hash, now } = this.#options
     const { outage } = facts
@@ -125,7 +134,7 @@ export class OutageReporter {
     )
     if (outage.isOrderedOnMains) for (const event of events) event.cause = 'ordered-on-mains'
 
-    // With `info` the cut would be a mere notice, which has no Abort.
+    // Use at least `warning`. With `info`, the outage would only be posted as a notice, which has no Abort button.
     const severities = { ...this.#options.severities }
     if (severities['ups.on-battery'] === 'info') severities['ups.on-battery'] = 'warning'
 
@@ -134,10 +143,12 @@ export class OutageReporter {
     return incident
   }
 
-  #describe(outage: Outage, { silence, forcedFlag }: UpsRecord, incident: Incident): PowerCut {
+  /** Builds the power details that are stored with the incident: its card in each language and the countdown's end. */
+  #buildPowerCut(outage: Outage, { silence, forcedFlag }: UpsRecord, incident: Incident): PowerCut {
     const { cluster, power, toCardTime, readerIn, hash } = this.#options
-    const isStartedByPerson = unstartedStages.includes(outage.stage) && !hasProblem(incident, 'power')
-    const shown: Outage = isStartedByPerson ? { ...outage, stage: 'over' } : outage
+    // If the start was left to a user and the power problem has since cleared, show the outage as over.
+    const isStartedByUser = manualStartStages.includes(outage.stage) && !hasProblem(incident, 'power')
+    const displayedOutage: Outage = isStartedByUser ? { ...outage, stage: 'over' } : outage
     const context: OutageContext = {
       cluster,
       toCardTime,
@@ -150,15 +161,18 @@ export class OutageReporter {
     const deadlineMs = findDeadlineMs(outage)
     return {
       cards: {
-        en: buildOutageMessage(shown, context, readerIn('en')),
-        es: buildOutageMessage(shown, context, readerIn('es')),
+        en: buildOutageMessage(displayedOutage, context, readerIn('en')),
+        es: buildOutageMessage(displayedOutage, context, readerIn('es')),
       },
       countdownEndsAt: deadlineMs === undefined ? undefined : new Date(deadlineMs).toISOString(),
     }
   }
 
-  /** Up to format 3 an outage had a card of its own, which after an upgrade would show the same stage for ever. */
-  async #closeFormerCards({ beganAtMs }: Outage, { version }: UpsRecord): Promise<void> {
+  /**
+   * Replaces the cards that an older release posted for this outage with a pointer to the incident. Up to data format
+   * 3, an outage had its own card, which would otherwise show the same stage forever after an upgrade.
+   */
+  async #closeLegacyCards({ beganAtMs }: Outage, { version }: UpsRecord): Promise<void> {
     const { cluster, posts, outbox } = this.#options
     for (const { target, renderContext } of posts) {
       const key = nameUpsCard(String(beganAtMs), target, this.#options)
@@ -172,7 +186,7 @@ export class OutageReporter {
     }
   }
 
-  async #forget({ beganAtMs }: Outage): Promise<void> {
+  async #clearEndedOutage({ beganAtMs }: Outage): Promise<void> {
     await this.#options.ups.update(this.#options.cluster, (current) => {
       const { endedOutage, ...others } = current
       return endedOutage?.beganAtMs === beganAtMs ? others : current

@@ -1,13 +1,12 @@
 /**
- * The state that Quorum stores about the UPS of a cluster. `advanceUpsState` in ups-state.ts computes the next state
- * from each poll.
+ * Types for the state that Quorum stores about a cluster's UPS, which it reads through Network UPS Tools (NUT). After
+ * each poll, `advanceUpsState` in `ups-state.ts` computes the next state.
  *
- * An outage usually goes through the stages `watching` (on battery), `counting` (a countdown that people can abort),
- * `shutting-down`, `down`, `awaits-stable` (the mains are back), `starting` and `started`. "The rule" is the UPS rule
- * of quorum.yaml, which decides these steps, and an "order" is its decision to run a shutdown or start job.
+ * A typical outage goes through the stages `watching` (on battery), `counting` (a countdown that users can abort),
+ * `shutting-down`, `down`, `awaits-stable` (mains power is back), `starting` and `started`. The UPS rule in
+ * `quorum.yaml` ("the rule") controls these steps. Its decision to run a shutdown or start job is called an order.
  *
- * The UPS is read through Network UPS Tools (NUT), whose flag `FSD` means forced shutdown. All workers share this state
- * through Redis, so its keys must not be renamed without a migration.
+ * All workers share this state through Redis, so don't rename its keys without a migration.
  */
 import type { Identity } from '../../../core/roles.ts'
 import type { JobView } from '../../../core/worker.ts'
@@ -15,40 +14,52 @@ import type { UpsFault, UpsReading, UpsRule, UpsStatus, UpsWarning } from '../po
 import type { ShutdownRecord } from '../shutdown-record.ts'
 
 export interface UpsState {
-  /** Goes up with each change, so that cards keep their order and a worker notices that another one was faster. */
+  /** Increases with every change. Used to order chat message updates and to detect concurrent writes. */
   version: number
   outage?: Outage
   silence?: UpsSilence
   alerts?: WarningAlert[]
   forcedFlag?: ForcedFlag
-  /** The outage for which the external pager may have an open alert. */
+  /** The outage for which an older release may have left an alert open on the external pager. */
   pagerAlert?: { outageBeganAtMs: number; isAccepted: boolean }
 }
 
 /**
- * What NUT's flag `FSD` means while it is set. The first two are orders to shut down. `settled`: the order was carried out or aborted,
- * and the UPS may still cut its output. `left-over`: nobody saw it come, or that was before a restart.
+ * How we interpret NUT's `FSD` (forced shutdown) flag while it is set:
+ *
+ * - `set-on-battery`, `set-on-mains`: the flag is a request to shut down.
+ * - `settled`: that shutdown was carried out or aborted, but the UPS may still cut its output.
+ * - `left-over`: we didn't see the flag appear, or only saw that before a restart, so it isn't treated as a request.
  */
 export type ForcedFlag = 'set-on-battery' | 'set-on-mains' | 'settled' | 'left-over'
 
+/** Tracks the chat alert for a warning from the UPS, such as a worn battery. */
 export interface WarningAlert {
   warning: UpsWarning
-  /** It names the message. */
+  /** When the warning first appeared. Identifies its chat message. */
   firstAtMs: number
-  /** `grace`: it is too early to tell anybody. */
+  /** During `grace`, the warning hasn't lasted long enough to notify anyone. */
   phase: 'grace' | 'alerted' | 'over'
+  /** When the current phase began. */
   sinceMs: number
-  /** The phase is new, so each poll gives its message to the outbox. */
+  /** True for a short time after a phase change, during which every poll passes the message to the outbox. */
   isOffered: boolean
 }
 
-/** A time in which the UPS gives no status. */
+/** A period during which the UPS doesn't report its status. */
 export interface UpsSilence {
-  /** It names the alert, which a UPS that soon falls silent again gets back. */
+  /** When the silence first began. Identifies the alert, which is reused if the UPS soon goes silent again. */
   firstAtMs: number
   sinceMs: number
   fault: UpsFault
-  /** `grace`: it is too early to tell anybody. `back`: the UPS answers again. `relapse`: a grace that follows `back`. */
+  /**
+   * Where the alert stands:
+   *
+   * - `grace`: the silence hasn't lasted long enough to notify anyone.
+   * - `alerted`: users have been notified.
+   * - `back`: the UPS is responding again.
+   * - `relapse`: like `grace`, but following `back`.
+   */
   phase: 'grace' | 'alerted' | 'back' | 'relapse'
   backAtMs?: number
 }
@@ -66,6 +77,7 @@ type BatteryStage =
 
 type MainsStage = 'mains-back' | 'awaits-job' | 'awaits-stable' | 'awaits-charge' | 'starting' | 'start-retry'
 
+/** The stages that finish an outage. `interrupted` means that the power failed again during the start. */
 const endStages = ['over', 'left-to-person', 'started', 'start-incomplete', 'start-failed', 'interrupted'] as const
 
 export type OutageStage = BatteryStage | MainsStage | (typeof endStages)[number]
@@ -73,23 +85,30 @@ export type OutageStage = BatteryStage | MainsStage | (typeof endStages)[number]
 export const hasEnded = ({ stage }: Outage): boolean => endStages.some((end) => end === stage)
 
 /**
- * `paused`: the shutdown is not needed right now. What is left is kept, so that flapping mains cannot put it off for ever.
- * `lost`: Quorum was not running for a while, so the stored time counts no more.
+ * The countdown to the shutdown. Besides `running`, it can be:
+ *
+ * - `paused`: no shutdown is needed right now. We keep the remaining time, so that flapping power can't postpone the
+ *   shutdown forever.
+ * - `lost`: Quorum wasn't running for a while, so the stored end time is no longer valid.
  */
 export type Countdown = { state: 'running'; endsAtMs: number } | { state: 'paused'; leftMs: number } | { state: 'lost' }
 
 export type RuleJobKind = 'shutdown' | 'start'
 
-/** A job of the rule. It is stored before it is queued. */
+/** The rule's decision to run a shutdown or start job. It is stored before the job is queued. */
 export interface RuleOrder {
   kind: RuleJobKind
-  /** Counts the orders of the outage, from 1. The id of the job follows from it. */
+  /** The order's position within the outage, starting at 1. The job ID is derived from it. */
   number: number
   atMs: number
+  /** The job's result. Undefined until the job has finished. */
   end?: { state: JobView['state']; atMs: number }
 }
 
-/** A message of its own, because an edit of the card notifies nobody. Each is posted at most once in an outage. */
+/**
+ * Events that get a separate chat message, because editing the outage's existing message doesn't notify anyone. Each
+ * kind is posted at most once per outage.
+ */
 export type NoticeKind =
   | 'countdown'
   | 'mains-back'
@@ -98,76 +117,81 @@ export type NoticeKind =
   | 'shutdown-failed'
   | 'start-failed'
 
-/** From the first reading on battery until the mains are stable again, however often they flap in between. */
+/** A power outage, from the first reading on battery until mains power is stable again, including any flapping. */
 export interface Outage {
-  /** It names the outage. */
+  /** When the outage began. Also serves as its ID. */
   beganAtMs: number
   stage: OutageStage
-  /** It began with somebody's `FSD`, and the mains have not failed since. */
+  /** True if the outage was triggered by someone setting `FSD`, and mains power hasn't failed since. */
   isOrderedOnMains?: boolean
-  /** The newest status, and when it was read. */
+  /** The latest status, which was read at `readAtMs`. */
   status: UpsStatus
   readAtMs: number
-  /** When the UPS was last asked, with or without an answer. Earlier releases did not store it. */
+  /** When the UPS was last polled, whether or not it responded. Missing in data from earlier releases. */
   polledAtMs?: number
-  /** Since when polls without a gap have got no status. */
+  /** When the current unbroken run of polls without a status began. */
   silentSinceMs?: number
-  /** The cluster has gone down since the status was read, or Quorum was away for long. What runs now may well have mains power. */
+  /**
+   * True if `status` can't be trusted, because the cluster has gone down since it was read or Quorum wasn't running for
+   * a long time. Whatever is running now may well have mains power.
+   */
   isStatusOutdated?: boolean
-  /** The status on the card, which follows more slowly. */
+  /** The status displayed in the chat, which is updated less often than `status`. */
   shown: { status: UpsStatus; atMs: number }
-  /** How often the mains have failed. */
+  /** How many times mains power has failed during this outage. */
   failureCount: number
-  /** When the mains returned, if they are there. */
+  /** When mains power returned. Undefined while on battery. */
   mainsBackAtMs?: number
-  /** Since when readings without a gap have said mains. */
+  /** When the current unbroken run of readings on mains power began. */
   stableSinceMs?: number
-  /** Since when readings without a gap have said that the battery is about to end. */
+  /** When the current unbroken run of readings with a critical battery began. */
   criticalSinceMs?: number
 
   countdown?: Countdown
   abortedBy?: Identity
-  /** The newest one. */
+  /** The most recent order. */
   order?: RuleOrder
-  /** The jobs that were ordered since the mains last came or went. */
+  /** How many jobs were ordered since mains power last failed or returned. */
   tryCount: number
-  /** The rule has ordered a shutdown that no start has followed to its end. */
+  /** True if the rule has ordered a shutdown and is therefore responsible for starting the cluster again. */
   owesStart: boolean
 
+  /** The notices that are due in this outage, each with the time of its event. */
   notices: Partial<Record<NoticeKind, { atMs: number }>>
 }
 
-/** What the process that polls knows by itself: see `UpsObserver`. */
+/** What the polling process knows from its own memory rather than from Redis. See `UpsObserver`. */
 export interface PollerMemory {
   monotonicMs: number
-  /** There is none in its first poll. */
+  /** The time since this process last polled. Undefined on its first poll. */
   sinceOwnPollMs: number | undefined
   machineUptimeMs: number
-  /** It has read a status without `FSD`. */
+  /** Whether this process has ever read a status without the `FSD` flag. */
   hasSeenNoFlag: boolean
 }
 
-/** What a decision is made from. */
+/** Everything that one poll has gathered. This is the input for computing the next state. */
 export interface UpsPoll {
-  /** When the UPS was asked. */
+  /** When the UPS was queried. */
   nowMs: number
   witnessed: PollerMemory
   reading: Exclude<UpsReading, { state: 'not-configured' }>
   rule: UpsRule | undefined
+  /** The stored record of the cluster's last shutdown, if there is one. */
   record: Pick<ShutdownRecord, 'phase' | 'orderedBy' | 'nodes' | 'lastMeasured'> | undefined
-  /** The job of `Outage.order`, once it is stored. */
+  /** The job for `Outage.order`. Undefined until that job has been stored. */
   job: (Pick<JobView, 'state' | 'endedAt'> & { cancelledBy?: Identity | undefined }) | undefined
-  /** The shutdown or start that runs right now, a person's or the rule's. */
+  /** The kind of power job that is running right now, whether a user or the rule started it. */
   runningJob: RuleJobKind | undefined
-  /** When the watcher's last poll was, if it found a cluster with quorum. */
+  /** When the cluster watcher last polled. Undefined unless that poll found a cluster with quorum. */
   clusterSeenAtMs: number | undefined
 }
 
-/** After this time without a status, people are told, and a UPS that was on battery is critical. */
+/** How long the UPS may stay silent before we notify users and, if it was on battery, treat it as critical. */
 export const silenceGraceMs = 20_000
 
-/** Without a rule, an outage is over when the mains have been there for this long. */
+/** How long mains power must be back before an outage is over, if the cluster has no UPS rule. */
 export const defaultStableForMs = 5 * 60_000
 
-/** A worn battery may never reach the runtime of the rule, so the start waits for it no longer than this. */
+/** The longest we delay a start for the battery to recharge. A worn battery may never reach the rule's runtime. */
 export const chargeWaitMs = 30 * 60_000

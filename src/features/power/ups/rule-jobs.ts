@@ -1,10 +1,11 @@
 /**
- * Queues the `cluster shutdown` and `cluster start` jobs that the UPS rule has decided on, and reads their state.
+ * During a power outage, the UPS rule in `quorum.yaml` decides when to shut the cluster down and when to start it
+ * again. This file turns each such decision (a `RuleOrder`) into a `cluster shutdown` or `cluster start` job, and reads
+ * the state of those jobs.
  *
- * These jobs need no confirmation or approval, but get a card in the chat and an entry in the audit trail like any
- * other. The id of a job is a hash of the cluster, the start of the outage and the number of the decision (the
- * "order"). So if a worker dies halfway and another one queues the same order, there is still one job, one card and one
- * audit entry.
+ * The jobs need no confirmation or approval, but get a chat message and an audit entry like any other job. A job's ID
+ * is a hash of the cluster, the outage's start time and the decision's number. So if a worker dies halfway and another
+ * queues the same decision, there is still only one job, one message and one audit entry.
  */
 import type { AuditTrail, WriteAudit } from '../../../core/audit.ts'
 import { orderCardKey } from '../../../core/cards/card-keys.ts'
@@ -21,7 +22,7 @@ import type { Outage, RuleOrder, UpsPoll } from './outage.ts'
 
 interface Options {
   cluster: string
-  /** Where the cards of the jobs go. */
+  /** Returns the channel in which the jobs' chat messages are posted, and its locale. */
   findPlace(): Locale & { target: Target }
   runs: Pick<Runs, 'record' | 'view' | 'read'>
   locks: Pick<Locks, 'holderOf'>
@@ -32,16 +33,17 @@ interface Options {
   hash(value: unknown): string
 }
 
-/** The entry of an order that a killed worker has written is among this many of the newest. */
-const searchedAuditEntries = 200
+/** How many of the newest audit entries we search for one that a crashed worker has already written. */
+const auditSearchLimit = 200
 
+/** Returns the ID of the job for this decision. Every worker computes the same ID. */
 export const nameRuleJob = (
   { cluster, hash }: Pick<Options, 'cluster' | 'hash'>,
   { beganAtMs }: Outage,
   { number }: RuleOrder,
 ): string => `j-${hash(['ups', cluster, beganAtMs, number])}`
 
-/** Queues and reads the jobs of one cluster's rule. It asks Proxmox nothing, because the cluster may be off. */
+/** Queues and reads the jobs of one cluster's UPS rule. It never queries Proxmox, because the cluster may be off. */
 export class RuleJobs {
   readonly #options: Options
 
@@ -53,6 +55,7 @@ export class RuleJobs {
     return nameRuleJob(this.#options, outage, order)
   }
 
+  /** Returns the job's state and who cancelled it, or `undefined` if the job hasn't been stored. */
   async read(id: string): Promise<UpsPoll['job']> {
     const { runs } = this.#options
     if (!(await runs.record(id))) return undefined
@@ -61,7 +64,10 @@ export class RuleJobs {
     return { ...view, cancelledBy: await runs.read<Identity>(id, 'cancel') }
   }
 
-  /** A job that is scheduled, or waits for other jobs, does not hold the lock, and so does not stand in for the rule's. */
+  /**
+   * Returns the kind of job that holds the cluster's power lock, or `undefined` if none is running. A job that is
+   * scheduled or waiting for other jobs doesn't hold the lock, so it doesn't replace the rule's own job.
+   */
   async findRunningJob(): Promise<UpsPoll['runningJob']> {
     const { cluster, locks, runs } = this.#options
     const holder = await locks.holderOf(`${cluster}:power`)
@@ -71,7 +77,7 @@ export class RuleJobs {
     return job.worker === 'cluster-shutdown' ? 'shutdown' : 'start'
   }
 
-  /** The same order twice is one job. */
+  /** Queues the job for a decision. Calling this twice for the same decision creates only one job. */
   async queue(outage: Outage, order: RuleOrder): Promise<void> {
     const { runs, outbox, enqueue } = this.#options
     const job = this.#createJob(outage, order)
@@ -82,15 +88,16 @@ export class RuleJobs {
       await outbox.put(jobCard({ ...job, createdAt: order.atMs }, CardStage.queued, message))
     }
 
-    // A worker may have been killed between storing the job and queueing it.
+    // Enqueue even if the job is already stored, since a worker may have died between storing and queueing it.
     await enqueue(job)
   }
 
+  /** Writes the job's `ordered` audit entry, unless an earlier attempt has already written it. */
   async #auditOnce(job: OrderedJob, outage: Outage, { kind }: RuleOrder): Promise<void> {
     const { audit, trail, hash } = this.#options
     const { id, requester: who, target, cluster, card, path, line, language, shows: fields } = job
 
-    const { records } = await trail.since(job.askedAt, searchedAuditEntries)
+    const { records } = await trail.since(job.askedAt, auditSearchLimit)
     if (records.some((record) => record.kind === 'ordered' && record.job === id)) return
 
     const title = interpolate(chooseOutageTexts(outage, language).jobs[kind].plan, { cluster })
@@ -121,6 +128,7 @@ export class RuleJobs {
       title: interpolate(texts[order.kind].title, { cluster }),
       shows: [{ name: texts.reason, value: reason }],
       askedAt: order.atMs,
+      // The cluster may be off, so the job is timestamped with Quorum's clock instead of a node's.
       node: noNode,
       since: Math.floor(order.atMs / 1000),
     }

@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts of the chat messages about a power outage. `stages` is keyed by `OutageStage`, and
+ * `notices` by `NoticeKind`.
+ */
 import { defineTexts } from '../../../core/language.ts'
 
 const en = {

@@ -1,10 +1,11 @@
 /**
- * Builds the chat messages about a UPS, other than the card of its incident.
+ * Builds the chat messages (cards) about a UPS, apart from the outage's main incident message.
  *
- * That card is edited as the outage goes on, and an edit notifies nobody. So the moments that matter, such as the start
- * of the countdown and the return of the mains, each get a notice of their own. The key of a message follows from the
- * stored state, such as `ups-<start of the outage>-countdown-<hash>`, so every poll can hand all of them to the outbox,
- * which posts each once.
+ * That main message is edited as the outage progresses, but an edit doesn't notify anyone. So important moments, such
+ * as the start of the shutdown countdown or the return of mains power, each get a separate notice.
+ *
+ * Each message's key is derived from the stored state, for example `ups-<outage start>-countdown-<hash>`. Every poll
+ * can therefore pass all messages to the outbox (the delivery queue), which posts each key only once.
  */
 import type { Card } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -24,15 +25,20 @@ interface CardContext extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
 
 type MessagesByName = Record<string, Message>
 
-/** When the outage on a card began, if the card is about one. */
+/**
+ * Returns the outage's start time from a card key such as `ups-1700000000000-countdown-<hash>` or
+ * `ups-1700000000000-<hash>`. Returns `undefined` for other keys.
+ */
 export function parseOutageCard(key: string): number | undefined {
   const beganAtMs = /^ups-(\d+)-(?:countdown-)?\w+$/.exec(key)?.[1]
   return beganAtMs === undefined ? undefined : Number(beganAtMs)
 }
 
+/** Returns the outbox key for the message called `name` in the channel `target`. */
 export const nameUpsCard = (name: string, target: Target, { cluster, hash }: CardContext): string =>
   `ups-${name}-${hash([cluster, target])}`
 
+/** Builds one channel's messages for this state: outage notices, and alerts about UPS warnings or silence. */
 export function buildUpsCards(
   state: UpsState,
   { target, renderContext }: IncidentChannel,
@@ -51,6 +57,7 @@ export function buildUpsCards(
     cluster,
     message,
     language: renderContext.language,
+    // The outbox uses this to tell newer versions of a message from older ones.
     order: version,
   }))
 }
@@ -69,7 +76,8 @@ function buildNotices(outage: Outage, cardContext: CardContext, context: RenderC
   const { beganAtMs, stage, readAtMs } = outage
   const texts = chooseOutageTexts(outage, context.language)
 
-  // The next outage continues on the same card, so nothing else would announce it.
+  // If the power failed again during the start, add the notice here. The next outage continues on the same incident
+  // message, so nothing else would announce it.
   const notices = { ...outage.notices }
   if (stage === 'interrupted') notices['mains-lost-again'] ??= { atMs: readAtMs }
 
@@ -80,13 +88,22 @@ function buildNotices(outage: Outage, cardContext: CardContext, context: RenderC
       time: timestampMarkup(toCardTime(atMs), context, 'time'),
     })
     const notice: Message = { title, state: noticeStates[kind] }
-    messages[`${beganAtMs}-${kind}`] = kind === 'countdown' ? addAbort(notice, outage, cardContext, context) : notice
+    messages[`${beganAtMs}-${kind}`] =
+      kind === 'countdown' ? addAbortDetails(notice, outage, cardContext, context) : notice
   }
   return messages
 }
 
-/** The card of the incident may be far up in the channel by now. */
-function addAbort(notice: Message, outage: Outage, { toCardTime }: CardContext, context: RenderContext): Message {
+/**
+ * Adds the deadline and an Abort button to the countdown notice, or says who has aborted. The incident message has the
+ * same button, but may have scrolled out of view by now.
+ */
+function addAbortDetails(
+  notice: Message,
+  outage: Outage,
+  { toCardTime }: CardContext,
+  context: RenderContext,
+): Message {
   const texts = upsTexts[context.language]
   if (outage.abortedBy !== undefined) {
     return { ...notice, text: interpolate(texts.abortedBy, { who: context.nameOf(outage.abortedBy) }) }

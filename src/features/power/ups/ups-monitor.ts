@@ -1,14 +1,17 @@
 /**
- * Polls the UPS of one cluster, and carries out what the UPS rule decides: it queues a shutdown or start, and posts
- * notices.
+ * Polls one cluster's UPS and carries out the decisions of the UPS rule in `quorum.yaml`: it queues a shutdown or start
+ * job and posts notices in the chat.
  *
- * Every worker process runs a monitor, and any of them may be killed at any line. So a poll reads the stored state and
- * the UPS, computes the next state with the pure function `advanceUpsState`, and stores it only if no other worker was
- * faster. It acts only after that, and only on what is stored.
+ * Every worker process runs a monitor, and any of them may be killed at any point. So each poll:
  *
- * For example, if a worker dies after it has stored the decision to shut down, a poll between 2 and 20 seconds later
- * queues the job. The job's id follows from the decision, so it cannot be queued twice. After 20 seconds, a decision
- * without a job counts as a failed attempt, and the rule decides again.
+ * 1. Reads the stored state and the UPS.
+ * 2. Computes the next state with the pure function `advanceUpsState`.
+ * 3. Stores that state, unless another worker has stored one in the meantime.
+ * 4. Acts, based only on what is stored.
+ *
+ * For example, if a worker dies after storing the decision to shut down (a `RuleOrder`), a poll 2 to 20 seconds later
+ * queues the job. The job ID is derived from the decision, so the job can't be queued twice. After 20 seconds, a
+ * decision without a job is treated as a failed attempt and the rule decides again.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'
@@ -30,27 +33,31 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   jobs: Pick<RuleJobs, 'idOf' | 'read' | 'findRunningJob' | 'queue'>
   readClusterSeenAtMs(): Promise<number | undefined>
   outbox: Outbox
+  /** The chat channels in which notices are posted. */
   posts: readonly IncidentChannel[]
   hash(value: unknown): string
   now(): number
 }
 
-/** The worker that has stored an order has this long to queue it, before another one takes it for killed. */
+/** How long the worker that stored a decision has to queue its job, before others assume that it has died. */
 const takeOverAfterMs = 2000
 
+/** Returns whether this poll should queue the job, either for its own decision or for a worker that died. */
 function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: UpsPoll): boolean {
+  // Equal timestamps mean that this very poll made the decision.
   if (atMs === nowMs) return true
   if (end || nowMs - atMs < takeOverAfterMs) return false
   return job === undefined || job.state === 'queued'
 }
 
+/** Adds the fields that only the outage's incident needs: the outage that just finished, and the last failure time. */
 function addIncidentFacts({ outage: before }: UpsRecord, next: UpsState): UpsRecord {
   const record: UpsRecord = { ...next }
   if (before && hasEnded(before)) record.endedOutage = before
 
   const { outage } = next
-  const hasFailed = outage?.beganAtMs !== before?.beganAtMs || outage?.failureCount !== before?.failureCount
-  if (outage && hasFailed) record.failedAtMs = outage.readAtMs
+  const hasNewPowerFailure = outage?.beganAtMs !== before?.beganAtMs || outage?.failureCount !== before?.failureCount
+  if (outage && hasNewPowerFailure) record.failedAtMs = outage.readAtMs
   return record
 }
 
@@ -65,33 +72,35 @@ export class UpsMonitor {
     const { cluster, store } = this.#options
     const before = await store.read(cluster)
 
-    // The next state forgets an outage that has ended, whose last card a killed worker may still owe.
+    // The next state drops a finished outage, so post its last messages first in case a worker died before doing so.
     if (before.outage && hasEnded(before.outage)) await this.#postCards(before)
 
     const facts = await this.#readFacts(before)
     if (!facts) return
 
     const stored = await this.#storeIfUnchanged(before, addIncidentFacts(before, advanceUpsState(before, facts)))
+    // Let the observer remember this poll. It uses that to detect clock changes and a newly set shutdown flag.
     this.#options.observer.note(facts)
     if (stored) await this.#act(stored, facts)
   }
 
   /**
-   * A reading counts only if nothing was stored since before it was taken, so that an older one never follows a newer one. Returns
-   * nothing if another process was faster.
+   * Stores `next` and returns the stored state, or returns `undefined` if another process has written since `before`
+   * was read. This ensures that an older UPS reading never overwrites a newer one.
    */
   async #storeIfUnchanged(before: UpsState, next: UpsState): Promise<UpsState | undefined> {
     const { cluster, store } = this.#options
     if (isDeepStrictEqual(next, before)) return before
 
-    let isFirst = false
+    let isUnchanged = false
     const stored = await store.update(cluster, (current) => {
-      isFirst = current.version === before.version
-      return isFirst ? next : current
+      isUnchanged = current.version === before.version
+      return isUnchanged ? next : current
     })
-    return isFirst ? stored : undefined
+    return isUnchanged ? stored : undefined
   }
 
+  /** Gathers the input for `advanceUpsState`. Returns `undefined` if the cluster has no UPS configured. */
   async #readFacts(state: UpsState): Promise<UpsPoll | undefined> {
     const { cluster, power, observer, jobs, readClusterSeenAtMs, now } = this.#options
     const { outage } = state
@@ -101,8 +110,10 @@ export class UpsMonitor {
     if (reading.state === 'not-configured') return undefined
 
     const rule = power.findUpsRule(cluster)
-    const judged = judgeReading(state, { nowMs, witnessed, reading, rule })
-    const isOnBattery = judged.state === 'read' && judged.source === 'battery'
+    // Interpret the reading first, because a forced shutdown counts as being on battery even with mains power.
+    const interpreted = judgeReading(state, { nowMs, witnessed, reading, rule })
+    const isOnBattery = interpreted.state === 'read' && interpreted.source === 'battery'
+    // Without an outage, there is no need to read the jobs or the shutdown record.
     if (!outage && !isOnBattery) {
       return {
         nowMs,
@@ -116,14 +127,14 @@ export class UpsMonitor {
       }
     }
 
-    // Jobs are read before the record, so that the record has all that a job did before it ended.
+    // Read the jobs before the shutdown record, so that the record includes everything a finished job did.
     const job = outage?.order && (await jobs.read(jobs.idOf(outage, outage.order)))
     const runningJob = await jobs.findRunningJob()
     const [record, clusterSeenAtMs] = await Promise.all([power.readShutdown(cluster), readClusterSeenAtMs()])
     return { nowMs, witnessed, reading, rule, record, job, runningJob, clusterSeenAtMs }
   }
 
-  /** The job comes first, since the battery does not wait. People are told also if it cannot be queued. */
+  /** Queues the job first, since the battery is draining, and then notifies users even if queueing failed. */
   async #act(state: UpsState, facts: UpsPoll): Promise<void> {
     const { outage } = state
 
@@ -136,8 +147,8 @@ export class UpsMonitor {
 
   async #postCards(state: UpsState): Promise<void> {
     const { outbox, posts } = this.#options
-    for (const post of posts) {
-      for (const card of buildUpsCards(state, post, this.#options)) await outbox.put(card)
+    for (const channel of posts) {
+      for (const card of buildUpsCards(state, channel, this.#options)) await outbox.put(card)
     }
   }
 }

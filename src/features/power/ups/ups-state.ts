@@ -1,13 +1,12 @@
 /**
- * The state machine of a cluster's UPS: `advanceUpsState` takes the stored state and the facts of one poll, and returns
- * the next state.
+ * The state machine for a cluster's UPS. `advanceUpsState` takes the stored state and the results of one poll, and
+ * returns the next state. It is pure: the monitor stores the result, and only then queues jobs and posts messages.
  *
- * It is pure. The monitor stores the result, and only then queues the jobs and posts the messages that it calls for.
- * This file tracks the facts of an outage: its readings, the gaps in which no worker polled, and the end of its jobs.
- * on-battery.ts and on-mains.ts then choose its stage.
+ * This file keeps the facts of an outage up to date: the UPS readings, any gaps during which no worker polled, and the
+ * results of its jobs. `on-battery.ts` and `on-mains.ts` then choose the outage's stage.
  *
- * An "order" is either the stored decision to run a job (`outage.order`), or a forced shutdown that somebody has
- * requested through the UPS's server while the mains were there (`isOrderedOnMains`).
+ * "Order" has two meanings here. `outage.order` is the stored decision to run a shutdown or start job.
+ * `isOrderedOnMains` means that someone requested a forced shutdown through the UPS server while mains power was on.
  */
 import type { Identity } from '../../../core/roles.ts'
 import { followSilence, followWarnings } from '../nut/alerts.ts'
@@ -18,16 +17,19 @@ import { decideOnBattery } from './on-battery.ts'
 import { decideOnMains } from './on-mains.ts'
 import { type ForcedFlag, hasEnded, type Outage, silenceGraceMs, type UpsPoll, type UpsState } from './outage.ts'
 
-/** The runtime on the card is edited this often. */
-const showIntervalMs = 30_000
+/** How often we refresh the battery status that is displayed in the chat, if nothing else changes. */
+const displayIntervalMs = 30_000
 
+/** Returns the state after one poll. Doesn't modify `stored`. */
 export function advanceUpsState(stored: UpsState, rawFacts: UpsPoll): UpsState {
+  // `followClock` returns a copy of the outage, with its timers corrected if the system clock was changed.
   const state = stored.outage ? { ...stored, outage: followClock(stored.outage, rawFacts) } : stored
+  // Interpret the forced-shutdown flag and the reading in the light of earlier polls.
   const forcedFlag = followForcedFlag(state, rawFacts)
   const facts = { ...rawFacts, reading: judgeReading(state, rawFacts) }
 
   const { outage: outageBefore, silence: silenceBefore, alerts: alertsBefore = [], forcedFlag: _, ...others } = state
-  const outage = followOutage(outageBefore, facts, forcedFlag)
+  const outage = advanceOutage(outageBefore, facts, forcedFlag)
   const silence = followSilence(silenceBefore, facts)
   const alerts = followWarnings(alertsBefore, facts)
 
@@ -39,30 +41,34 @@ export function advanceUpsState(stored: UpsState, rawFacts: UpsPoll): UpsState {
   return next
 }
 
-/** Changes the outage, which is the caller's own copy. */
-function followOutage(before: Outage | undefined, facts: UpsPoll, flag: ForcedFlag | undefined): Outage | undefined {
+/** Starts or advances the outage, and returns `undefined` if there is none. Mutates `before`, which must be a copy. */
+function advanceOutage(before: Outage | undefined, facts: UpsPoll, flag: ForcedFlag | undefined): Outage | undefined {
   const outage = before && !hasEnded(before) ? before : beginOutage(before, facts)
   if (!outage) return undefined
 
   const { stage, status } = outage
-  forgetAfterGap(outage, facts)
+  resetTimersAfterGap(outage, facts)
 
-  // An order that follows a flicker gets a card and an Abort of its own, from the next poll on.
+  // If a forced shutdown is requested right after a brief power failure, finish this outage. The next poll starts a new
+  // one, with its own chat message and Abort button.
   if (flag === 'set-on-mains' && stage === 'mains-back') return { ...outage, stage: 'over' }
 
-  noteReading(outage, facts)
-  noteJob(outage, facts)
+  recordReading(outage, facts)
+  recordJobResult(outage, facts)
 
   const isOnBattery = outage.status.source === 'battery'
   outage.stage = isOnBattery ? decideOnBattery(outage, facts) : decideOnMains(outage, facts, flag)
 
   const hasChanged = outage.stage !== stage || outage.status.isBatteryLow !== status.isBatteryLow
-  const isShownOld = Math.abs(outage.readAtMs - outage.shown.atMs) >= showIntervalMs
-  if (hasChanged || isShownOld) outage.shown = { status: outage.status, atMs: outage.readAtMs }
+  const isDisplayStale = Math.abs(outage.readAtMs - outage.shown.atMs) >= displayIntervalMs
+  if (hasChanged || isDisplayStale) outage.shown = { status: outage.status, atMs: outage.readAtMs }
   return outage
 }
 
-/** A failure that has interrupted the start is an outage of its own, which inherits the start that is owed. */
+/**
+ * Returns a new outage if the UPS is on battery or a power failure has interrupted the start, and otherwise
+ * `undefined`. After an interrupted start, the new outage takes over the duty to start the cluster (`owesStart`).
+ */
 function beginOutage(ended: Outage | undefined, { reading, nowMs }: UpsPoll): Outage | undefined {
   const interrupted = ended?.stage === 'interrupted' ? ended : undefined
   const isOnBattery = reading.state === 'read' && reading.source === 'battery'
@@ -84,20 +90,20 @@ function beginOutage(ended: Outage | undefined, { reading, nowMs }: UpsPoll): Ou
 
 const toStatus = ({ state: _state, ...status }: UpsStatus & { state: 'read' }): UpsStatus => status
 
-/** Resets the timers after a time without polls, because nobody knows what the UPS did meanwhile. */
-function forgetAfterGap(outage: Outage, facts: UpsPoll): void {
-  const absence = judgePollGap(outage, facts)
+/** Records the poll time, and resets the timers after a gap in polling, when we don't know what the UPS did. */
+function resetTimersAfterGap(outage: Outage, facts: UpsPoll): void {
+  const gap = judgePollGap(outage, facts)
   outage.polledAtMs = facts.nowMs
   if (Math.abs(facts.nowMs - outage.readAtMs) >= silenceGraceMs) delete outage.stableSinceMs
-  if (absence === 'none') return
+  if (gap === 'none') return
 
   delete outage.criticalSinceMs
   delete outage.silentSinceMs
   if (outage.countdown) outage.countdown = { state: 'lost' }
-  if (absence === 'long') outage.isStatusOutdated = true
+  if (gap === 'long') outage.isStatusOutdated = true
 }
 
-function noteReading(outage: Outage, { reading, nowMs }: UpsPoll): void {
+function recordReading(outage: Outage, { reading, nowMs }: UpsPoll): void {
   if (reading.state !== 'read') {
     outage.silentSinceMs ??= nowMs
     return
@@ -113,7 +119,7 @@ function noteReading(outage: Outage, { reading, nowMs }: UpsPoll): void {
   if (isOnBattery !== wasOnBattery) outage.tryCount = 0
 
   if (isOnBattery) {
-    noteCause(outage)
+    recordCause(outage)
     if (!wasOnBattery) outage.failureCount += 1
     delete outage.mainsBackAtMs
     delete outage.stableSinceMs
@@ -124,8 +130,11 @@ function noteReading(outage: Outage, { reading, nowMs }: UpsPoll): void {
   }
 }
 
-/** A forced shutdown on mains and a power cut are separate reasons, so an abort of one does not apply to the other. */
-function noteCause(outage: Outage): void {
+/**
+ * Records whether the outage is now caused by a forced shutdown on mains power or by a real power failure. These are
+ * separate reasons to shut down, so an abort is cleared when the cause changes.
+ */
+function recordCause(outage: Outage): void {
   const { isOrderedOnMains = false } = outage.status
   if (isOrderedOnMains === (outage.isOrderedOnMains ?? false)) return
 
@@ -134,7 +143,8 @@ function noteCause(outage: Outage): void {
   if (outage.countdown?.state === 'paused' && outage.mainsBackAtMs !== undefined) delete outage.countdown
 }
 
-function noteJob(outage: Outage, { job, nowMs }: UpsPoll): void {
+/** Records the result of the outage's job once it has finished. Cancelling a shutdown job counts as an abort. */
+function recordJobResult(outage: Outage, { job, nowMs }: UpsPoll): void {
   const { order } = outage
   if (!order || order.end) return
 
@@ -144,15 +154,16 @@ function noteJob(outage: Outage, { job, nowMs }: UpsPoll): void {
     return
   }
 
-  // The worker was killed before it had queued the job. An old order is not queued any more, but decided again.
+  // If there is still no job after the grace period, the worker died before queueing it. Mark the attempt as failed
+  // instead of queueing it late, so that the rule decides again.
   const isOld = Math.abs(nowMs - order.atMs) >= silenceGraceMs
   if (job === undefined && isOld) order.end = { state: 'failed', atMs: order.atMs }
 }
 
-/** `too-late`: the shutdown has been ordered. `over`: nothing is left to abort. */
+/** The result of an abort. `too-late`: the shutdown has already been ordered. `over`: there is nothing to abort. */
 export type AbortResult = 'aborted' | 'aborted-before' | 'too-late' | 'over'
 
-/** What a click on Abort does to the outage that began at this time. */
+/** Applies a click on Abort to the outage that began at `beganAtMs`, and returns the new state and the result. */
 export function abort(state: UpsState, beganAtMs: number, by: Identity): { state: UpsState; result: AbortResult } {
   const { outage } = state
   if (outage?.beganAtMs !== beganAtMs || hasEnded(outage) || !outage.countdown) return { state, result: 'over' }

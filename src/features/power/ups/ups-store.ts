@@ -1,19 +1,20 @@
+/** Stores the state of each cluster's UPS in Redis, where all workers and the handler of the Abort button share it. */
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Outage, UpsState } from './outage.ts'
 
-/** The state of the rule, and what only the incident needs. */
+/** The UPS state, plus the fields that are only needed to report an outage as an incident. */
 export interface UpsRecord extends UpsState {
-  /** When the mains last failed in the present outage. */
+  /** When mains power last failed during the current outage. */
   failedAtMs?: number
-  /** The rule forgets an outage right after its end. It is kept here until its incident shows that end. */
+  /** A finished outage, kept until its incident shows that it is over. `outage` drops it right after it finishes. */
   endedOutage?: Outage
 }
 
 const emptyState: UpsRecord = { version: 0 }
 
-/** The state of each cluster's UPS, which all workers and the button Abort share. */
+/** Reads and atomically updates the UPS state of each cluster. */
 export class UpsStore {
   readonly #states: SealedHash<UpsRecord>
 
@@ -25,7 +26,10 @@ export class UpsStore {
     return (await this.#states.get(cluster)) ?? emptyState
   }
 
-  /** Stores and returns the result of `change`, which is called again if another process was faster. */
+  /**
+   * Stores and returns the result of `change`, with an incremented version. If another process writes first, `change`
+   * is called again. To leave the state untouched, return `current` itself.
+   */
   async update(cluster: string, change: (current: UpsRecord) => UpsRecord): Promise<UpsRecord> {
     const updated = await this.#states.update(cluster, (stored) => {
       const current = stored ?? emptyState
