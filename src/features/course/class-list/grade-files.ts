@@ -1,9 +1,12 @@
 /**
- * Writes the grades of a class as the CSV files that Moodle and Canvas import, under the identifiers of its list.
+ * Writes a class's grades as CSV files that a teacher can import into Moodle or Canvas. Students are identified by the
+ * email, ID number or username from the class list that the teacher loaded.
  *
- * The formats follow the importers: `grade/import/csv/classes/load_data.php` in moodle/moodle, and
- * `lib/gradebook_importer.rb` in instructure/canvas-lms. An identifier is written untouched, because an apostrophe would
- * make it unknown there. A list with one that could be a formula is refused when it is read.
+ * The formats follow the importers' source code: `grade/import/csv/classes/load_data.php` in moodle/moodle, and
+ * `lib/gradebook_importer.rb` in instructure/canvas-lms.
+ *
+ * Names are escaped so that spreadsheets don't run them as formulas, but identifiers are not, because the importers
+ * wouldn't recognize them with a leading apostrophe. Instead, we reject such identifiers when the class list is read.
  */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { escapeFormulas, quoteCell } from '../../../core/spreadsheet.ts'
@@ -15,15 +18,15 @@ import { isListed, type ListedStudent, listIdentifiers } from './listing.ts'
 
 export interface GradeFile {
   text: string
-  /** The heading of the column by which the importer finds the students. */
+  /** The heading of the column that the importer should match students by. */
   keyHeading: string
-  /** The students who are in the file. Without any, the file is of no use. */
+  /** The students in the file. If there are none, the file is useless. */
   included: ListedStudent[]
 }
 
 const maxGrade = 10
 
-/** A site of Moodle may have no ID numbers, but it always has emails. */
+/** The identifiers that Moodle can match by. Email is first because every site has it, unlike ID numbers. */
 const moodleKinds = ['email', 'idNumber', 'username'] as const
 
 const moodleHeadings = defineTexts({
@@ -32,8 +35,11 @@ const moodleHeadings = defineTexts({
 })
 
 /**
- * Moodle gives the grades of a row with an empty identifier to the student of the row before. So the file has the
- * students with the commonest kind of identifier, and only the kinds that all of these have.
+ * Builds the grade file for Moodle.
+ *
+ * If a row has an empty identifier, Moodle assigns its grades to the student in the previous row. To avoid that, we
+ * only include the students who have the most common kind of identifier, and only the identifier columns that all of
+ * them have.
  */
 export function writeMoodleFile(
   students: readonly StudentRecord[],
@@ -41,8 +47,8 @@ export function writeMoodleFile(
   language: Language,
 ): GradeFile {
   const listed = students.filter(isListed)
-  const groups = moodleKinds.map((kind) => listed.filter(({ listing }) => listing[kind]))
-  const included = groups.sort((a, b) => b.length - a.length)[0]!
+  const studentsByKind = moodleKinds.map((kind) => listed.filter(({ listing }) => listing[kind]))
+  const included = studentsByKind.sort((a, b) => b.length - a.length)[0]!
   const kinds = moodleKinds.filter((kind) => included.every(({ listing }) => listing[kind]))
 
   const headings = kinds.map((kind) => moodleHeadings[language][kind])
@@ -55,10 +61,13 @@ export function writeMoodleFile(
   return { text: writeCsv([header, ...rows]), keyHeading: headings[0]!, included }
 }
 
-/** Canvas takes only these headings, in English and in this order. It reads nothing from the cells of `Section`. */
+/** Canvas requires exactly these headings, in English and in this order. It ignores the cells under `Section`. */
 const canvasHeadings = ['Student', 'ID', 'SIS User ID', 'SIS Login ID', 'Section']
 
-/** `ID` is only ever Canvas's own number: a school's number there could be that of another user of Canvas. */
+/**
+ * Builds the grade file for Canvas, leaving out students without any identifier. We only ever put Canvas's own user
+ * number under `ID`, because a school's ID number could be mistaken for that of a different Canvas user.
+ */
 export function writeCanvasFile(
   students: readonly StudentRecord[],
   lessons: readonly Lesson[],
@@ -79,8 +88,10 @@ export function writeCanvasFile(
 }
 
 /**
- * The ending keeps these apart from the teacher's own assignments: Canvas would overwrite one that is called `Exam`, and
- * takes a title that ends in `(2)` for the assignment with that number.
+ * Returns the headings of the grade columns: the exam, the mean, and each lesson that has a challenge.
+ *
+ * The suffix "(Quorum)" keeps them apart from the teacher's own assignments. Without it, Canvas would overwrite an
+ * assignment called `Exam`, and would read a title ending in `(2)` as a reference to assignment number 2.
  */
 function listGradeHeadings(lessons: readonly Lesson[], language: Language): string[] {
   const { exam, mean } = gradebookStrings[language]
@@ -88,7 +99,10 @@ function listGradeHeadings(lessons: readonly Lesson[], language: Language): stri
   return [exam, mean, ...challenges].map((title) => escapeFormulas(`${title.replace(/\s+/g, ' ')} (Quorum)`))
 }
 
-/** Both importers read a decimal point in any language. A mean of 0 would fail a student who has no grade yet. */
+/**
+ * Returns a student's grades in the order of `listGradeHeadings`. Both importers accept a decimal point in any
+ * language. The mean is left empty until the student has a grade, because a mean of 0 would fail them.
+ */
 function listGrades(student: StudentRecord, lessons: readonly Lesson[]): string[] {
   const row = gradeStudent(student, lessons)
   const challenges = row.lessons.filter((_, index) => lessons[index]!.drawChallenge)
@@ -97,7 +111,10 @@ function listGrades(student: StudentRecord, lessons: readonly Lesson[]): string[
   return [row.exam.grade, mean, ...challenges.map(({ grade }) => grade)].map((grade) => String(grade ?? ''))
 }
 
-/** Excel needs the byte order mark for accents. Canvas reads it as a part of the first cell, where a quote after it is an error. */
+/**
+ * Serializes rows as CSV, with the byte order mark that Excel needs to show accents. We only quote cells when
+ * necessary, because Canvas treats the mark as part of the first cell and rejects a quote after it.
+ */
 function writeCsv(rows: readonly string[][]): string {
   const writeCell = (cell: string): string => (/[",;]/.test(cell) ? quoteCell(cell) : cell)
   return `\uFEFF${rows.map((cells) => `${cells.map(writeCell).join(',')}\r\n`).join('')}`

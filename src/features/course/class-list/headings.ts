@@ -1,13 +1,17 @@
 /**
- * Knows the headings under which Moodle, Canvas and a school's own spreadsheets have names and identifiers, in English
- * and Spanish. Any other column is ignored.
+ * Recognizes the column headings of a class list, the CSV file of students that a teacher imports. It covers the
+ * English and Spanish headings that Moodle, Canvas and schools' own spreadsheets use for names and identifiers. Columns
+ * with any other heading are ignored.
  */
 import { normalizeWord } from '../../../core/normalize-word.ts'
 import type { IdentifierKind } from './listing.ts'
 
 export type ColumnKind = 'name' | 'surname' | 'secondSurname' | Exclude<IdentifierKind, 'canvasId'>
 
-/** `Nombre` is the first name next to a column of surnames and the whole name without one, so both are `name`. */
+/**
+ * The comma-separated headings for each kind of column. `name` covers both first names and full names, because a
+ * heading like `Nombre` means the first name if there is a surname column and the full name otherwise.
+ */
 const headingsByMeaning: Record<ColumnKind, string> = {
   name: `Name, Names, First name, Given name, Full name, Student, Students, Student name, Nombre, Nombres,
     Nombre completo, Nombres completos, Estudiante, Estudiantes, Alumno, Alumnos, Alumno/a, Nombre del estudiante,
@@ -22,13 +26,17 @@ const headingsByMeaning: Record<ColumnKind, string> = {
   username: 'Username, Login, Login ID, SIS Login ID, Usuario, Nombre de usuario',
 }
 
-/** Without signs, Moodle's `Apellido(s)` is `Apellidos`, and Canvas's `LastName` is `Last name`. */
+/**
+ * Normalizes a heading for comparison by dropping case, accents, spaces and punctuation. This makes Moodle's
+ * `Apellido(s)` match `Apellidos`, and Canvas's `LastName` match `Last name`.
+ */
 export const simplifyHeading = (heading: string): string => normalizeWord(heading).replace(/[^\p{L}\p{N}]/gu, '')
 
-const meanings = new Map(
+const kindByHeading = new Map(
   Object.entries(headingsByMeaning).flatMap(([meaning, headings]) =>
     headings.split(',').map((heading) => [simplifyHeading(heading), meaning as ColumnKind] as const),
   ),
 )
 
-export const meaningOf = (heading: string): ColumnKind | undefined => meanings.get(simplifyHeading(heading))
+/** Returns which kind of column has this heading, or `undefined` if the heading is unknown. */
+export const meaningOf = (heading: string): ColumnKind | undefined => kindByHeading.get(simplifyHeading(heading))

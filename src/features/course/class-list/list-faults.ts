@@ -1,4 +1,7 @@
-/** Why a class list is refused, and what the teacher can do about it. */
+/**
+ * The error that is thrown when a teacher's class list (a CSV file of students) can't be imported, with its English and
+ * Spanish messages. Each message says what is wrong and how to fix it.
+ */
 import { defineTexts, interpolateUnchecked, type Language } from '../../../core/language.ts'
 
 const texts = defineTexts({
@@ -69,7 +72,7 @@ const texts = defineTexts({
 export class ListFault extends Error {
   override readonly name = 'ListFault'
   readonly code: keyof typeof texts.en
-  /** From 1. A fault of the whole file has none. */
+  /** The 1-based line number, or `undefined` if the problem concerns the whole file. */
   readonly line: number | undefined
   readonly #values: Record<string, string | number>
 
@@ -80,7 +83,7 @@ export class ListFault extends Error {
     this.#values = values
   }
 
-  /** In the form that editors jump to: `list.csv:12: This row has …`. */
+  /** Formats the error with a location that editors can jump to, such as `list.csv:12: This row has …`. */
   describe(file: string, language: Language): string {
     const place = this.line === undefined ? file : `${file}:${this.line}`
     return `${place}: ${interpolateUnchecked(texts[language][this.code], this.#values)}`

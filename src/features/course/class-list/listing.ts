@@ -1,24 +1,25 @@
 /**
- * What a class list says of one student, and how a typed name or identifier finds that student.
+ * Defines a `Listing`, which is one student's entry in the class list that a teacher imports, and finds students by
+ * their name or by an identifier from that list.
  *
- * The list is not stored as a whole. Each person on it has a student's record with a listing, from before they first
- * join. So an absent student has a row in the gradebook, and the list is still known at the next start.
+ * We don't store the class list as a whole. Instead, everyone on it gets a student record with a `listing`, even before
+ * they first join. That way absent students still appear in the gradebook, and the list survives a restart.
  */
 import type { StudentRecord } from '../classroom/student-files.ts'
 import { filterByName } from '../classroom/student-names.ts'
 
-/** Stored as JSON. Identifiers are text, as the list has them, so that `0102` keeps its zero. */
+/** A student's name and identifiers, stored as JSON. Identifiers are strings, so `0102` keeps its leading zero. */
 export interface Listing {
-  /** With the first names first. */
+  /** The full name, with the first names before the surnames. */
   name: string
-  /** The school's number: Moodle's "ID number", and Canvas's "SIS User ID". */
+  /** The school's student number. Moodle calls it "ID number" and Canvas "SIS User ID". */
   idNumber?: string
   email?: string
-  /** Moodle's "Username", and Canvas's "SIS Login ID". */
+  /** Moodle calls this "Username" and Canvas "SIS Login ID". */
   username?: string
-  /** Canvas's own number for the student, which means nothing to the school or to Moodle. */
+  /** Canvas's internal user number, which means nothing to the school or to Moodle. */
   canvasId?: string
-  /** The latest list no longer has this student. The rest is kept, in case a later list has them again. */
+  /** Set if the student is missing from the latest list. We keep their data in case a later list has them again. */
   isDropped?: true
 }
 
@@ -32,10 +33,10 @@ export const isListed = (student: StudentRecord): student is ListedStudent =>
 
 export const hasClassList = (students: readonly StudentRecord[]): boolean => students.some(({ listing }) => listing)
 
-/** Those that the student is likeliest to know come first. */
+/** Returns the listing's identifiers, starting with the ones that the student is most likely to know. */
 export const listIdentifiers = (listing: Listing): string[] => identifierKinds.flatMap((kind) => listing[kind] ?? [])
 
-/** The name without the identifier that tells two of one name apart. */
+/** Returns the student's name without the identifier that is appended when two students have the same name. */
 export const plainNameOf = ({ name, listing }: StudentRecord): string => listing?.name ?? name
 
 const isSameIdentifier = (a: string | undefined, b: string | undefined): boolean =>
@@ -44,13 +45,16 @@ const isSameIdentifier = (a: string | undefined, b: string | undefined): boolean
 const hasSchoolIdentifier = (listing: Listing | undefined, text: string | undefined): boolean =>
   [listing?.idNumber, listing?.email, listing?.username].some((identifier) => isSameIdentifier(identifier, text))
 
-/** The email of a list from Moodle is often the login of one from Canvas. Only Canvas's own numbers are a kind apart. */
+/**
+ * Returns an identifier that both listings have, if any. ID numbers, emails and usernames are compared across kinds,
+ * because the email in a Moodle list is often the login in a Canvas list. Canvas IDs only match each other.
+ */
 export function findSharedIdentifier(first: Listing, second: Listing): string | undefined {
   if (isSameIdentifier(first.canvasId, second.canvasId)) return first.canvasId
   return [first.idNumber, first.email, first.username].find((identifier) => hasSchoolIdentifier(second, identifier))
 }
 
-/** Finds the student who has this identifier, or else all who have this name. */
+/** Finds students by identifier or, failing that, by name. A name can match several students. */
 export function filterByIdentifierOrName<Student extends StudentRecord>(
   students: readonly Student[],
   text: string,

@@ -1,9 +1,14 @@
 /**
- * Brings a class list together with the students that a class has, without a loss of progress.
+ * Merges a newly imported class list (a CSV file of students) into the stored students, without losing anyone's
+ * progress. Lists change during a semester, and a class may have started without one.
  *
- * A list changes during a semester, and a class may have begun without one. A person on the list is the student who
- * has one of their identifiers, or else the only one who has their name. Anybody else on the list is new, and anybody
- * else in the class stays.
+ * Each entry on the list is matched to a stored student by the first of these that applies:
+ *
+ * 1. a shared identifier, such as an email address,
+ * 2. the same name,
+ * 3. a short form of the name that the student typed when joining, such as `Ana Pérez` for `Ana María Pérez Mora`.
+ *
+ * Entries without a match become new students. Stored students without a match stay in the class.
  */
 import type { Language } from '../../../core/language.ts'
 import { createRecord, newStudentIdentity, type StudentRecord } from '../classroom/student-files.ts'
@@ -13,18 +18,18 @@ import { findSharedIdentifier, type Listing, listIdentifiers, plainNameOf } from
 import type { ListEntry } from './read-list.ts'
 
 export interface MergedClass {
-  /** Those on the list in its order, and then the others. */
+  /** The students on the list, in list order, followed by all others. */
   students: StudentRecord[]
-  /** The teacher should check these, because no identifier proves them. */
+  /** The matches that rely on the name alone. The teacher should verify these. */
   matchesByName: { student: StudentRecord; listing: Listing }[]
 }
 
 type Matches = Map<ListEntry, StudentRecord>
 
 /**
- * Changes none of its arguments.
- * @param language that of the new students, until they join
- * @throws ListFault if an identifier would give a student's progress to somebody else
+ * Returns the merged class without modifying its arguments.
+ * @param language The language of new students until they first join.
+ * @throws ListFault if an identifier would assign one student's progress to someone else.
  */
 export function mergeClassList(
   stored: readonly StudentRecord[],
@@ -35,10 +40,11 @@ export function mergeClassList(
   const matchesByName: MergedClass['matchesByName'] = []
 
   for (const isSamePerson of [hasSameName, hasTypedShortForm]) {
-    const freeStudents = stored.filter((student) => ![...matches.values()].includes(student))
+    const unmatchedStudents = stored.filter((student) => ![...matches.values()].includes(student))
 
     for (const entry of entries.filter((other) => !matches.has(other))) {
-      const [student, ...others] = freeStudents.filter((other) => isSamePerson(other, entry))
+      // Only accept a match by name if it's unambiguous in both directions.
+      const [student, ...others] = unmatchedStudents.filter((other) => isSamePerson(other, entry))
       if (!student || others.length > 0) continue
       if (entries.filter((other) => isSamePerson(student, other)).length > 1) continue
 
@@ -69,7 +75,8 @@ function matchByIdentifier(stored: readonly StudentRecord[], entries: readonly L
     if (!student) continue
     if (second) throw new ListFault('two-students', line, { name, first: student.name, second: second.name })
 
-    // An "ID" that only counts the rows belongs to somebody else as soon as a row is inserted.
+    // Check that the names are related too. If the "ID" column is just a row number, it points to a different student
+    // as soon as a row is inserted.
     const isOtherPerson = !haveWordInCommon(name, plainNameOf(student)) || [...matches.values()].includes(student)
     if (isOtherPerson)
       throw new ListFault('other-person', line, { value: findShared(student)!, name, stored: student.name })
@@ -81,11 +88,14 @@ function matchByIdentifier(stored: readonly StudentRecord[], entries: readonly L
 const hasSameName = (student: StudentRecord, { listing }: ListEntry): boolean =>
   areNamesAlike(plainNameOf(student), listing.name)
 
-/** A student who joined before there was a list has rarely typed all of their names. */
+/** Matches students who joined before there was a list, since they rarely typed their full name. */
 const hasTypedShortForm = (student: StudentRecord, { listing }: ListEntry): boolean =>
   !student.listing && isShortFormOf(student.name, listing.name)
 
-/** Every table and card shows the record's name, so two people of one name differ there. */
+/**
+ * Returns the name to display in tables and messages. If two entries have the same name, an identifier is appended to
+ * tell them apart, as in `Ana Pérez (0102)`.
+ */
 function nameDistinctly({ listing }: ListEntry, entries: readonly ListEntry[]): string {
   const hasNamesake = entries.some(
     (other) => other.listing !== listing && areNamesAlike(other.listing.name, listing.name),

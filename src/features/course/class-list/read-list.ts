@@ -1,11 +1,12 @@
 /**
- * Reads the people of a class list: a CSV file as Moodle or Canvas exports it, or as a spreadsheet saves it.
- *
- * Grades are later imported under these identifiers, and a wrong one gives a grade to somebody else. So an ambiguous
- * file is refused at its first fault. For example, these two give the same person:
+ * Reads the students from a class list: a CSV file exported by Moodle or Canvas, or saved from a spreadsheet. For
+ * example, these two files describe the same student:
  *
  *     Nombre;Apellido(s);Número de ID        Student,SIS User ID
  *     Ana;Pérez Mora;0102                    "Pérez Mora, Ana",0102
+ *
+ * Grades are later exported under the identifiers from this list, so a wrong identifier would give a grade to someone
+ * else. We therefore don't guess, and reject the file at the first ambiguous row.
  */
 import { classSizes } from '../../../config/schema.ts'
 import { readTextFile } from '../../../config/text-file.ts'
@@ -21,22 +22,28 @@ export interface ListEntry {
   listing: Listing
 }
 
-/** The index of the column that has each meaning. */
+/** The index of each recognized column. */
 type Columns = Partial<Record<ColumnKind | 'canvasId', number>>
 
 const maxMebibytes = 1
 const maxCellLength = 100
 
-/** Canvas exports the student of its "Student View" with the others. */
+/** Canvas exports the dummy user of its "Student View" along with the real students, under one of these names. */
 const testStudentNames = ['Test Student', 'Estudiante de prueba', 'Alumno de prueba']
 
-/** What accents become in a file that was saved for DOS or an old Mac, or converted to UTF-8 twice. */
+/**
+ * Matches garbled accents, such as `PÃ©rez`. They occur in files that were saved for DOS or an old Mac, or converted to
+ * UTF-8 twice.
+ */
 const damagedAccent = /[\uFFFD‚¡¢£¤¥‡]|Ã[^\p{L} ]|Ãº|\p{Ll}[Ž–—]\p{Ll}/u
 
-/** What a spreadsheet makes of an identifier that it takes for a number: `1,23E+09`, or `102.0` for `0102`. */
+/** Matches an identifier that a spreadsheet has reformatted as a number: `1,23E+09`, or `102.0` for `0102`. */
 const formattedNumber = /^(?:\d(?:[.,]\d+)?E\+\d+|\d+[.,]00?)$/i
 
-/** @throws ListFault */
+/**
+ * Reads and validates the class list at `path`, and returns its students in file order.
+ * @throws ListFault for the first problem found.
+ */
 export function readClassList(path: string): ListEntry[] {
   const file = readTextFile(path, maxMebibytes * 1024 * 1024, { allowsAnsi: true })
   if ('cause' in file) throw new ListFault(file.cause, undefined, { limit: maxMebibytes })
@@ -62,14 +69,17 @@ export function readClassList(path: string): ListEntry[] {
 
 const isPointsRow = ({ cells }: SheetRow): boolean => cells.includes('Points Possible')
 
-/** Canvas translates neither its headings nor the row of points. */
+/** Detects a Canvas export by its `SIS` headings or its "Points Possible" row, which Canvas never translates. */
 function isFromCanvas({ header, rows }: Sheet): boolean {
   return (
     header.cells.some((heading) => /^sis(?:user|login)id$/.test(simplifyHeading(heading))) || rows.some(isPointsRow)
   )
 }
 
-/** Below its headings Canvas has the points of each assignment, and a row without a student for how they are posted. */
+/**
+ * Detects the extra rows that Canvas puts below its headings: one with each assignment's points, and one without a
+ * student that says how grades are posted.
+ */
 function isCanvasSettingsRow(row: SheetRow, columns: Columns): boolean {
   return isPointsRow(row) || Object.values(columns).every((index) => !row.cells[index])
 }
@@ -91,15 +101,20 @@ function findColumns({ cells, line }: SheetRow, { isCanvas }: { isCanvas: boolea
   return columns
 }
 
-/** In a row of another width the cells may have moved. Some programs end only the headings, or only the rows, with a separator. */
+/**
+ * Throws if a row has a different number of cells than the header, since its cells may have shifted.
+ *
+ * Some programs add a trailing separator to only the header or only the rows. We tolerate that if all rows have the
+ * same width, cover every heading, and have nothing beyond the last heading.
+ */
 function checkWidths({ header, rows }: Sheet): void {
-  const countFilled = ({ cells }: SheetRow): number => cells.findLastIndex((cell) => cell !== '') + 1
-  const headingCount = countFilled(header)
+  const widthWithoutTrailingBlanks = ({ cells }: SheetRow): number => cells.findLastIndex((cell) => cell !== '') + 1
+  const headingCount = widthWithoutTrailingBlanks(header)
   const isUniform = rows.every(
     (row) =>
       row.cells.length === rows[0]!.cells.length &&
       row.cells.length >= headingCount &&
-      countFilled(row) <= headingCount,
+      widthWithoutTrailingBlanks(row) <= headingCount,
   )
 
   const ragged = isUniform ? undefined : rows.find(({ cells }) => cells.length !== header.cells.length)
@@ -118,10 +133,12 @@ function readPerson({ cells, line }: SheetRow, columns: Columns, header: SheetRo
     return cell === '-' ? '' : cell
   }
 
+  // If every relevant cell is itself a known heading, this is a repeated header row.
   if (Object.values(columns).every((index) => meaningOf(cells[index]!))) throw new ListFault('second-headings', line)
 
   const parts = [readCell('name'), readCell('surname'), readCell('secondSurname')]
   const name = columns.surname === undefined ? putFirstNamesFirst(parts[0]!) : parts.filter(Boolean).join(' ')
+  // Spreadsheets often end with a row such as "Total" or "Average".
   const isSummary = /^(?:totale?s?|promedio|average)\b/i.test(name)
   if (isSummary || !/\p{L}/u.test(name)) throw new ListFault('no-name', line)
   if (damagedAccent.test(name)) throw new ListFault('garbled', line, { value: name })
@@ -134,16 +151,19 @@ function readPerson({ cells, line }: SheetRow, columns: Columns, header: SheetRo
   return listing
 }
 
-/** `Pérez, Ana` becomes `Ana Pérez`, and `Sam Ford, Jr.` stays. */
+/** Turns `Pérez, Ana` into `Ana Pérez`. A name with a suffix, such as `Sam Ford, Jr.`, is left unchanged. */
 function putFirstNamesFirst(name: string): string {
   const [surnames, firstNames, ...rest] = name.split(',').map((part) => part.trim())
   if (!firstNames || rest.length > 0 || /^(?:[JS]r\.?|I{2,3}|IV)$/.test(firstNames)) return name
   return `${firstNames} ${surnames}`.trim()
 }
 
-/** The exports write an identifier as it is, so one that a spreadsheet would run must not get in. */
+/**
+ * Validates an identifier. Our exports write identifiers unescaped, so we must reject any that a spreadsheet would run
+ * as a formula.
+ */
 function readIdentifier(cell: string, kind: IdentifierKind, line: number): string {
-  // People type an apostrophe before a number to keep its zeros.
+  // Strip the apostrophe that users type before a number to preserve its leading zeros.
   const value = cell.replace(/^'(?=\d)/, '')
   if (formattedNumber.test(value)) throw new ListFault('rounded-id', line, { value })
   if (escapeFormulas(value) !== value) throw new ListFault('formula', line, { value })
@@ -151,6 +171,7 @@ function readIdentifier(cell: string, kind: IdentifierKind, line: number): strin
   return value
 }
 
+/** Throws if the entry shares an identifier with an earlier one, or can't be told apart from a namesake. */
 function checkIsDistinct({ line, listing }: ListEntry, earlier: readonly ListEntry[]): void {
   for (const other of earlier) {
     const shared = findSharedIdentifier(listing, other.listing)

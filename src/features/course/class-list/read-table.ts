@@ -1,39 +1,47 @@
 /**
- * Finds the headings and the rows in the text of a class list.
+ * Splits the text of a class list (a teacher's CSV file of students) into a header and rows.
  *
- * Excel separates cells with semicolons where the comma is the decimal sign, and with tabs in "Unicode text". People put
- * titles above the headings. So each separator is tried on each of the first lines, and the line with the most known
- * headings decides. What is above it is ignored, and that includes a `sep=;` line.
+ * We know neither the separator nor where the header is. Excel uses semicolons in locales with a decimal comma and tabs
+ * in "Unicode text" files, and users put titles above the headings. So we try each separator on each of the first
+ * lines, and pick the combination that yields the most known headings. Everything above that line is skipped, including
+ * Excel's `sep=;` line.
  */
 import { CsvError, parse } from 'csv-parse/sync'
 import { meaningOf } from './headings.ts'
 import { ListFault } from './list-faults.ts'
 
 export interface SheetRow {
-  /** From 1: where the row begins in the file. */
+  /** The 1-based line of the file on which the row begins. */
   line: number
   cells: string[]
 }
 
 export interface Sheet {
   header: SheetRow
-  /** Without the empty ones. */
+  /** The rows below the header, except for empty ones. */
   rows: SheetRow[]
 }
 
-/** A file of one column fits all of them. The comma is last, because a Spanish Excel saves `Pérez, Ana` without quotes. */
+/**
+ * The separators to try, in order of preference. All of them fit a file with a single column, so the comma comes last:
+ * Excel in Spanish saves `Pérez, Ana` without quotes.
+ */
 const usualDelimiters = [';', '\t', ',']
 
+/** How many lines from the top we search for the header. */
 const maxTitleLines = 30
 
-/** Excel's way to keep the zeros of `="0102"` is not valid CSV. */
+/** Matches a cell like `="0102"`. This is Excel's way to preserve leading zeros, but it isn't valid CSV. */
 const textFormula = /(?<=^|[,;\t])="(\w*)"(?=$|[,;\t])/gm
 
-/** @throws ListFault `no-headings`, `open-quote` */
+/**
+ * Finds the header of a class list and parses the rows below it.
+ * @throws ListFault `no-headings`, `open-quote`
+ */
 export function readTable(text: string): Sheet {
   const lines = text.replace(textFormula, '$1').split('\n')
-  const declared = /^"?sep=(.)/i.exec(text)?.[1]
-  const delimiters = declared ? [declared] : usualDelimiters
+  const declaredDelimiter = /^"?sep=(.)/i.exec(text)?.[1]
+  const delimiters = declaredDelimiter ? [declaredDelimiter] : usualDelimiters
 
   const candidates = lines
     .slice(0, maxTitleLines)
@@ -47,7 +55,10 @@ export function readTable(text: string): Sheet {
   return { header: header!, rows: rows.filter(({ cells }) => cells.some((cell) => cell !== '')) }
 }
 
-/** No known heading contains a separator, so splitting the line is enough. A line without a name is not the header. */
+/**
+ * Counts the known headings in a line, or returns 0 if it has no name column and so can't be the header. A plain split
+ * is enough, because no known heading contains a separator.
+ */
 function countHeadings(line: string, delimiter: string): number {
   const meanings = line.split(delimiter).flatMap((cell) => (/[;\t]/.test(cell) ? [] : (meaningOf(cell) ?? [])))
   return meanings.includes('name') ? meanings.length : 0
@@ -58,26 +69,31 @@ function parseRows(text: string, delimiter: string, firstLine: number): SheetRow
   let line = firstLine
 
   function addRow(cells: string[], { lines }: { lines: number }): undefined {
-    // Two stray quotes would make one cell of all the students between them.
-    if (cells.some((cell) => swallowsRow(cell, delimiter, cells.length))) throw new ListFault('open-quote', line)
+    // Two stray quotes are valid CSV, but would merge all the students between them into one cell.
+    if (cells.some((cell) => containsWholeRow(cell, delimiter, cells.length))) throw new ListFault('open-quote', line)
 
     rows.push({ line, cells: cells.map(cleanCell) })
+    // `lines` is how many lines the parser has consumed, so this is where the next row begins.
     line = firstLine + lines
   }
 
   try {
     parse(text, { delimiter, record_delimiter: '\n', relax_column_count: true, trim: true, on_record: addRow })
   } catch (error) {
-    // The parser notices an open quote only lines later, so the line is that in which the row began.
+    // The parser may only notice an unclosed quote several lines later, so report the line where the row began.
     throw error instanceof CsvError ? new ListFault('open-quote', line) : error
   }
   return rows
 }
 
-const swallowsRow = (cell: string, delimiter: string, cellCount: number): boolean =>
+/** Returns whether a cell has a line break and enough separators to contain a whole other row. */
+const containsWholeRow = (cell: string, delimiter: string, cellCount: number): boolean =>
   cell.includes('\n') && cell.split(delimiter).length >= cellCount && cellCount > 1
 
-/** Pasted text brings invisible characters, and control characters must not reach the teacher's terminal. */
+/**
+ * Removes the invisible characters that come with pasted text, and replaces control characters with spaces so that they
+ * can't reach the teacher's terminal.
+ */
 const cleanCell = (cell: string): string =>
   cell
     .normalize()

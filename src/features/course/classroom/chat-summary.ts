@@ -1,11 +1,14 @@
-/** The end of a student's chat as plain text, which has no button and fits into one message of every chat. */
+/**
+ * Formats the latest messages of a student's chat for the teacher's `class chat` command. The result is plain text
+ * without buttons, and is short enough for a single message on every chat platform.
+ */
 
 import type { Locale } from '../../../core/language.ts'
 import { iconOf, type ListedMessage } from '../../../core/message.ts'
 import { formatTime, timestampsAsText } from '../../../core/time.ts'
 import { shortTitle } from '../../../orders/order-card.ts'
 
-/** Discord takes 4,000 characters in a message, and Slack 3,000 in a block. */
+/** Stays below the limits of Discord (4,000 characters per message) and Slack (3,000 per block). */
 const maxLength = 2800
 const maxMessages = 20
 

@@ -1,9 +1,12 @@
 /**
- * Maps a student of the course to their private conversation.
+ * Maps each student of the Proxmox course to their private conversation with Quorum.
  *
- * Which cluster a command means depends on where it is typed: in that conversation it acts on the student's simulated
- * cluster, and elsewhere, or in the thread of a real alert, on a real one. In Slack and Discord the conversation is the
- * direct messages with Quorum. In the web chat it is a channel of its own: the identity `web:ana` gets `web:learn.ana`.
+ * This matters because the place where a command is typed decides which cluster it acts on. In the student's
+ * conversation, `vm stop web1` acts on their simulated cluster. Anywhere else, including the thread of a real alert, it
+ * acts on a real one.
+ *
+ * In Slack and Discord, the conversation is the student's direct messages. In the web chat it's a dedicated channel:
+ * the identity `web:ana` gets `web:learn.ana`.
  */
 import { createHash } from 'node:crypto'
 import { isDirectMessage } from '../../../core/direct-messages.ts'
@@ -11,23 +14,25 @@ import type { Target } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { TypedLine } from '../../../orders/events.ts'
 
+/** Who typed a message, and where. */
 export type LineOrigin = Pick<TypedLine, 'identity' | 'target' | 'thread' | 'isDirect'>
 
 const webPrefix = 'web:learn.'
 
-/** A name for the files and the Redis keys of a student. */
+/** Returns a 32-character hash of the identity, for use in a student's file names and Redis keys. */
 export const studentIdOf = (identity: Identity): string =>
   createHash('sha256').update(identity).digest('hex').slice(0, 32)
 
-/** Where a student's cards go: the channel `learn.NAME` of the web chat, or direct messages in Slack and Discord. */
+/** Returns where to post a student's messages: `learn.NAME` in the web chat, or their direct messages elsewhere. */
 export function conversationOf(identity: Identity): Target {
   if (!identity.startsWith('web:')) return identity
   const name = identity.slice('web:'.length)
-  // A plain name is shorter than an id, so nobody can be named like the channel of another person.
+  // Hash names that are long or have special characters. Unhashed names are shorter than a hash, so nobody can pick a
+  // name that collides with another student's channel.
   return webPrefix + (/^[\p{L}\p{N}_.-]{1,30}$/u.test(name) ? name : studentIdOf(identity))
 }
 
-/** The channel of the web chat that holds a student's course, or the copy of it if they study in Slack or Discord. */
+/** Returns the web chat channel with a student's course. For Slack and Discord students, it holds a copy. */
 export function courseChannelOf(identity: Identity): string {
   const target = identity.startsWith('web:') ? conversationOf(identity) : webPrefix + studentIdOf(identity)
   return target.slice('web:'.length)

@@ -1,9 +1,13 @@
-/** Adds a student's working time to a copy of their progress in the course. */
+/** Tracks how much time a student spends on each lesson and on the exam, based on the gaps between their messages. */
 import type { Transcript } from './student.ts'
 
-/** A student who is silent for longer has left, or works on something else. */
+/** The most time that one gap can add. A student who is silent for longer has left or is doing something else. */
 const maxPauseSeconds = 300
 
+/**
+ * Returns a copy of the progress with `pauseSeconds`, the time since the student's previous message, added to the open
+ * lesson or the running exam.
+ */
 export function addActiveTime(before: Transcript, pauseSeconds: number): Transcript {
   const progress = structuredClone(before)
   const seconds = Math.round(Math.min(pauseSeconds, maxPauseSeconds))

@@ -1,3 +1,4 @@
+/** Resolves the student that a teacher specifies in commands such as `class grades` and `class remove`. */
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
@@ -8,17 +9,17 @@ import { type Teaching, teacherErrors } from './teaching.ts'
 const maxListedMatches = 8
 
 /**
- * Finds a student by account, by an identifier of the class list, by name, or by parts of the name that no other student
- * has. Case, accents and the order of words do not count.
- * @throws UserError `unknown-student`, `several-students`
+ * Finds exactly one student. Tries the account first, then an identifier from the class list, then the full name, and
+ * finally parts of the name. Names are matched regardless of case, accents and word order.
+ * @throws UserError `unknown-student` if nobody matches, or `several-students` if the match is ambiguous.
  */
 export function findStudent(teaching: Pick<Teaching, 'students'>, given: string): StudentRecord {
   const students = teaching.students()
   const byAccount = students.find(({ identity }) => identity === given)
   if (byAccount) return byAccount
 
-  const named = filterByIdentifierOrName(students, given)
-  const matches = named.length > 0 ? named : filterByParts(students, given)
+  const exactMatches = filterByIdentifierOrName(students, given)
+  const matches = exactMatches.length > 0 ? exactMatches : filterByParts(students, given)
   if (matches.length === 1) return matches[0]!
   if (matches.length === 0) throw studentError('unknown-student', { given })
 

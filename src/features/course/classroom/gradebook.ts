@@ -1,9 +1,10 @@
 /**
- * The teacher's gradebook: the stage and the marks of each student in each lesson and in the exam, and their tables for
- * the chat.
+ * Builds the teacher's gradebook, which shows each student's progress and grades in every lesson and in the exam, and
+ * formats it as tables for the chat.
  *
  * A lesson has a guided part, which is passed without a grade, and usually a challenge, which is graded from 0 to 10.
- * Until there is a grade, a cell shows a sign for the stage, such as `✓` for a passed guided part.
+ * Until there is a grade, the class table shows a symbol for how far the student has got, such as `✓` for a passed
+ * guided part.
  */
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Message, Table } from '../../../core/message.ts'
@@ -17,14 +18,14 @@ import type { ChallengeResult, LessonResult, Transcript } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 
 /**
- * `guided-passed` is also the state of a lesson that was passed before lessons had a challenge. `passed` is the end of a lesson that
- * has none.
+ * How far a student has got in a lesson. `passed` is the final stage of a lesson without a challenge. A lesson that was
+ * passed before challenges were introduced is `guided-passed`.
  */
 export type LessonStage = 'not-begun' | 'begun' | 'guided-passed' | 'in-challenge' | 'graded' | 'passed'
 
 export interface GradeEntry extends Marks {
   stage: LessonStage
-  /** ISO 8601: when the guided part was passed. */
+  /** When the guided part was passed, in ISO 8601 format. */
   passedAt?: string | undefined
   challenge?: ChallengeResult | undefined
 }
@@ -32,7 +33,7 @@ export interface GradeEntry extends Marks {
 export interface GradebookRow {
   identity: string
   name: string
-  /** In the order of the course. */
+  /** One entry per lesson, in course order. */
   lessons: GradeEntry[]
   exam: GradeEntry
   mean: number
@@ -99,6 +100,7 @@ export const gradebookStrings = defineTexts({
 
 const notBegun: GradeEntry = { stage: 'not-begun', hintCount: 0, wrongAnswerCount: 0, minutes: 0, grade: undefined }
 
+/** Builds a student's row of the gradebook from their stored progress. */
 export function gradeStudent({ identity, name, progress }: StudentRecord, lessons: readonly Lesson[]): GradebookRow {
   return {
     identity,
@@ -131,7 +133,7 @@ function buildExamEntry(progress: Transcript): GradeEntry {
   return { ...marks, stage: marks.grade === undefined ? 'begun' : 'graded' }
 }
 
-/** Says whether the grade passes, and for a challenge how it came about. Without a grade there is nothing to say. */
+/** Describes whether the grade is a pass and, for a challenge, how it was calculated. Undefined without a grade. */
 export function describeResult({ grade, challenge }: GradeEntry, language: Language): string | undefined {
   if (grade === undefined) return undefined
   return explainChallenge(challenge, language) ?? describeVerdict(grade, language)
@@ -139,18 +141,19 @@ export function describeResult({ grade, challenge }: GradeEntry, language: Langu
 
 const stageSigns = { 'not-begun': '–', begun: '…', 'guided-passed': '✓', 'in-challenge': '▸', graded: '', passed: '✓' }
 
-/** The grade, or the sign of the stage before it. */
+/** Returns the grade as text, or the symbol of the current stage if there is no grade yet. */
 export const abbreviateEntry = ({ grade, stage }: GradeEntry): string => String(grade ?? stageSigns[stage])
 
-/** Says what the signs of `abbreviateEntry` mean. */
+/** Returns the legend for the symbols that `abbreviateEntry` uses. */
 export function explainSigns(language: Language): string[] {
   const stages = ['not-begun', 'begun', 'guided-passed', 'in-challenge'] as const
   return stages.map((stage) => `${stageSigns[stage]} ${gradebookStrings[language].stages[stage]}`)
 }
 
 /**
- * The lessons share one column, because a phone has no room for more, and Slack takes 20 at most.
- * @param failedSign follows each grade below the pass mark. Programs read the table without one.
+ * Builds the table of the whole class, with one row per student. All lessons share one column, because phones have no
+ * room for more and Slack allows at most 20 columns.
+ * @param failedSign A symbol to append to each failing grade. Omit it in tables that scripts will parse.
  */
 export function classGradesTable(rows: readonly GradebookRow[], language: Language, failedSign = ''): Table {
   const strings = gradebookStrings[language]
@@ -168,7 +171,7 @@ export function classGradesTable(rows: readonly GradebookRow[], language: Langua
   }
 }
 
-/** All grades of one student, and how each came about. */
+/** Builds the chat message with all of one student's grades and how each was calculated. */
 export function studentGradesCard(student: StudentRecord, lessons: readonly Lesson[], language: Language): Message {
   const strings = gradebookStrings[language]
   const row = gradeStudent(student, lessons)
@@ -181,7 +184,8 @@ export function studentGradesCard(student: StudentRecord, lessons: readonly Less
   const fields = [{ name: strings.mean, value: row.mean.toFixed(1), tone: toneOfGrade(row.mean) }]
   const table = studentGradesTable(row, lessons, language)
 
-  // The hints that cost points are named in the result. Programs find the sum of both parts under the heading "Hints".
+  // The hints column adds up both parts, whereas the result only mentions the hints that cost points. Make that clear
+  // in the chat's (`abridged`) heading, but keep "Hints" for the API clients that rely on it.
   const columns = table.columns.map((heading) => (heading === strings.hints ? strings.allHints : heading))
   const title = interpolate(strings.ofStudent, { name: row.name })
   return { title, state: 'info', text, fields, table, abridged: { text, fields, table: { ...table, columns } } }

@@ -1,4 +1,7 @@
-/** What the classroom says by itself, outside of any command. */
+/**
+ * The messages that the classroom sends to students outside of any command's reply, for example when the class is full
+ * or a practice cluster can't be started. In each text, `says` is the title and `hint` is the advice below it.
+ */
 import { defineTexts, interpolateUnchecked, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import type { ValueArguments, Values } from '../../../core/placeholders.ts'
@@ -138,9 +141,10 @@ const texts = defineTexts({
 
 export type NoticeCode = keyof typeof en
 
-/** The arguments that follow the code of a notice: the values that its texts show. */
+/** The arguments that follow a notice's code, which hold the values for the placeholders in its texts. */
 export type NoticeArguments<Code extends NoticeCode> = ValueArguments<(typeof en)[Code]['says' | 'hint']>
 
+/** Builds an informational message. The overload checks at compile time that all placeholders have values. */
 export function notice<Code extends NoticeCode>(
   code: Code,
   language: Language,
@@ -148,10 +152,11 @@ export function notice<Code extends NoticeCode>(
 ): Message & { text: string }
 export function notice(code: NoticeCode, language: Language, values?: Values): Message & { text: string } {
   const { says, hint } = texts[language][code]
-  // The signature has checked the values against the texts of this code.
+  // No placeholder check is needed here, because the public signature has already done it.
   return { title: interpolateUnchecked(says, values), state: 'info', text: interpolateUnchecked(hint, values) }
 }
 
+/** Like `notice`, but builds an error message. Any `/pve …` commands in the hint are offered as next steps. */
 export function refusal<Code extends NoticeCode>(
   code: Code,
   language: Language,

@@ -1,12 +1,19 @@
+/**
+ * A stand-in for the `Secrets` service, which normally asks users to enter a password outside the chat. Jobs on a
+ * student's simulated cluster use this one instead.
+ */
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { Secret } from '../../../core/secret.ts'
 import type { Secrets } from '../../../core/secrets.ts'
 import { notice } from './notices.ts'
 
-/** The simulated directory server wants this password, and simulated storages take any. */
+/** The password that the simulated directory server expects. Simulated storages accept any password. */
 const simulatedPassword = new Secret('read-only-1')
 
-/** A student can neither run `quorum secret set` nor know a simulated server's password, so their jobs get it without asking. */
+/**
+ * Returns a `Secrets` that supplies the password immediately and tells the student so. Students can't be asked for it,
+ * because they can't run `quorum secret set` and don't know the simulated server's password.
+ */
 export function practiceSecrets(outbox: Outbox): Secrets {
   return {
     async request({ job, label, language, target }) {

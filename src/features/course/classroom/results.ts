@@ -1,7 +1,9 @@
 /**
- * The progress of a whole class for its teacher: a table for the chat, and a CSV file for a spreadsheet.
+ * Reports the progress of a whole class to its teacher, as a chat table for `class progress` and as a CSV file for
+ * `class export`.
  *
- * Students choose their own names, so the CSV guards each name against being read as a formula, a number or a date.
+ * Students choose their own names, so the CSV escapes each name to keep spreadsheets from interpreting it as a formula,
+ * a number or a date.
  */
 
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -55,10 +57,11 @@ export const countRequired = (lessons: readonly Lesson[]): number =>
 export const countPassed = ({ results }: Transcript, lessons: readonly Lesson[]): number =>
   lessons.filter(({ id, isOptional }) => !isOptional && results[id]?.passedAt).length
 
-/** The titles with their numbers, such as `1. Why converge`. */
+/** Returns the lesson titles with their numbers, such as `1. Why converge`. */
 export const numberTitles = (lessons: readonly Lesson[], language: Language): string[] =>
   lessons.map(({ title }, index) => `${index + 1}. ${title[language]}`)
 
+/** Returns the numbered title of the student's open lesson, or `undefined` if none is open. */
 export function findOpenTitle(
   { lessonId }: Transcript,
   lessons: readonly Lesson[],
@@ -67,7 +70,7 @@ export function findOpenTitle(
   return numberTitles(lessons, language)[lessons.findIndex(({ id }) => id === lessonId)]
 }
 
-/** Checks and hints are those of the open lesson, so that the teacher sees who needs help now. */
+/** Builds the progress table. Checks and hints only cover the open lesson, to show who needs help right now. */
 export function progressTable(
   students: readonly StudentRecord[],
   lessons: readonly Lesson[],
@@ -76,6 +79,7 @@ export function progressTable(
   const rows = students.map((student) => {
     const { name, progress } = student
     const title = findOpenTitle(progress, lessons, language)
+    // A student with an open lesson but no stored `part` is in the guided part.
     const part = progress.part === 'exam' ? findExamStage(progress) : (progress.part ?? (title && 'guided'))
     return [
       name,
@@ -105,6 +109,7 @@ function countOpenHints({ part, exams, results, lessonId = '' }: Transcript): nu
 
 const recoveryTones = { down: 'bad', recovered: 'good', replaced: 'off' } as const
 
+/** Builds the cell that shows whether the student has recovered from the teacher's last `class cut`. */
 function describeRecovery(student: StudentRecord, language: Language): Cell | string {
   const recovery = judgeRecovery(student)
   if (!student.classCut || recovery === 'not-cut') return '-'
@@ -113,10 +118,10 @@ function describeRecovery(student: StudentRecord, language: Language): Cell | st
   return { text: interpolate(strings[language][recovery], { nodes }), tone: recoveryTones[recovery] }
 }
 
-/** Excel reads a file as UTF-8 only if it begins with this mark. */
+/** Excel only reads a file as UTF-8 if it begins with this mark. */
 const byteOrderMark = '\uFEFF'
 
-/** A row for each student: the totals, then for each lesson when it was passed. */
+/** Builds a CSV with one row per student: their totals, followed by the time at which each lesson was passed. */
 export function resultsCsv(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
   const titles = numberTitles(lessons, language)
   const rows = students.map(({ name, identity, progress }) => {
@@ -135,8 +140,12 @@ export function resultsCsv(students: readonly StudentRecord[], lessons: readonly
   return byteOrderMark + [header, ...rows].map((cells) => `${cells.join(',')}\r\n`).join('')
 }
 
-/** Even between quotes a spreadsheet reads `007` as a number and `Mar 3` as a date; an apostrophe prevents that. */
+/**
+ * Quotes a text cell. Even in quotes, spreadsheets read `007` as a number and `Mar 3` as a date, so we prefix such
+ * values with an apostrophe.
+ */
 function escapeTextCell(text: string): string {
-  const isConverted = /^(?:\P{L}|\p{L}+\.?[ /-]?\d+$|(?:true|false|verdadero|falso)$)/iu.test(text)
-  return quoteCell(escapeFormulas(isConverted ? `'${text}` : text))
+  // Matches text that starts with a non-letter, a word followed by a number, or an English or Spanish boolean.
+  const wouldBeConverted = /^(?:\P{L}|\p{L}+\.?[ /-]?\d+$|(?:true|false|verdadero|falso)$)/iu.test(text)
+  return quoteCell(escapeFormulas(wouldBeConverted ? `'${text}` : text))
 }

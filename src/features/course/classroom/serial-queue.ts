@@ -1,6 +1,9 @@
-/** Runs calls one after the other, in the order in which they were made. */
+/**
+ * Runs async functions one at a time, in the order in which they were queued. If one of them rejects, only its own
+ * caller sees the error, and the queue continues.
+ */
 export class SerialQueue {
-  /** The calls that wait or run. */
+  /** The number of calls that are waiting or running. */
   waitingCount = 0
   #lastCall: Promise<unknown> = Promise.resolve()
 

@@ -1,19 +1,19 @@
 /**
- * Describes how a student's simulated cluster begins: a scenario of the simulator, and steps such as API calls and
- * power cuts.
+ * Describes the state in which a student's simulated cluster starts a lesson or exam. It consists of one of the
+ * simulator's scenarios, followed by steps such as API calls and power cuts.
  *
- * It is stored as JSON with the student, so the `kind` of a step must not be renamed.
+ * These values are stored as JSON in the student's record, so never rename the `kind` of a step.
  */
 
-/** What a person would do by hand in the server room. */
+/** A physical action in the server room, such as unplugging a node or pulling a disk. */
 export interface HardwareChange {
   kind: 'cut-power' | 'restore-power' | 'cut-network' | 'restore-network' | 'cut-disk' | 'restore-disk' | 'insert-disk'
   node: string
 }
 
-/** A scenario of the simulator, and what is done to it before the student gets it. The steps take no real time. */
+/** A simulator scenario and the steps to apply before the student gets the cluster. They take no real time. */
 export interface StartingState {
-  /** `empty`: three hosts in no cluster. `cluster`: three nodes with shared storages and a template. */
+  /** `empty` is three standalone hosts. `cluster` is three clustered nodes with shared storages and a template. */
   scenario: 'empty' | 'cluster'
   steps: readonly StartingStep[]
 }
@@ -28,7 +28,10 @@ export type StartingStep =
   | { kind: 'fill-storage'; node: string; storage: string }
   | BulkyBackup
 
-/** A call as root@pam, on the node that the path names or else on pve1. The next step waits for the end of its task. */
+/**
+ * A Proxmox API call made as root@pam, on the node in its path or else on pve1. If it starts a task, the next step
+ * waits for that task to finish.
+ */
 export interface ApiCall {
   kind: 'call'
   method: 'POST' | 'PUT' | 'DELETE'
@@ -36,7 +39,7 @@ export interface ApiCall {
   params: Readonly<Record<string, string | number>>
 }
 
-/** The backup of a VM that no longer exists, which takes all the room that the storage has left. It can be deleted. */
+/** Fills all remaining space on a storage with the backup of a VM that no longer exists. It's safe to delete. */
 export interface BulkyBackup {
   kind: 'fill-with-backup'
   node: string

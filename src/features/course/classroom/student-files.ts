@@ -1,9 +1,9 @@
 /**
- * Stores the students of the course and their simulated clusters as files in the data folder.
+ * Stores the course's students and their simulated clusters as files in the data folder. We don't use Redis, because
+ * the lab starts with an empty Redis every time and grades must survive that.
  *
- * They are not in Redis, because the lab begins with an empty Redis each time and grades must outlast that. Each
- * student has one JSON file, named by a hash of their account, and one file with the saved cluster. A file is written
- * under another name and then renamed, so a crash never leaves half of one.
+ * Each student has a JSON file, named after a hash of their account, and a second file with their saved cluster. Files
+ * are written under a temporary name and then renamed, so a crash never leaves a partial file.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
@@ -19,24 +19,24 @@ import type { OrderedChange, Transcript } from './student.ts'
 
 export interface StudentRecord {
   identity: Identity
-  /** Where a class list has two people of one name, it ends with an identifier: `Ana Pérez (0102)`. */
+  /** The display name. If the class list has two students of this name, it includes an ID: `Ana Pérez (0102)`. */
   name: string
-  /** What the class list says of the student. */
+  /** The student's entry in the class list that the teacher imported, if any. */
   listing?: Listing
-  /** The language of the student's chat program or browser when they last wrote. */
+  /** The language of the student's chat client or browser when they last sent a message. */
   chatLanguage: Language
-  /** What the student has chosen with `language`. */
+  /** The language that the student chose with the `language` command. */
   chosenLanguage?: Language
-  /** Students of `quorum class` sign in again with it. Somebody on the class list has none before they first join. */
+  /** The PIN with which a student of `quorum class` signs in again. Unset until a listed student first joins. */
   personalPin?: string
   progress: Transcript
-  /** Each reset begins a cluster with a new id, so that nothing stored about the one before can be taken for it. */
+  /** The ID of the current cluster. Every reset generates a new one, so data about the old cluster can't apply. */
   clusterId: string
-  /** The state in which that cluster began. */
+  /** The state in which the current cluster started. */
   startingState: StartingState
-  /** What the student has ordered on that cluster. */
+  /** The changes that the student has requested on the current cluster. */
   changes?: OrderedChange[]
-  /** The latest `class cut` that has reached the student. */
+  /** The latest failure that the teacher caused in this student's cluster with `class cut`. */
   classCut?: ClassCut
 }
 
@@ -46,10 +46,10 @@ export const studentsFolder = (dataFolder: string): string => join(dataFolder, '
 
 export const newClusterId = (): string => randomBytes(8).toString('hex')
 
-/** The teacher of `quorum class`, who has a record too after trying a lesson. */
+/** The identity of the teacher in `quorum class`. They get a student record too if they try out a lesson. */
 export const teacherIdentity = 'web:teacher'
 
-/** The students of `quorum class` have no accounts, so each gets a random one. */
+/** Generates a random identity. Students of `quorum class` need one because they have no chat account. */
 export const newStudentIdentity = (): Identity => `web:student-${randomBytes(6).toString('hex')}`
 
 export type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
@@ -79,7 +79,10 @@ export class StudentFiles {
   #recordPath = (identity: Identity): string => join(this.#folder, `${studentIdOf(identity)}.json`)
   #clusterPath = (clusterId: string): string => join(this.#folder, `${clusterId}.cluster`)
 
-  /** A damaged file is reported and put aside, so that the rest of the class goes on and nothing overwrites it. */
+  /**
+   * Reads all student records. A damaged file is reported and renamed to `*.damaged`, so that the rest of the class can
+   * continue and nothing overwrites it.
+   */
   async readRecords(): Promise<StudentRecord[]> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     const records: StudentRecord[] = []
@@ -108,7 +111,7 @@ export class StudentFiles {
     this.#writeAtomically(this.#clusterPath(clusterId), bytes)
   deleteCluster = (clusterId: string): Promise<void> => rm(this.#clusterPath(clusterId), { force: true })
 
-  /** A process that is killed leaves either the old file or the new one. */
+  /** Writes to a temporary file and renames it, so a killed process leaves either the old file or the new one. */
   async #writeAtomically(path: string, contents: string | Buffer): Promise<void> {
     await writeFile(`${path}.new`, contents, { mode: 0o600, flush: true })
     await rename(`${path}.new`, path)

@@ -1,18 +1,17 @@
 /**
- * Matches the name that somebody types with those of the class.
- *
- * A returning student rarely types their name exactly as before: `pérez, ana` must find `Ana Perez`.
+ * Compares students' names loosely. A returning student rarely types their name exactly as before, so `pérez, ana` must
+ * still find `Ana Perez`.
  */
 
-/** It ignores case and accents. */
+/** Compares strings ignoring case and accents. */
 const collator = new Intl.Collator('en', { sensitivity: 'base' })
 
 const isSameText = (a: string, b: string): boolean => collator.compare(a, b) === 0
 
-/** An apostrophe is inside a word: O'Brien is also written OBrien. */
+/** Splits a name into words. Apostrophes are dropped first, because O'Brien is also written OBrien. */
 const splitIntoWords = (name: string): string[] => name.replace(/['’´`]/g, '').match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
 
-/** Whether two names differ only in case, accents, punctuation, spaces or the order of their words. */
+/** Returns whether two names differ only in case, accents, punctuation, spacing or word order. */
 export function areNamesAlike(first: string, second: string): boolean {
   const firstWords = splitIntoWords(first)
   const secondWords = splitIntoWords(second)
@@ -28,13 +27,16 @@ const hasWord = (name: string, word: string): boolean => splitIntoWords(name).so
 export const haveWordInCommon = (first: string, second: string): boolean =>
   splitIntoWords(first).some((word) => hasWord(second, word))
 
-/** Whether `short` has at least two words, and all are in `full`, as with `Ana Pérez` and `Ana María Pérez Mora`. */
+/** Returns whether `short` has two or more words that are all in `full`, like `Ana Pérez` in `Ana María Pérez`. */
 export function isShortFormOf(short: string, full: string): boolean {
   const words = splitIntoWords(short)
   return words.length >= 2 && words.every((word) => hasWord(full, word))
 }
 
-/** Finds those whose name is alike. If some of them have the words in the same order too, it finds only these. */
+/**
+ * Returns the people whose name matches according to `areNamesAlike`. If any of them differ from `name` only in case
+ * and accents, returns just those.
+ */
 export function filterByName<Person>(
   people: readonly Person[],
   name: string,

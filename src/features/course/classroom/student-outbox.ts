@@ -1,9 +1,10 @@
 /**
- * Delivers the cards of one student's lab, the private installation of Quorum with their simulated cluster.
+ * Delivers the chat messages (cards) of one student's lab, a private installation of Quorum that manages their
+ * simulated cluster.
  *
- * Its commands, jobs and incidents are the ordinary ones, and address their cards to channels and people as usual. This
- * outbox readdresses every card to that student, so nothing simulated is posted to anybody else. Teachers can still
- * read the student's course.
+ * The lab runs the ordinary commands and jobs, which address their cards to channels and users as usual. This outbox
+ * redirects every card to the student's own conversation, so nothing simulated is ever posted to anyone else. Teachers
+ * can still read that conversation.
  */
 import type { Card } from '../../../core/cards/outbox.ts'
 import type { Message } from '../../../core/message.ts'
@@ -28,6 +29,7 @@ export class StudentOutbox extends BullOutbox {
     this.#present = present
   }
 
+  /** Rewords the card for a student and sends it to them, dropping its original recipient and origin. */
   override put({ onlyTo, origin, ...card }: Card): Promise<boolean> {
     const student = this.#student.identity
     const language = card.language ?? languageOf(this.#student)
@@ -37,9 +39,13 @@ export class StudentOutbox extends BullOutbox {
   }
 }
 
+/** The key of a command's own reply is `c-` followed by the ID of the request. */
 const isAnswerToCommand = ({ key }: Card): boolean => /^c-\w+$/.test(key)
 
-/** A course that is followed by its buttons would otherwise take place in the thread of its first card. */
+/**
+ * Takes a card out of its thread. Otherwise a student who moves through the course by clicking buttons would end up
+ * doing all of it in the thread of the first card.
+ */
 function withoutThread({ thread, ...card }: Card): Card {
   const { thread: _, ...message } = card.message
   return { ...card, message }

@@ -1,9 +1,12 @@
 /**
- * Rewords Quorum's cards for a student who practises on a simulated cluster.
+ * Rewords Quorum's chat messages (cards) for a student who is practicing on a simulated cluster.
  *
- * Cards are written for those who run Quorum, and send them to quorum.yaml, to the command `doctor` or to a shell. A
- * student has none of these, so such advice is replaced here. It is found by the code of an error, the key of a card, or
- * the name of a command, file or setting in a sentence: none of them changes when a text is reworded or translated.
+ * Normal cards are written for admins, and refer them to quorum.yaml, the `doctor` command or a shell. Students have
+ * none of these, so we replace such advice. For example, a sentence that suggests running `doctor` becomes "If a node
+ * is off or has no network, bring it back with `learn restore`. …".
+ *
+ * We detect the advice by error code, by card key, or by a command, file or setting that a sentence mentions. Unlike
+ * the wording itself, these don't change when a text is edited or translated.
  */
 
 import { swapCardName } from '../../../cluster/ceph/replace/replacement.ts'
@@ -42,7 +45,7 @@ type ErrorWording = { says?: keyof Texts; hint: keyof Texts }
 
 const lostAccess: ErrorWording = { says: 'noAccess', hint: 'reset' }
 
-/** The errors that have a different cause on a practice cluster. Where `says` is missing, the usual sentence stays. */
+/** Replacement texts for errors whose cause differs on a practice cluster. Without `says`, the message is kept. */
 const wordingByCode: Readonly<Record<string, ErrorWording>> = {
   'proxmox-unreachable': { says: 'noAnswer', hint: 'restore' },
   'proxmox-refused': { hint: 'fromProxmox' },
@@ -59,52 +62,62 @@ const wordingByCode: Readonly<Record<string, ErrorWording>> = {
   internal: { hint: 'askTeacher' },
 }
 
-/** Advice for a cluster that Quorum cannot reach or read. In a practice cluster the cause is a node that was cut. */
+/**
+ * Matches advice for a cluster that Quorum can't reach or read, such as "run `doctor`". On a practice cluster, the
+ * cause is a node whose power or network was cut.
+ */
 const connectionAdvice = /`(?:\/pve )?doctor`|(?:^|: )doctor$|\bendpoints:|`power:`/m
+/** Matches advice about configuring Quorum itself, such as editing quorum.yaml or running `quorum setup`. */
 const setupAdvice = /quorum\.yaml|\bquorum (?:worker --root|secret set|setup|doctor)\b/
 
-/** Splitting at this leaves the sentences at the even indexes. */
+/** Matches the gap between sentences or lines. `split` keeps the gaps, so the sentences have the even indexes. */
 const betweenSentences = /((?<=\.) +(?=[\p{Lu}¿`])|\n+)/u
 
+/** Returns a copy of the message in which advice for admins is replaced and the `doctor` button is removed. */
 export function wordForStudent(message: Message, language: Language, cardKey?: string): Message {
   const strings = texts[language]
 
-  // A cell that is only `doctor` or `quorum.yaml` is a name in a list, not advice.
+  // Skip single words. A table cell that is just `doctor` or `quorum.yaml` is a name in a list, not advice.
   const reword = (text: string): string => (text.includes(' ') ? replaceAdvice(text, strings) : text)
 
-  const worded = { ...message, ...rewriteParts(message, reword) }
-  if (message.abridged) worded.abridged = rewriteParts(message.abridged, reword)
-  if (message.actions) worded.actions = message.actions.filter(({ line }) => line !== 'doctor')
+  const reworded = { ...message, ...rewriteParts(message, reword) }
+  if (message.abridged) reworded.abridged = rewriteParts(message.abridged, reword)
+  if (message.actions) reworded.actions = message.actions.filter(({ line }) => line !== 'doctor')
 
+  // The card that asks for a new Ceph disk needs a different first sentence, because the student's disks are simulated.
   const asksForDisk = cardKey?.endsWith(`.${swapCardName}`) && message.state === 'waiting'
-  if (asksForDisk && worded.text)
-    worded.text = strings.insertDisk + worded.text.split(betweenSentences).slice(1).join('')
-  if (!message.error) return worded
+  if (asksForDisk && reworded.text)
+    reworded.text = strings.insertDisk + reworded.text.split(betweenSentences).slice(1).join('')
+  if (!message.error) return reworded
 
-  worded.error = rewordError(message.error, strings)
-  if (worded.error.hint !== message.error.hint) worded.actions = withFirstStep(worded.actions ?? [], worded.error)
-  return worded
+  reworded.error = rewordError(message.error, strings)
+  if (reworded.error.hint !== message.error.hint)
+    reworded.actions = withFirstCommandButton(reworded.actions ?? [], reworded.error)
+  return reworded
 }
 
 function rewordError(error: MessageError, texts: Texts): MessageError {
   const wording = wordingByCode[error.code]
-  // `unknown-host` names the file only as the source of its list of hosts. The list stays; the file and its preposition go.
-  const ownSays = error.code === 'unknown-host' ? error.says.replace(/ \S+ quorum\.yaml/, '') : error.says
-  const says = wording?.says ? texts[wording.says] : replaceAdvice(ownSays, texts)
+  // `unknown-host` only mentions quorum.yaml as the source of its host list. Remove "in quorum.yaml" (in any language)
+  // so that the sentence with the list isn't replaced.
+  const baseSays = error.code === 'unknown-host' ? error.says.replace(/ \S+ quorum\.yaml/, '') : error.says
+  const says = wording?.says ? texts[wording.says] : replaceAdvice(baseSays, texts)
   const hint = wording ? texts[wording.hint] : replaceAdvice(error.hint, texts)
   if (hint === error.hint) return { ...error, says }
 
+  // Offer the commands in the new hint, and keep only those old ones that it still mentions.
   const keptCommands = (error.commands ?? []).filter((line) => hint.includes(line))
   const offeredCommands = hint.match(/(?<=`)(?:learn \w+|status)(?=`)/g) ?? []
   return { ...error, says, hint, commands: [...new Set([...offeredCommands, ...keptCommands])] }
 }
 
-/** Only the first step gets a button, so that `learn reset` is not pressed in place of `learn restore`. */
-function withFirstStep(actions: Action[], { commands: [line] = [] }: MessageError): Action[] {
+/** Adds a button for the error's first command only, so that nobody clicks `learn reset` instead of `learn restore`. */
+function withFirstCommandButton(actions: Action[], { commands: [line] = [] }: MessageError): Action[] {
   const isOffered = actions.some((action) => action.line === line)
   return line === undefined || isOffered ? actions : [commandButton(line, line), ...actions]
 }
 
+/** Replaces each sentence that has advice for admins. Each replacement text is used at most once. */
 function replaceAdvice(text: string, texts: Texts): string {
   if (chooseReplacement(text) === undefined) return text
 

@@ -1,10 +1,10 @@
 /**
- * The types through which the `learn` commands of the Proxmox course reach one student's progress and simulated
+ * The types through which the `learn` commands of the Proxmox course access one student's progress and simulated
  * cluster.
  *
- * Each lesson has a guided part with steps to follow, and usually a graded challenge; the course also has an exam.
- * Opening any of these replaces the cluster with its starting state, while the progress stays.
- * docs/develop/architecture.md shows how a student's lab is kept apart from everything else.
+ * Each lesson has a guided part with steps to follow, and usually a graded challenge. The course also has an exam.
+ * Opening any of these parts resets the cluster to that part's starting state, but keeps the student's progress. See
+ * docs/develop/architecture.md for how a student's lab is isolated from everything else.
  */
 import type { Explanation } from '../../../core/command.ts'
 import type { TextNode } from '../../../core/text-node.ts'
@@ -14,11 +14,11 @@ import type { Lesson } from '../lesson.ts'
 import type { Weights } from '../platforms.ts'
 import type { HardwareChange, StartingState } from './starting-state.ts'
 
-/** The name of every student's cluster, for the services that ask for one. */
+/** The name of every student's cluster, to pass to services that take a cluster name. */
 export const practiceCluster = 'practice'
 
 export interface Student {
-  /** In the order of the course. The teacher's own lessons follow the built-in ones. */
+  /** All lessons in course order. The teacher's own lessons come after the built-in ones. */
   lessons: readonly Lesson[]
   progress(): Transcript
   saveProgress(progress: Transcript): Promise<void>
@@ -27,19 +27,25 @@ export interface Student {
 }
 
 export interface StudentCluster {
-  /** Reads the cluster through its API, as commands do. A reset replaces the client. */
+  /** Returns the API client that commands use for this cluster. A reset replaces the client. */
   proxmox(): Proxmox
-  /** The hardware as it really is, also while no node answers. */
+  /** Returns the true state of the simulated hardware, which is available even if no node responds. */
   nodes(): NodeSwitches[]
-  /** What the student has ordered since the last reset, oldest first. */
+  /** Returns the changes that the student has requested since the last reset, oldest first. */
   changes(): readonly OrderedChange[]
-  /** What has happened to guests since the last reset, oldest first. A live migration is no stop and no start. */
+  /** Returns the guests' starts and stops since the last reset, oldest first. A live migration is neither. */
   history(): readonly StudentClusterEvent[]
-  /** Replaces the cluster, its clock, jobs, incidents and drill reports, after this command and before the next one. */
+  /**
+   * Replaces the cluster, along with its clock, jobs, incidents and drill reports. This takes effect after the current
+   * command and before the next one.
+   */
   reset(state: StartingState): Promise<void>
-  /** @throws Error if the cluster has no such node */
+  /**
+   * Applies a physical change, such as cutting a node's power.
+   * @throws Error if the cluster has no such node.
+   */
   change(change: HardwareChange): void
-  /** Simulated seconds per real second. */
+  /** Returns the speed of the simulation, in simulated seconds per real second. */
   speed(): number
   setSpeed(speed: number): void
 }
@@ -51,78 +57,78 @@ export interface NodeSwitches {
   hasPulledDisk: boolean
 }
 
-/** A change that a student has ordered. */
+/** A command with which the student changed their cluster. */
 export interface OrderedChange {
-  /** The command, such as `vm start`. */
+  /** The command's name, such as `vm start`. */
   path: string
-  /** As it was typed, or as its button has it. */
+  /** The full command line, as typed or as sent by a button. */
   line: string
   title: string
   explain: Explanation
 }
 
-/** Something that happened in the cluster after the student got it. */
+/** An event that happened to a guest after the cluster was handed to the student. */
 export type StudentClusterEvent =
   | { kind: 'guest-started'; vmid: number; node: string; offlineNodes: string[] }
   | { kind: 'guest-shut-down' | 'guest-killed' | 'guest-lost-with-node'; vmid: number; node: string }
 
-/** Stored as JSON. */
+/** A student's progress through the course. Stored as JSON. */
 export interface Transcript {
-  /** The id of the open lesson. A student who has only joined has none. */
+  /** The ID of the open lesson. Unset if the student has joined but not started yet. */
   lessonId?: string
-  /** What the student's cluster is prepared for. Records without it are in the guided part. */
+  /** The part that the student's cluster is set up for. Unset means `guided`. */
   part?: 'guided' | 'challenge' | 'exam'
-  /** Oldest first. */
+  /** All exam attempts, oldest first. */
   exams?: ExamAttempt[]
-  /** The teacher has allowed another try, so the next exam counts. */
+  /** Set if the teacher has allowed a retake, so the next attempt is graded rather than practice. */
   mayRetake?: true
-  /** By the id of the lesson. */
+  /** The results by lesson ID. */
   results: Record<string, LessonResult>
-  /** The latest weights with which the student has compared the platforms in the open lesson. */
+  /** The weights that the student has recently tried with `learn compare` in the open lesson. */
   triedWeights?: Weights[]
 }
 
 export interface LessonResult {
-  /** A check has found nothing missing, so the question can be answered. */
+  /** Set once `learn check` has found nothing missing, which unlocks the lesson's question. */
   isTaskDone?: boolean
-  /** ISO 8601: when the question was first answered correctly. */
+  /** When the question was first answered correctly, in ISO 8601 format. */
   passedAt?: string
   wrongAnswerCount?: number
   checkCount: number
   hintCount: number
-  /** The time between the student's lines in both parts, without long pauses. */
+  /** The time spent on both parts, measured between the student's messages and leaving out long pauses. */
   activeSeconds?: number
-  /** It exists from the first `learn challenge`. The other fields are about the guided part. */
+  /** Set by the first `learn challenge`. Except for `activeSeconds`, the other fields are about the guided part. */
   challenge?: ChallengeResult
 }
 
 export interface ChallengeResult {
-  /** The names, the numbers and the order of the answers follow from it. */
+  /** The random seed that determines the challenge's names and numbers, and the order of the answers. */
   seed: number
-  /** The values that the seed gave, so that an edit of the lesson's lists does not change them. */
+  /** The values drawn from the seed. We store them so that editing the lesson's lists doesn't change them. */
   drawn?: Record<string, string>
   hintCount: number
-  /** The commands that the last hint has spelled out. Each counts as a hint, once. */
+  /** The distinct commands that the last hint has revealed. Each costs as much as a hint. */
   givenLines: string[]
   isGoalMet?: boolean
   /** Only the first answer to the question is graded. */
   firstAnswer?: 'right' | 'wrong'
 }
 
-/** The open lesson, as the page shows it next to the chat. In texts, `/pve …` between backticks can be clicked. */
+/** The open lesson, as the web page shows it next to the chat. A `/pve …` command in backticks is clickable. */
 export interface LessonView {
-  /** From 1. The exam has 0. */
+  /** The lesson's number, starting at 1, or 0 for the exam. */
   number: number
   title: string
   explanation: string
   task: string
-  /** The texts with their Markdown. Where one is absent, the plain text is all there is. */
+  /** The same texts as parsed Markdown. If one is missing, only its plain text is available. */
   formatted?: { explanation?: TextNode[]; task?: TextNode[] }
   isPassed: boolean
-  /** It has a grade below the pass mark. */
+  /** Whether the student has a grade below the pass mark. */
   isFailed?: boolean
-  /** What it costs to cut a node now. The page asks before it does so. */
+  /** What cutting a node would cost right now. If set, the page asks for confirmation before cutting one. */
   cutWarning?: string
-  /** Each sends its line to the chat. */
+  /** Clicking a button sends its command `line` to the chat. */
   buttons: { label: string; line: string }[]
 }

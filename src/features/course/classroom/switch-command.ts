@@ -1,9 +1,9 @@
 /**
  * Builds the teacher's commands `class cut` and `class restore`, which differ only in their verb and texts.
  *
- * Each student has a simulated cluster of three nodes. `class cut pve2 network` disconnects pve2 in all of them at
- * once, so that the class can watch the same failure. Students in a graded challenge or exam are left out, because a
- * failure would spoil their grade and a repair would do their work.
+ * Each student has a simulated three-node cluster. `class cut pve2 network` disconnects pve2 in all of them at the same
+ * time, so the whole class can watch the same failure. Students in a graded challenge or exam are skipped, because a
+ * failure would spoil their grade and a repair would do their work for them.
  */
 import { z } from 'zod'
 import { type Command, defineCommand, planAction } from '../../../core/command.ts'
@@ -19,7 +19,7 @@ import { requireTeacher, teacherErrors } from './teaching.ts'
 
 interface SwitchCommand {
   verb: 'cut' | 'restore'
-  /** The command of the button on its card. */
+  /** The verb of the reverse command, which the result message offers as a button. */
   opposite: 'cut' | 'restore'
   spanishVerb: string
   text: Record<
@@ -35,7 +35,7 @@ interface SwitchCommand {
   >
 }
 
-/** `class cut` and `class restore`: they switch the power or the network of one node in the clusters of the class. */
+/** Defines a command that switches one node's power or network off or on in every student's cluster. */
 export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: SwitchCommand): Command {
   return defineCommand({
     aliases: { es: [spanishVerb] },
@@ -86,7 +86,8 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
       const gradedNames = students.filter(({ progress }) => isBeingGraded(progress)).map(({ name }) => name)
       const describeLeftOut = (names: string[]): Field[] => optionalField(translate('leftOut'), names.join(', '))
 
-      // The plan has no state: students change their lessons all the time, and each change would ask the teacher again.
+      // Leave out `state`, which would make the teacher confirm again whenever the plan's facts change. Students switch
+      // lessons all the time.
       return planAction({
         title: translate(`plan-${what}`, { node, count: affected.length }),
         fields: [
@@ -95,6 +96,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
         ],
         warnings: verb === 'cut' ? [translate('interrupts', { node })] : [],
         explain: { shell: [], clicks: [] },
+        // `once` is an idempotency key, so that students aren't notified twice if this runs again after a crash.
         async act(once) {
           const result = await teaching.switchAll({ verb, what, node }, { teacher: caller.identity, once })
           const { changedCount, leftOutNames, failedNames } = result
@@ -111,7 +113,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
   })
 }
 
-/** Each has a line, such as `1. Why converge (12)`. */
+/** Lists the open lessons with their number of students, one per line, such as `1. Why converge (12)`. */
 function listOpenLessons(students: readonly StudentRecord[], lessons: readonly Lesson[], language: Language): string {
   const openTitles = students.map(({ progress }) => findOpenTitle(progress, lessons, language))
   return numberTitles(lessons, language)
