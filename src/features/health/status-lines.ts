@@ -1,10 +1,12 @@
 /**
- * Builds the lines of the `status` command's answer: quorum (whether a majority of the nodes' votes is present), high
- * availability (HA), storages, troubled guests, tasks, jobs and incidents.
+ * Builds the lines of the `status` command's reply: quorum, HA, storages, guests with problems, running tasks, jobs and
+ * incidents.
  *
- * Each line has a state and, if that is bad, a short `problem` from which the title is made. Some inputs are
- * `Observed`, which means known or unknown with a reason, so that their failed request shows as "unknown" and not as
- * "fine". The texts belong to the command and arrive through `translate`.
+ * Each line has a state. A line in a bad state also has a short `problem`, and the title is put together from these, as
+ * in "Cluster lab: 3 nodes online, HA is disarmed".
+ *
+ * Inputs of the type `Observed` hold either a value or the reason why it couldn't be fetched. This lets us show a
+ * failed request as "unknown" instead of mistaking it for "fine". The texts are in status-texts.ts.
  */
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
@@ -52,12 +54,13 @@ export interface Texts {
 
 export interface Line extends Field {
   state: State
-  /** What the title says of it, if its state is `warning` or `failed`. */
+  /** How the title describes this line, if its state is `warning` or `failed`. */
   problem?: string
 }
 
 const tones: Partial<Record<State, Tone>> = { ok: 'good', warning: 'warning', failed: 'bad' }
 
+/** Converts a line to a message field. Its state sets the default tone, unless the line is only a detail. */
 export function toField({ state, problem: _problem, ...field }: Line): Field {
   const tone = tones[state]
   return tone === undefined || field.weight === 'detail' ? field : { tone, ...field }
@@ -77,16 +80,16 @@ const buildUnknownLine = (
   problem,
 })
 
-/** A list that is of little interest while it is empty. */
-function buildListLine(name: string, entries: readonly string[], none: string): Line {
-  if (entries.length === 0) return { name, value: none, state: 'info', weight: 'detail' }
+/** Builds a line that lists `entries`. If there are none, it shows `emptyText` in small print. */
+function buildListLine(name: string, entries: readonly string[], emptyText: string): Line {
+  if (entries.length === 0) return { name, value: emptyText, state: 'info', weight: 'detail' }
   return { name, value: entries.join('\n'), state: 'info' }
 }
 
 /** HA states in which a guest should have a process. */
 const runningHaStates = ['started', 'fence', 'recovery']
 
-/** Each kind of trouble, with the key of its text for the title. */
+/** The problems that a guest can have. Each key is also the text key of its line, and `inTitle` that for the title. */
 const troubles = {
   frozen: { state: 'failed', inTitle: 'frozenGuests' },
   broken: { state: 'failed', inTitle: 'brokenGuests' },
@@ -95,18 +98,21 @@ const troubles = {
   unfamiliar: { state: 'warning', inTitle: 'unfamiliarGuests' },
   paused: { state: 'warning', inTitle: 'pausedGuests' },
   stopped: { state: 'warning', inTitle: 'stoppedGuests' },
-  // It is no problem, but it explains why fewer guests are running.
+  // Not a problem, but it explains why fewer guests are running.
   'in-backup': { state: 'info', inTitle: 'in-backup' },
 } as const
 
+/** Classifies a guest's problem, if it has one. `signals` holds the results of probes and guest agent checks. */
 function findTrouble(guest: Guest, signals: ClusterSignals | undefined): keyof typeof troubles | 'none' {
   const condition = judgeGuest({ ...guest, signal: findVerdict(signals, sidOf(guest), guest.uptime)?.signal })
   if (isSilence(condition) || condition === 'in-backup') return condition
+  // A stopped guest is only a problem if HA expects it to run.
   if (condition === 'stopped' && runningHaStates.includes(guest.haState ?? '')) return condition
   if (!isTroubled(guest)) return 'none'
   return condition === 'frozen' || condition === 'paused' || condition === 'unfamiliar' ? condition : 'broken'
 }
 
+/** Builds one line for each kind of guest problem that occurs. Guests on nodes that are down are left out. */
 export function troubleLines(
   guests: readonly Guest[],
   downNodes: ReadonlySet<string>,
@@ -140,26 +146,30 @@ export function countGuests(
 ): { count: number; running: number; unknownCount: number } {
   const withoutTemplates = guests.filter(({ template }) => !template)
 
-  // For up to a minute Proxmox lists the guests of a failed node as running.
+  // Proxmox keeps listing a failed node's guests as running for up to a minute, so exclude them.
   const running = withoutTemplates.filter((guest) => isWorking(guest) && !downNodes.has(guest.node))
   const unknown = withoutTemplates.filter(({ status, node }) => status === 'unknown' || downNodes.has(node))
   return { count: withoutTemplates.length, running: running.length, unknownCount: unknown.length }
 }
 
-/** The worst comes first. */
+/** The line states that appear in the title, worst first. */
 const problemStates = ['failed', 'warning'] as const
 
-interface Findings {
+interface TitleInput {
   nodes: readonly Node[]
+  /** The nodes to describe as "cut off" instead of "offline". */
   cutOffNodes: readonly string[]
   quorum: Line
   otherLines: readonly Line[]
   unknownGuestCount: number
 }
 
-/** Lists what the title may name, the most important first. */
-export function listTitleProblems(findings: Findings, texts: Texts): string[] {
-  const { nodes, cutOffNodes, quorum, otherLines, unknownGuestCount } = findings
+/**
+ * Lists the problems for the title, most important first: lost quorum, nodes that aren't online, guests in an unknown
+ * state, and then the other lines' failures and warnings.
+ */
+export function listTitleProblems(input: TitleInput, texts: Texts): string[] {
+  const { nodes, cutOffNodes, quorum, otherLines, unknownGuestCount } = input
   const { translate } = texts
   const nodeProblems = describeAbsences(nodes, cutOffNodes, texts)
   const areAllOnline = nodeProblems.length === 0
@@ -168,18 +178,18 @@ export function listTitleProblems(findings: Findings, texts: Texts): string[] {
   const problems = hasQuorum ? nodeProblems : [translate('noQuorum'), ...nodeProblems]
   if (unknownGuestCount > 0) problems.push(translate('unknownGuests', { count: unknownGuestCount }))
 
-  // A narrow quorum goes without saying while a node is offline.
+  // Only warn that one node failure could cost quorum if all nodes are online. Otherwise it is to be expected.
   const lines = areAllOnline && hasQuorum ? [quorum, ...otherLines] : otherLines
   for (const state of problemStates) {
     problems.push(...lines.filter((line) => line.state === state).flatMap(({ problem }) => problem ?? []))
   }
 
-  // A single problem leaves room in the title for the good news.
+  // With only one problem, the title also has room to say that all nodes are online.
   if (problems.length === 1 && areAllOnline) problems.unshift(translate('allOnline', { count: nodes.length }))
   return problems
 }
 
-/** One phrase for each way in which some of the nodes are not online, such as `pve1, pve2 offline`. */
+/** Returns one phrase each for offline, cut-off and unknown nodes, such as `pve1, pve2 offline`. */
 export function describeAbsences(
   nodes: readonly Node[],
   cutOffNodes: readonly string[],
@@ -199,6 +209,7 @@ export function describeAbsences(
   })
 }
 
+/** Builds the line about quorum. `'lone'` stands for a node that isn't part of a cluster. */
 export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Line {
   const { translate, strings } = texts
   const name = translate('quorum')
@@ -209,6 +220,7 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
   const isAlone = quorum.quorate && !hasSecondNode(voters.value.members)
   if (isAlone) return { name, value: translate('onlyNode'), state: 'ok', weight: 'detail' }
 
+  // `margin` is how many more nodes may fail without losing quorum. Warn if it is 0 or unknown.
   let state: State = 'ok'
   if (!quorum.quorate) state = 'failed'
   else if (!quorum.margin) state = 'warning'
@@ -217,19 +229,21 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
   const sentences = [describeQuorum(quorum, strings)]
   if (quorum.unread) sentences.push(describeUnread(quorum.unread, strings))
 
-  const note = describeQdevice(voters.value.qdevice, texts.language)
-  if (!note) return { name, value: sentences.join('. '), state, problem }
+  // Add any problem with the QDevice, the external tie-breaker. Only a note that is more than `info` causes a warning.
+  const qdeviceNote = describeQdevice(voters.value.qdevice, texts.language)
+  if (!qdeviceNote) return { name, value: sentences.join('. '), state, problem }
 
-  const value = [...sentences, note.text].join('. ')
-  if (state === 'ok' && note.state === 'info') return { name, value, state: 'info', tone: 'unknown' }
+  const value = [...sentences, qdeviceNote.text].join('. ')
+  if (state === 'ok' && qdeviceNote.state === 'info') return { name, value, state: 'info', tone: 'unknown' }
   return {
     name,
     value,
     state: state === 'ok' ? 'warning' : state,
-    problem: note.state === 'info' ? problem : note.summary,
+    problem: qdeviceNote.state === 'info' ? problem : qdeviceNote.summary,
   }
 }
 
+/** Builds the line about HA: where its manager runs, how many guests it manages, and anything that is wrong. */
 export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quorum: Line, texts: Texts): Line {
   const { translate, language } = texts
   const name = 'HA'
@@ -257,16 +271,18 @@ export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quo
   if (fencing !== undefined) parts.push(fencing)
 
   const value = [parts.join(' · '), ...faults.map(({ text }) => text)].join('\n')
+  // The title only gets the most important of HA's problems.
   if (inError.length > 0)
     return { name, value, state: 'warning', problem: translate('haErrors', { count: inError.length }) }
   if (isOffline || isStale) return { name, value, state: 'warning', problem: translate('haManager') }
   if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: translate('haDisarmed') }
   if (faults[0]) return { name, value, state: 'warning', problem: faults[0].summary }
 
-  // Fencing is armed whenever all is well, so people are not told.
+  // Leave "armed" out of the short form, since that is fencing's normal state.
   return { name, value, short: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
 }
 
+/** Builds the line that lists unreadable and nearly full storages. The title only mentions the first of them. */
 export function storageLine(storages: StorageOnNode[], { translate }: Texts): Line {
   const name = translate('storage')
   const problems = storages.flatMap((row) => {
@@ -284,11 +300,15 @@ export function storageLine(storages: StorageOnNode[], { translate }: Texts): Li
 
   const [first] = problems
   if (!first) return { name, value: translate('storageFine', { percent: nearlyFullPercent }), state: 'ok' }
+  // A shared storage has one row per node, so remove the duplicates.
   const value = [...new Set(problems.map(({ text }) => text))].join('\n')
   return { name, value, state: 'warning', problem: first.inTitle }
 }
 
-/** Only the tasks show a start that hangs, so the cluster is not called healthy without them. */
+/**
+ * Builds the line that lists running tasks. It is a warning if they couldn't be read, because only the tasks would
+ * reveal a guest start that hangs.
+ */
 export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], texts: Texts): Line {
   const { translate, strings } = texts
   if (!tasks.isKnown) return buildUnknownLine(translate('tasks'), translate('tasksUnknown'), tasks, texts)
@@ -334,7 +354,10 @@ export function incidentsLine(reading: Observed<Incident[]>, context: RenderCont
   return { ...line, short, state: 'warning', problem: translate('openIncidents', { count: incidents.length }) }
 }
 
-/** There is no line unless a shutdown has left something to put back, and no job is at it. */
+/**
+ * Returns a reminder to run `cluster start` if a cluster shutdown hasn't been fully undone. Returns no lines while a
+ * job is shutting down or starting the cluster.
+ */
 export function owedStartLines(
   record: ShutdownRecord | undefined,
   jobs: readonly OwnJob[],

@@ -1,6 +1,9 @@
+/**
+ * The texts of the `status` command. They are here and not in the command's file because status-lines.ts builds most of
+ * its reply.
+ */
 import { defineTexts } from '../../core/language.ts'
 
-/** The strings of the command `status`. They stand here because status-lines.ts writes most of its card. */
 export const statusTexts = defineTexts({
   en: {
     title: 'Cluster {cluster}: {problems}',

@@ -1,3 +1,7 @@
+/**
+ * The general texts of health reports, such as titles, buttons and the reasons why something couldn't be checked. The
+ * text of each finding is defined with the finding's kind.
+ */
 import { defineTexts } from '../../core/language.ts'
 import { reasonTexts } from '../../core/observed.ts'
 

@@ -1,7 +1,11 @@
+/**
+ * Lets a health check report that it couldn't evaluate something, such as a disk without SMART data or a storage that
+ * can't be read. The report then lists it as unknown, so that it isn't mistaken for healthy.
+ */
 import { getPrivilegeCoverage, type TokenRights } from '../../cluster/access/rights.ts'
 import { type Reason, unobservedAfter } from '../../core/observed.ts'
 
-/** Something that a check could not judge. */
+/** The result for something that a check couldn't evaluate. */
 export interface Unknown {
   reason:
     | Reason['kind']
@@ -15,7 +19,9 @@ export interface Unknown {
     | 'out-of-reach'
     | 'booting'
     | 'no-quorum'
+  /** What couldn't be evaluated, such as a node name or a VMID. */
   subject: string
+  /** Specifics for the reason's text, such as the missing privilege. May be empty. */
   detail: string
 }
 
@@ -25,7 +31,7 @@ export const unknown = (reason: Unknown['reason'], subject: string | number, det
   detail,
 })
 
-/** A check that throws it keeps its earlier findings, as after a failed read. */
+/** Thrown by a check that can't evaluate its subject. As after a failed request, its earlier findings are kept. */
 export class CannotJudge extends Error {
   readonly result: Unknown
 
@@ -35,6 +41,7 @@ export class CannotJudge extends Error {
   }
 }
 
+/** Converts an error that was thrown while checking `subject` to an unknown result. */
 export function unknownAfter(error: unknown, subject: string | number): Unknown {
   if (error instanceof CannotJudge) return error.result
 
@@ -42,5 +49,6 @@ export function unknownAfter(error: unknown, subject: string | number): Unknown 
   return unknown(kind, subject, detail)
 }
 
+/** Returns whether a token has the privilege on `path`, or on everything that matches a path like `/vms/{vmid}`. */
 export const hasPrivilege = (permissions: TokenRights['permissions'], path: string, privilege: string): boolean =>
   getPrivilegeCoverage(permissions, path, privilege) === 'everywhere'

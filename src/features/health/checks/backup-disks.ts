@@ -1,15 +1,16 @@
 /**
- * Health check: finds disks that the backups of their guest leave out, which people often learn only from a restore.
+ * Health check that finds disks that are excluded from their guest's backups. Users often only discover this during a
+ * restore.
  *
- * A VM's disk is left out by `backup=0`, and a container's mount point unless it has `backup=1`. A folder or device of
- * the node that a container mounts is not reported, because no setting can include it.
+ * A VM's disk is excluded if it has `backup=0`, and a container's mount point unless it has `backup=1`. We don't report
+ * a host folder or device that a container mounts, because no setting could include it.
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { backupKinds } from '../backup-kinds.ts'
 import { type Check, defineFindingKind, finding } from '../check.ts'
 
-const leftOut = defineFindingKind({
+const notBackedUp = defineFindingKind({
   id: 'disk-not-backed-up',
   severity: 'notice',
   mayBeIntended: true,
@@ -33,7 +34,7 @@ const leftOut = defineFindingKind({
 export const backupDisks: Check = {
   id: 'backup-disks',
   title: { en: 'Disks without backup', es: 'Discos sin respaldo' },
-  kinds: [leftOut],
+  kinds: [notBackedUp],
   checkGuests: (_, guests) =>
     guests.flatMap(({ guest, config }) => {
       const { disks, hostPaths } = parseConfig(config)
@@ -44,7 +45,13 @@ export const backupDisks: Check = {
         .map(({ key }) => {
           const { vmid, name } = guest
           const subject = `${vmid}/${key}`
-          return finding(leftOut, subject, { guest: guestTitle(guest), name, label: `${name} (${key})`, key, subject })
+          return finding(notBackedUp, subject, {
+            guest: guestTitle(guest),
+            name,
+            label: `${name} (${key})`,
+            key,
+            subject,
+          })
         })
     }),
 }

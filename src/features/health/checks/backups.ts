@@ -1,10 +1,11 @@
 /**
- * Health check: finds guests whose newest backup is missing, old or damaged, and backups that have failed. A guest
- * with none of these is checked for its backup jobs (backup-coverage.ts), so that each has one finding at most.
+ * Health check that finds guests whose newest backup is missing, old or damaged, and backups that have failed. If a
+ * guest has none of these problems, backup-coverage.ts checks that a suitable backup job includes it. Each guest
+ * therefore gets at most one finding.
  *
- * An empty list does not prove that there is no backup. Proxmox lists none, without an error, to a token that lacks the
- * privileges, and a storage may be disabled or unreadable. In those cases the guest's result is unknown instead of a
- * finding.
+ * An empty backup list doesn't prove that there are no backups. If the token is missing privileges, Proxmox returns an
+ * empty list instead of an error, and a storage may also be disabled or unreadable. In those cases we report the guest
+ * as unknown.
  */
 
 import type { TokenRights } from '../../../cluster/access/rights.ts'
@@ -30,7 +31,7 @@ export const backups: Check = {
   kinds: Object.values(backupKinds),
   async checkCluster(context) {
     const { proxmox, services, cluster, resources, onlineNodes, nowSeconds } = context
-    const [list, failures, jobs, permissions, readPermissions] = await Promise.all([
+    const [backupList, failures, jobs, volumeTokenPermissions, readPermissions] = await Promise.all([
       readAllBackups(context, resources),
       readBackupFailures(context),
       proxmox.backupJobs(),
@@ -39,12 +40,12 @@ export const backups: Check = {
     ])
 
     const backupsByVmid = new Map(resources.guests.map(({ vmid }): [number, Backup[]] => [vmid, []]))
-    for (const backup of list.backups) backupsByVmid.get(backup.vmid)?.push(backup)
+    for (const backup of backupList.backups) backupsByVmid.get(backup.vmid)?.push(backup)
     const failureByVmid = new Map(failures.ofGuests.map((failure) => [failure.vmid, failure]))
     const seesAllStorages = hasPrivilege(readPermissions, '/storage/{storage}', 'Datastore.Audit')
     const backupStorages = resources.storages.filter(({ content }) => content.includes('backup'))
-    // Whether a storage hides backups from the token is decided for each guest.
-    const unanswered = list.unread.filter((label) => !list.hidden.includes(label))
+    // Leave out the storages that only hide backups from our token. `findUnseenBackups` checks that for each guest.
+    const unreadableStorages = backupList.unread.filter((label) => !backupList.hidden.includes(label))
 
     const checkGuest = (guest: Guest): Result[] => {
       const { vmid, node, lock } = guest
@@ -61,13 +62,14 @@ export const backups: Check = {
       const backupFinding = judgeBackups(guest, facts, nowSeconds)
       if (!backupFinding) return checkCoverage()
 
-      const blindSpots = findUnseenBackups(guest, storages, unanswered, permissions)
-      for (const { storage, nodes = [node] } of list.disabled) {
+      // The finding may be wrong if the guest has backups that we can't see, so collect the reasons why it might.
+      const blindSpots = findUnseenBackups(guest, storages, unreadableStorages, volumeTokenPermissions)
+      for (const { storage, nodes = [node] } of backupList.disabled) {
         if (nodes.includes(node)) blindSpots.push(unknown('disabled-storage', vmid, storage))
       }
       if (!seesAllStorages) blindSpots.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
 
-      // While some backups are out of sight, only a failure that no later task can have ended is certain.
+      // If some backups may be hidden, only report a failed backup, and only if no later task may have succeeded.
       const isCertain = backupFinding.kind === backupKinds.failed.id && !facts.failure?.mayHaveEnded
       if (blindSpots.length > 0 && !isCertain) return [...blindSpots, ...checkCoverage()]
 
@@ -75,9 +77,10 @@ export const backups: Check = {
       return canBackUpNow ? [{ ...backupFinding, fix: `backup run ${vmid}` }] : [backupFinding]
     }
 
-    // The copy of a restore test has no tag until it is restored.
+    // Skip templates and the temporary copies that restore tests make. Such a copy only gets its tag after the restore,
+    // so also skip guests that are still being created.
     const guests = resources.guests.filter((guest) => !guest.template && !isTestCopy(guest) && guest.lock !== 'create')
-    const failedJobs = failures.ofJobs.filter((failure) => !isMadeUpFor(failure, guests, jobs))
+    const failedJobs = failures.ofJobs.filter((failure) => !isResolvedByLaterBackups(failure, guests, jobs))
     return [
       ...guests.flatMap(checkGuest),
       ...failedJobs.map(({ task: { node, upid, starttime, exit = '' } }) =>
@@ -89,13 +92,17 @@ export const backups: Check = {
         }),
       ),
       ...failures.unknowns,
-      ...list.unchecked.map(({ vmid }) => unknown('reused-vmid', vmid)),
+      // These guests' backups may belong to an earlier guest with the same VMID.
+      ...backupList.unchecked.map(({ vmid }) => unknown('reused-vmid', vmid)),
     ]
   },
 }
 
-/** The task does not say which guests the job had, so all that a job includes on its node must have been saved since. */
-function isMadeUpFor(
+/**
+ * Returns whether later backups have made up for a failed backup job. The task doesn't list its guests, so we require a
+ * later backup of every guest on that node that any job includes (or of all its guests, if no job includes any).
+ */
+function isResolvedByLaterBackups(
   { task, vmidsSavedSince }: JobFailure,
   guests: readonly Guest[],
   jobs: readonly BackupJob[],
@@ -112,6 +119,7 @@ interface BackupFacts {
   maxAgeDays: number
 }
 
+/** Returns a finding if the last attempt failed, or the newest backup is missing, damaged or old, in that order. */
 function judgeBackups(
   guest: Guest,
   { newest, failure, maxAgeDays }: BackupFacts,
@@ -131,7 +139,10 @@ function judgeBackups(
   return days >= maxAgeDays ? finding(backupKinds.old, vmid, { ...values, days }) : undefined
 }
 
-/** Why the guest may have backups that were not listed. To a token without these privileges Proxmox lists none, and no error. */
+/**
+ * Returns the reasons why the guest may have backups that weren't listed: a storage is unreadable, or the token is
+ * missing a privilege, in which case Proxmox lists nothing and reports no error.
+ */
 function findUnseenBackups(
   { vmid }: Guest,
   storages: readonly StorageOnNode[],

@@ -1,6 +1,6 @@
 /**
- * Health check: finds guests with a network card on a bridge that their node does not have. Each node is asked once,
- * however many guests it has.
+ * Health check that finds guests whose network card uses a bridge that doesn't exist on their node, such as `net0` on
+ * `vmbr1` when the node only has `vmbr0`. We fetch a node's bridges only once, however many guests it has.
  */
 import { parseNics } from '../../../cluster/guests/config/nics.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -9,10 +9,10 @@ import { requestEach } from '../../../core/parallel.ts'
 import { type Check, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
-const missing = defineFindingKind({
+const bridgeMissing = defineFindingKind({
   id: 'bridge-missing',
   severity: 'warning',
-  // Proxmox does not list a bridge that was created outside of /etc/network/interfaces.
+  // The bridge may exist after all, because Proxmox doesn't list bridges created outside /etc/network/interfaces.
   mayBeIntended: true,
   en: {
     says: '{key} of {guest} uses the bridge {bridge}, which is missing on {node}. Without it, {key} has no link and the guest cannot start.',
@@ -29,7 +29,7 @@ const missing = defineFindingKind({
 export const bridges: Check = {
   id: 'bridges',
   title: { en: 'Bridges', es: 'Bridges' },
-  kinds: [missing],
+  kinds: [bridgeMissing],
   async checkGuests({ proxmox, onlineNodes, signal }, guests) {
     const allNics = guests.flatMap(({ guest, config }) => parseNics(config).map((nic) => ({ ...nic, guest })))
 
@@ -41,7 +41,7 @@ export const bridges: Check = {
 
       return reading.value.map(({ guest, key, bridge }) => {
         const values = { guest: guestTitle(guest), label: `${guest.name} (${bridge})`, key, bridge, node }
-        return finding(missing, `${guest.vmid}/${key}`, values)
+        return finding(bridgeMissing, `${guest.vmid}/${key}`, values)
       })
     })
     return results.flat()

@@ -1,13 +1,15 @@
 /**
- * Health check: reports the problems of Ceph, the cluster's distributed storage. A finding is stored before its
- * reader's language is known, so it carries its cause in both languages.
+ * Health check that reports Ceph's problems, with one finding per problem.
+ *
+ * Findings are stored before we know which language they will be shown in, so each one includes its cause in both
+ * English and Spanish.
  */
 import { listProblems } from '../../../cluster/ceph/problems.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
 import { type Check, type FindingKind, finding } from '../check.ts'
 import { hasPrivilege, unknown } from '../unknown.ts'
 
-/** Each language has its own placeholder, which `defineFindingKind` would refuse. */
+/** Defined without `defineFindingKind`, which wouldn't allow the two languages to use different placeholders. */
 const warning: FindingKind = {
   id: 'ceph-warning',
   severity: 'warning',

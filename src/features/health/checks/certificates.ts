@@ -1,18 +1,22 @@
 /**
- * Health check: finds TLS certificates of the nodes that have expired or will soon.
+ * Health check that finds TLS certificates on the nodes that have expired or will expire soon. The advice depends on
+ * the certificate:
  *
- * Each has its own remedy. `pve-root-ca.pem` is the cluster's own authority, and `pve-ssl.pem` the node certificate
- * that it signs. Any other was ordered through ACME (such as Let's Encrypt) or uploaded by an admin. Proxmox renews
- * node and ACME certificates by itself, so the warnings begin only after that should have happened.
+ * - `pve-root-ca.pem` is the cluster's certificate authority, and has to be recreated.
+ * - `pve-ssl.pem` is the node certificate that this authority signs. `pvecm updatecerts` renews it.
+ * - Any other was either ordered through ACME (such as Let's Encrypt), in which case we offer to renew it, or uploaded
+ *   by an admin.
+ *
+ * Proxmox renews node and ACME certificates automatically, so we only warn after that should have happened.
  */
 import { type Check, daySeconds, defineFindingKind, type Finding, finding, findingWithFix } from '../check.ts'
 
-/** Proxmox renews an ACME certificate 30 days before its end, so by now that has failed for more than a week. */
+/** Proxmox renews ACME certificates 30 days before they expire, so by 21 days that has failed for over a week. */
 const warnBeforeSeconds = 21 * daySeconds
-/** Proxmox's daily update job renews pve-ssl.pem 14 days before its end, so by now that has failed several times. */
+/** Proxmox's daily job renews pve-ssl.pem 14 days before it expires, so at 10 days that has failed several times. */
 const warnBeforeSecondsForNodeCertificate = 10 * daySeconds
 
-function isEndingSoon(filename: string, secondsLeft: number): boolean {
+function isExpiringSoon(filename: string, secondsLeft: number): boolean {
   return secondsLeft < (filename === 'pve-ssl.pem' ? warnBeforeSecondsForNodeCertificate : warnBeforeSeconds)
 }
 
@@ -30,7 +34,7 @@ const expiring = defineFindingKind({
   en: { ...en, says: 'Certificate {filename} of {node} expires on {day}.' },
   es: { ...es, says: 'El certificado {filename} de {node} vence el {day}.' },
 })
-const authority = defineFindingKind({
+const authorityExpiring = defineFindingKind({
   id: 'authority-expiring',
   severity: 'critical',
   en: {
@@ -46,10 +50,10 @@ const authority = defineFindingKind({
 export const certificates: Check = {
   id: 'certificates',
   title: { en: 'Certificates', es: 'Certificados' },
-  kinds: [expired, authority, expiring],
+  kinds: [expired, authorityExpiring, expiring],
   async checkNode({ proxmox, nowSeconds }, node) {
     const buildFinding = async (filename: string, atSeconds: number): Promise<Finding> => {
-      if (filename === 'pve-root-ca.pem') return finding(authority, filename, { atSeconds })
+      if (filename === 'pve-root-ca.pem') return finding(authorityExpiring, filename, { atSeconds })
 
       const kind = atSeconds <= nowSeconds ? expired : expiring
       const subject = `${node}/${filename}`
@@ -61,9 +65,9 @@ export const certificates: Check = {
     }
 
     const dates = await proxmox.certificateDates(node)
-    const endingSoon = dates.filter(({ filename, expiresAtSeconds }) =>
-      isEndingSoon(filename, expiresAtSeconds - nowSeconds),
+    const expiringSoon = dates.filter(({ filename, expiresAtSeconds }) =>
+      isExpiringSoon(filename, expiresAtSeconds - nowSeconds),
     )
-    return Promise.all(endingSoon.map(({ filename, expiresAtSeconds }) => buildFinding(filename, expiresAtSeconds)))
+    return Promise.all(expiringSoon.map(({ filename, expiresAtSeconds }) => buildFinding(filename, expiresAtSeconds)))
   },
 }

@@ -1,9 +1,9 @@
 /**
- * Health check: finds physical disks that are failing or worn, from the SMART self-assessment that Proxmox reads on
- * each node.
+ * Health check that finds failing or worn physical disks, using the SMART self-assessment that Proxmox reads on each
+ * node.
  *
- * Despite its name, Proxmox's `wearout` is the percentage of life that is left, or `N/A`. A disk without SMART data, or
- * with implausible values, is reported as unknown and not as healthy.
+ * Despite its name, Proxmox's `wearout` is the percentage of a disk's life that remains, or `N/A`. We report a disk
+ * without SMART data, or with implausible values, as unknown instead of assuming that it is healthy.
  */
 import { classifySmartHealth } from '../../../cluster/hosts/smart.ts'
 import { quote } from '../../../core/observed.ts'
@@ -12,7 +12,10 @@ import { type Check, defineFindingKind, finding, type Result } from '../check.ts
 import { unknown } from '../unknown.ts'
 
 const wornAtPercentLeft = 10
-/** Proxmox reports 100 minus the percentage that the disk has used, which NVMe and SAS disks count up to 255. */
+/**
+ * The lowest plausible `wearout`. Proxmox reports 100 minus the percentage used, which NVMe and SAS disks count up to
+ * 255.
+ */
 const lowestWearout = -155
 
 const failing = defineFindingKind({
@@ -24,7 +27,7 @@ const failing = defineFindingKind({
     advice: 'Reemplaza el disco (número de serie {serial}).',
   },
 })
-const warned = defineFindingKind({
+const smartWarning = defineFindingKind({
   id: 'disk-warning',
   severity: 'warning',
   en: { says: failing.en.says, advice: 'On the node, `smartctl -a {disk}` has the details.' },
@@ -46,11 +49,12 @@ const worn = defineFindingKind({
 export const disks: Check = {
   id: 'disks',
   title: { en: 'Disks', es: 'Discos' },
-  kinds: [failing, warned, worn],
+  kinds: [failing, smartWarning, worn],
   isSlow: true,
   checkNode: async ({ proxmox }, node) => (await proxmox.diskHealth(node)).flatMap((disk) => judgeDisk(node, disk)),
 }
 
+/** Checks a disk's SMART health and then its wear. A failing disk gets only that one finding. */
 function judgeDisk(node: string, { devpath, serial, health, wearout }: DiskHealth): Result[] {
   const subject = `${node}/${devpath.replace('/dev/', '')}`
   const values = { node, disk: devpath, serial: quote(serial), health: quote(health) }
@@ -58,12 +62,13 @@ function judgeDisk(node: string, { devpath, serial, health, wearout }: DiskHealt
   if (verdict === 'failing') return [finding(failing, subject, values)]
 
   const results: Result[] = []
-  if (verdict === 'warning') results.push(finding(warned, subject, values))
+  if (verdict === 'warning') results.push(finding(smartWarning, subject, values))
   if (verdict === 'no-smart') results.push(unknown('no-smart', subject))
   if (verdict === 'implausible') results.push(unknown('implausible', subject, `health ${quote(health)}`))
   if (wearout === 'N/A') return results
 
   const reported = Number(wearout)
+  // Require a plain decimal number such as `97` or `-3.5`, since `Number` would also turn an empty string into 0.
   const isPlausible = /^-?\d+(?:\.\d+)?$/.test(wearout) && reported >= lowestWearout && reported <= 100
   const percentLeft = Math.max(0, Math.floor(reported))
   if (!isPlausible) results.push(unknown('implausible', subject, `wearout ${quote(wearout)}`))

@@ -1,11 +1,12 @@
 /**
- * Health check: finds file systems that are nearly full inside guests, which the usage of a storage does not show.
+ * Health check that finds nearly full file systems inside guests. A storage's usage doesn't reveal these.
  *
- * For a VM, the figures come from the QEMU guest agent, a service inside it that lists every mount. Read-only, virtual
- * and network file systems are left out. Names from the agent are chosen by whoever controls the guest, so they are
- * sanitised before they reach the chat. ../file-systems/ decides which guests are read in a round.
+ * For a VM, the figures come from the QEMU guest agent, a service inside the VM that lists every mount. We skip
+ * read-only, virtual and network file systems. Whoever controls the guest also controls the names that the agent
+ * reports, so we sanitize them before they reach the chat.
  *
- * Inodes are not checked. The agent does not say whether ext4 or XFS is mounted read-only, so a full one is reported.
+ * Inodes aren't checked. The agent doesn't report whether ext4 or XFS is mounted read-only, so we report those if they
+ * are full, even then.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { quote } from '../../../core/observed.ts'
@@ -15,10 +16,11 @@ import type { AgentFileSystem } from '../../../proxmox/replies/health.ts'
 import { type Check, defineFindingKind, type Finding, finding } from '../check.ts'
 
 const limitPercent = { critical: 95, warning: 90 }
-/** A finding lasts until the usage is this far below its limit, so that it does not come and go. */
+/** A finding remains until the usage has dropped this far below its limit, so that it doesn't flap. */
 const hysteresisPercent = 3
 const maxFindingsPerGuest = 3
 const maxMountPointLength = 60
+/** The most that the "Grow disk" button adds. Below this limit, it adds a quarter of the file system's size. */
 const maxGrowthGiB = 100
 
 const vmNearlyFull = defineFindingKind({
@@ -58,26 +60,27 @@ const kindsByGuest = {
   lxc: { critical: containerFull, warning: containerNearlyFull },
 }
 
+/** This check has no check function, because ../file-systems/ decides which guests to read in each run. */
 export const fileSystems: Check = {
   id: 'filesystems',
   title: { en: 'File systems', es: 'Sistemas de archivos' },
   kinds: [vmFull, containerFull, vmNearlyFull, containerNearlyFull],
 }
 
-/** The agent does not say how a file system is mounted, so only its type shows that it is read-only and always full. */
+/** File system types that are read-only and always full. The agent doesn't report mount options, so we go by type. */
 const readOnlyTypes = /^(?:squashfs|erofs|cramfs|romfs|iso9660|cd9660|udf|cdfs)$/i
 const pseudoTypes = /^(?:(?:dev)?tmpfs|ramfs|overlay|proc|sysfs|devfs|efivarfs|cgroup2?|autofs|nullfs|fuse(?:\..*)?)$/i
 const networkTypes = /^(?:nfs4?|cifs|smb3|smbfs|9p|virtiofs|ceph|glusterfs|afs|lustre)$/i
-/** The agent's name for a volume of Windows that has no drive letter, such as the recovery partition. */
+/** The agent's mount point for a Windows volume without a drive letter, such as the recovery partition. */
 const unmountedOnWindows = 'System Reserved'
 
-/** The file systems that the guest can fill, each device once, under its shortest mount point. */
+/** Returns the file systems that the guest can fill up. Each device appears once, with its shortest mount point. */
 export function selectWritable(reported: readonly AgentFileSystem[]): AgentFileSystem[] {
   const byDevice = new Map<string, AgentFileSystem>()
   for (const fileSystem of reported) {
     const { device, mountPoint, type, totalBytes } = fileSystem
-    const isOtherType = [readOnlyTypes, pseudoTypes, networkTypes].some((types) => types.test(type))
-    if (isOtherType || mountPoint === unmountedOnWindows || totalBytes === 0) continue
+    const isIgnoredType = [readOnlyTypes, pseudoTypes, networkTypes].some((types) => types.test(type))
+    if (isIgnoredType || mountPoint === unmountedOnWindows || totalBytes === 0) continue
 
     const known = byDevice.get(device)
     if (!known || mountPoint.length < known.mountPoint.length) byDevice.set(device, fileSystem)
@@ -87,11 +90,11 @@ export function selectWritable(reported: readonly AgentFileSystem[]): AgentFileS
 
 type Usage = Pick<AgentFileSystem, 'mountPoint' | 'usedBytes' | 'totalBytes' | 'disk'>
 
-/** Rounded up, as `df` does. Like `df`, the agent leaves the blocks that are reserved for root out of the total. */
+/** Rounds up like `df`. The agent also matches `df` in leaving the blocks reserved for root out of the total. */
 const getUsedPercent = ({ usedBytes, totalBytes }: Usage): number =>
   Math.min(100, Math.ceil((usedBytes * 100) / totalBytes))
 
-/** The findings for the fullest file systems of a guest. `earlier` are those of its last reading. */
+/** Returns findings for the guest's fullest file systems. `earlier` holds the findings from its previous check. */
 export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earlier: readonly Finding[]): Finding[] {
   const bySubject = new Map<string, Finding>()
   for (const usage of usages.toSorted((a, b) => getUsedPercent(b) - getUsedPercent(a))) {
@@ -104,6 +107,7 @@ export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earl
   return [...bySubject.values()]
 }
 
+/** Returns the kind of finding for this usage, or `undefined` if it is fine. An earlier finding lowers the limits. */
 function chooseKind(guest: Guest, percent: number, earlierKindId: string | undefined): UsageKind | undefined {
   const { critical, warning } = kindsByGuest[guest.kind]
   const criticalFrom = limitPercent.critical - (earlierKindId === critical.id ? hysteresisPercent : 0)
@@ -113,7 +117,10 @@ function chooseKind(guest: Guest, percent: number, earlierKindId: string | undef
   return percent >= warningFrom ? warning : undefined
 }
 
-/** `100/var/log`, `100/C`, `100/rootfs`. It has only characters that `snooze` takes. */
+/**
+ * Builds the ID of a guest's file system, such as `100/var/log`, `100/C` or `100/rootfs`. It only contains characters
+ * that the `snooze` command accepts.
+ */
 function toSubject({ vmid }: Guest, { mountPoint }: Usage): string {
   const path = sanitizeMountPoint(mountPoint)
     .replace(/^\/|:?[\\/]$/g, '')
@@ -122,8 +129,9 @@ function toSubject({ vmid }: Guest, { mountPoint }: Usage): string {
 }
 
 /**
- * The guest's administrator chooses this text. Without spaces and marks it can be no mention or markup. It ends like a
- * folder, because the chats would take `/backup` for a command and rewrite it.
+ * Makes a mount point safe to show in the chat, since the guest's administrator controls it. Replacing spaces and most
+ * punctuation with `?` prevents mentions and markup. We also add a trailing slash, because our chat output would
+ * otherwise mistake `/backup` for a command and rewrite it.
  */
 function sanitizeMountPoint(mountPoint: string): string {
   const text = quote(mountPoint)
@@ -144,7 +152,8 @@ function describeUsage(kind: UsageKind, guest: Guest, usage: Usage): Finding {
     total: formatSize(usage.totalBytes),
   })
 
-  // A disk cannot shrink again, so there is a button only where growing that disk helps. A boot partition lies before the others.
+  // A disk can't be shrunk again, so only offer the button if growing the disk can help. It can't for a boot partition,
+  // which lies before the other partitions.
   const isBootPartition = /^\/(?:boot|efi)(?:\/|$)/.test(usage.mountPoint)
   if (usage.disk === undefined || isBootPartition) return usageFinding
 

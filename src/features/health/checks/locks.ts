@@ -1,15 +1,16 @@
 /**
- * Health check: finds guests with a stale lock.
+ * Health check that finds guests with a stale lock.
  *
- * Proxmox writes a lock such as `backup` into a guest's configuration while a task works on it, and refuses other
- * operations meanwhile. If the task is killed, the lock can stay. A lock counts as stale when no running task explains
- * it.
+ * While a task works on a guest, Proxmox writes a lock such as `backup` into the guest's configuration and rejects
+ * other operations. If the task is killed, the lock can stay behind. We consider a lock stale if no running task could
+ * be holding it.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { findLockTask, readLockTask } from '../../../cluster/guests/lock-task.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { type Check, defineFindingKind, type Finding, finding } from '../check.ts'
 
+/** How many guests per node get each double-check, since those cost extra requests. */
 const maxConfirmedPerNode = 20
 
 const stale = defineFindingKind({
@@ -39,6 +40,8 @@ export const locks: Check = {
     const nodeTasks = await proxmox.tasks(node, { source: 'active', limit: 1000 })
     const clusterTasks = await proxmox.clusterTasks()
     const tasks = [...nodeTasks, ...clusterTasks]
+    // Find the task that holds each lock. `readLockTask` may also fetch a backup's log to see whether it is working on
+    // this guest, so the guests over the limit are only matched against the task list.
     const holders = await requestEach(locked.slice(0, maxConfirmedPerNode), (guest) =>
       readLockTask(proxmox, guest, guest.lock!, tasks),
     )
@@ -50,7 +53,8 @@ export const locks: Check = {
       const { vmid, name, kind, lock } = guest
       if (lock === undefined) continue
 
-      // The list of guests still shows a lock for some seconds after its task has ended.
+      // Confirm the lock in the configuration, because the guest list still shows it for a few seconds after its task
+      // has finished.
       if (index < maxConfirmedPerNode) {
         const config = await proxmox.guestConfig(guest)
         if (config.lock !== lock) continue

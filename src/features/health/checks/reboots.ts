@@ -1,13 +1,12 @@
 /**
- * Health check: finds nodes on which a newer kernel is installed than the one that runs. It takes effect only with a
- * reboot.
+ * Health check that finds nodes that need a reboot because a newer kernel is installed than the one they are running.
  *
- * The API does not show a pinned kernel, so an older one that is pinned looks like a pending reboot.
+ * The API doesn't show whether a kernel is pinned, so a node that is pinned to an older kernel is reported too.
  */
 import { findPendingKernel } from '../../updates/pending-reboot.ts'
 import { type Check, defineFindingKind, findingWithFix } from '../check.ts'
 
-const pending = defineFindingKind({
+const rebootPending = defineFindingKind({
   id: 'reboot-pending',
   severity: 'warning',
   en: {
@@ -23,12 +22,12 @@ const pending = defineFindingKind({
 export const reboots: Check = {
   id: 'reboots',
   title: { en: 'Pending reboots', es: 'Reinicios pendientes' },
-  kinds: [pending],
+  kinds: [rebootPending],
   isSlow: true,
   async checkNode({ proxmox }, node) {
     const { kernel: running } = await proxmox.hostStatus(node)
     const installed = findPendingKernel(running, await proxmox.installedPackages(node))
     if (installed === undefined) return []
-    return [findingWithFix(pending, node, { node, running, installed }, `node update ${node}`)]
+    return [findingWithFix(rebootPending, node, { node, running, installed }, `node update ${node}`)]
   },
 }

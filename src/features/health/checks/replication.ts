@@ -1,10 +1,11 @@
 /**
- * Health check: finds replication jobs that fail, are late or are disabled.
+ * Health check that finds replication jobs that are failing, late or disabled.
  *
  * Proxmox replicates a guest's ZFS disks to another node on a schedule. After a node failure the guest starts from that
  * replica, so everything written since the last successful run is lost.
  *
- * A node takes a lock of the whole cluster to list its runs, even if it has none. Without quorum it waits 10 s for that.
+ * Listing a node's replication runs takes a cluster-wide lock, even if there are none, and without quorum the node
+ * waits 10 seconds for that lock. So we only query nodes that have replicated guests, and only while there is quorum.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { isReplicationLate } from '../../../cluster/guests/start-facts.ts'
@@ -43,8 +44,8 @@ export const replication: Check = {
   title: { en: 'Replication', es: 'Replicación' },
   kinds: [failed, late, disabled],
   async checkNode({ proxmox, resources, guestsOn, nowSeconds, readReplicationPlans }, node) {
-    const replicated = new Set((await readReplicationPlans()).map(({ guest }) => guest))
-    if (!guestsOn(node).some(({ vmid }) => replicated.has(vmid))) return []
+    const replicatedVmids = new Set((await readReplicationPlans()).map(({ guest }) => guest))
+    if (!guestsOn(node).some(({ vmid }) => replicatedVmids.has(vmid))) return []
     if ((await proxmox.clusterStatus()).cluster?.quorate === false) throw new CannotJudge(unknown('no-quorum', node))
 
     const runs = await proxmox.replicationRuns(node)

@@ -1,6 +1,8 @@
 /**
- * Health check: finds nodes that get no Proxmox updates because of their APT repositories. The enterprise repository
- * needs a paid subscription; the suggested fix switches to the free `no-subscription` one.
+ * Health check that finds nodes that don't get Proxmox updates because of their APT repositories: a repository file is
+ * malformed, no Proxmox VE repository is enabled, or the enterprise repository is used without its paid subscription.
+ *
+ * For the last two, the suggested fix switches to the free `no-subscription` repository.
  */
 import { readRepositoryVerdict } from '../../../cluster/hosts/packages/repositories.ts'
 import { quote } from '../../../core/observed.ts'

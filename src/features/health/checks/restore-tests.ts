@@ -1,9 +1,12 @@
 /**
- * Health check: finds guests whose last restore test failed or got less far than an earlier one, scheduled tests that
- * are overdue, and copies that a test has left behind.
+ * Health check for restore tests, which verify a backup by restoring it to a temporary copy of the guest. It finds:
  *
- * Only a guest that a schedule covers can be overdue. A cluster that has never tested a backup has no finding, and costs
- * no request.
+ * - guests whose last test failed, or didn't get as far as an earlier one,
+ * - guests whose scheduled test is overdue,
+ * - copies that a test has left behind.
+ *
+ * A guest can only be overdue if a schedule covers it. A cluster that doesn't use restore tests gets no findings and
+ * causes no requests to Proxmox.
  */
 
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
@@ -17,7 +20,7 @@ import { levels, type RestoreTest, type TestHistory, type TestSchedule } from '.
 import { nextRunAfter } from '../../schedules/schedule.ts'
 import { type Check, type CheckContext, daySeconds, defineFindingKind, type Finding, finding } from '../check.ts'
 
-/** A run tests only some guests, so each may wait this long for its turn. */
+/** The shortest wait after which a test is overdue. Each run only tests some guests, so they have to take turns. */
 const minOverdueDays = 30
 
 const failed = defineFindingKind({
@@ -47,7 +50,7 @@ const noLongerStarts = defineFindingKind({
   },
 })
 
-/** The agent may never have been installed, so this is only a notice. */
+/** Only a notice, because the guest agent that would confirm the boot may never have been installed. */
 const neverBooted = defineFindingKind({
   id: 'restore-test-unproved',
   severity: 'notice',
@@ -92,15 +95,18 @@ export const restoreTests: Check = {
   kinds: [failed, noLongerBoots, noLongerStarts, neverBooted, overdue, copyLeft],
   async checkCluster(context) {
     const { proxmox, installation, cluster, resources } = context
+    // `quorum check` runs without an installation, so it has no stored tests.
     if (!installation) return []
 
     const histories = await installation.restoreTests.store.histories(cluster)
     const testsByVmid = await readOwnTests(proxmox, resources, histories)
 
-    const ofResults = resources.guests.flatMap((guest) => judgeResults(guest, testsByVmid.get(guest.vmid) ?? []) ?? [])
-    const ofGuests = [...ofResults, ...(await findOverdue(context, installation, testsByVmid, histories))]
+    const resultFindings = resources.guests.flatMap(
+      (guest) => judgeResults(guest, testsByVmid.get(guest.vmid) ?? []) ?? [],
+    )
+    const guestFindings = [...resultFindings, ...(await findOverdue(context, installation, testsByVmid, histories))]
     return [
-      ...ofGuests.map((found) => ({ ...found, fix: `backup verify ${found.subject}` })),
+      ...guestFindings.map((found) => ({ ...found, fix: `backup verify ${found.subject}` })),
       ...(await findLeftCopies(context, installation)),
     ]
   },
@@ -111,28 +117,33 @@ const describeGuest = (guest: Guest): { guest: string; name: string } => ({
   name: guest.name,
 })
 
-/** It compares with every earlier test, so that a second bad result does not end the finding. */
+/**
+ * Returns a finding if the last test failed, didn't get as far as an earlier one, or got no response from the guest
+ * agent. We compare with all earlier tests, so that a second bad result doesn't clear the finding.
+ */
 function judgeResults(guest: Guest, [last, ...earlier]: readonly RestoreTest[]): Finding | undefined {
   if (!last) return undefined
 
-  const ofLast = { ...describeGuest(guest), atSeconds: last.atSeconds }
-  if (isFailure(last)) return finding(failed, guest.vmid, ofLast)
+  const lastTestValues = { ...describeGuest(guest), atSeconds: last.atSeconds }
+  if (isFailure(last)) return finding(failed, guest.vmid, lastTestValues)
 
-  const higher = earlier.filter(({ level }) => levels.indexOf(level) > levels.indexOf(last.level))
-  const best = higher.find(isProof) ?? higher[0]
-  if (!best) return last.reason === 'agent-silent' ? finding(neverBooted, guest.vmid, ofLast) : undefined
+  // The levels are, in ascending order: `failed`, `restored`, `started` and `booted`. Only `booted` proves a backup.
+  const betterTests = earlier.filter(({ level }) => levels.indexOf(level) > levels.indexOf(last.level))
+  const best = betterTests.find(isProof) ?? betterTests[0]
+  if (!best) return last.reason === 'agent-silent' ? finding(neverBooted, guest.vmid, lastTestValues) : undefined
 
   const values = { ...describeGuest(guest), atSeconds: best.atSeconds }
   return finding(isProof(best) ? noLongerBoots : noLongerStarts, guest.vmid, values)
 }
 
-/** Thirty days, or two intervals of a schedule that runs less often. */
+/** Returns how long a guest may go untested: `minOverdueDays`, or two of the schedule's intervals if that is longer. */
 function computeOverdueSeconds(schedule: TestSchedule): number {
   const first = nextRunAfter(schedule, schedule.createdAt) ?? 0
   const second = nextRunAfter(schedule, first) ?? first
   return Math.max(minOverdueDays * daySeconds, (2 * (second - first)) / 1000)
 }
 
+/** Finds the guests that a schedule covers, but that have gone untested for too long since it was created. */
 async function findOverdue(
   context: CheckContext,
   services: Services,
@@ -157,8 +168,10 @@ async function findOverdue(
   })
   if (lateGuests.length === 0) return []
 
-  // A guest without a backup is a finding of another check, and one with only new backups has not waited long.
+  // Skip guests without a backup, which another check reports. Also skip guests that only have recent backups and that
+  // no run has reached yet, since they haven't waited long.
   const { backups } = await readAllBackups(context, resources)
+  // The backups are sorted newest first, so each guest's oldest one ends up in the map.
   const oldestBackupByVmid = new Map(backups.map(({ vmid, madeAt }) => [vmid, madeAt]))
   const skippedVmids = new Set(histories.filter(({ skip }) => skip).map(({ vmid }) => vmid))
 
@@ -177,11 +190,11 @@ async function findLeftCopies({ proxmox, cluster }: CheckContext, services: Serv
   const findings: Finding[] = []
   for (const copy of await services.restoreTests.store.copies(cluster)) {
     const { vmid, node, job } = copy
-    const view = await services.jobs.get(job)
-    const isInUse = view !== undefined && view.endedAt === undefined
+    const jobView = await services.jobs.get(job)
+    const isInUse = jobView !== undefined && jobView.endedAt === undefined
     if (isInUse) continue
 
-    // Somebody may have deleted it by hand. One that cannot be read, as on an offline node, is still reported.
+    // An admin may have deleted the copy manually. If we can't tell, as on an offline node, we still report it.
     const state = await observe(readCopyState(proxmox, copy))
     const isGone = state.isKnown && (state.value === 'gone' || state.value === 'other-guest')
     if (!isGone) findings.push(finding(copyLeft, vmid, { vmid, node }))

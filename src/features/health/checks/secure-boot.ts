@@ -1,9 +1,12 @@
 /**
- * Health check: finds VMs with Secure Boot that may lack Microsoft's certificates of 2023.
+ * Health check that finds VMs with Secure Boot that may be missing Microsoft's 2023 certificates.
  *
- * Those of 2011 began to expire in June 2026. Such a VM still boots, but refuses a boot loader that is signed only with
- * the new ones. Proxmox marks an EFI disk that has them all with `ms-cert=2023k` (`should_enroll_ms_2023_cert` in
- * OVMF.pm). There is no button, because BitLocker asks for its recovery key after the change unless it was suspended.
+ * The 2011 certificates began to expire in June 2026. An affected VM still boots, but rejects a boot loader that is
+ * only signed with the new ones. Proxmox marks an EFI disk that has all of them with `ms-cert=2023k` (see
+ * `should_enroll_ms_2023_cert` in OVMF.pm).
+ *
+ * We don't offer a button to fix this, because BitLocker asks for its recovery key after the change unless it was
+ * suspended first.
  */
 import { isOn } from '../../../cluster/guests/config/grammar.ts'
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
@@ -60,7 +63,7 @@ export const secureBoot: Check = {
   },
 }
 
-/** The keys have an effect only with the firmware OVMF and an EFI disk of the type `4m`. */
+/** Checks the VM's pre-enrolled keys, which only take effect with OVMF firmware and an EFI disk of type `4m`. */
 function mayLackCertificates(config: GuestConfig): boolean {
   const efiDisk = parseConfig(config).disks.find(({ kind }) => kind === 'efi')
   if (!efiDisk || config.bios !== 'ovmf') return false
@@ -69,9 +72,13 @@ function mayLackCertificates(config: GuestConfig): boolean {
   return options.efitype === '4m' && isOn(options['pre-enrolled-keys']) && options['ms-cert'] !== '2023k'
 }
 
-/** The first release that offers to enroll all certificates. It came with qemu-server 8.4.6 or 9.1.5, and 7 has none. */
+/**
+ * Returns the first Proxmox VE release that can enroll all the certificates, for a node that runs `version`. The
+ * feature came with qemu-server 8.4.6 and 9.1.5, and doesn't exist in Proxmox VE 7.
+ */
 const findFirstEnrollingVersion = (version: string): string => (parseMajorVersion(version) < 9 ? '8.4.18' : '9.1.7')
 
+/** Builds the finding for a VM. Its advice depends on whether the node has to be updated first. */
 async function adviseByVersion({ readNodeVersion }: CheckContext, guest: Guest): Promise<Result> {
   const { vmid, name, node } = guest
   try {

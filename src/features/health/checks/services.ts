@@ -1,8 +1,9 @@
 /**
- * Health check: finds stopped services of a node whose absence nobody notices until they are needed.
+ * Health check that finds stopped services on a node that nobody would miss until they are needed.
  *
- * Without `pvescheduler` no backup job or replication starts, and nothing fails either. The two services of HA count
- * only while HA manages a guest. All others are left alone, since many are rightly off on a sound node.
+ * For example, without `pvescheduler` no backup job or replication starts, so none fails either. We also check the two
+ * HA services, but only if HA manages a guest. We ignore all other services, since many are normally off on a healthy
+ * node.
  */
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
 import { quote } from '../../../core/observed.ts'
@@ -38,7 +39,10 @@ const crm = defineFindingKind({
 const kindByService = { pvescheduler: scheduler, 'pve-ha-lrm': lrm, 'pve-ha-crm': crm }
 type Service = keyof typeof kindByService
 
-/** After a boot, systemd starts pvescheduler only when all guests with `onboot` have started. */
+/**
+ * How long after a boot a service may still be waiting to start. systemd only starts `pvescheduler` once all guests
+ * with `onboot` have started.
+ */
 const bootSeconds = bootLimitMs / 1000
 
 export const services: Check = {
