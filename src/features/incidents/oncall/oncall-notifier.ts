@@ -1,14 +1,13 @@
 /**
- * Sends the notifications ("pages") of open incidents: direct messages, push notifications and reminders in the
- * channels.
+ * Notifies the on-call team about open incidents, through direct messages, push notifications and reminders in the chat
+ * channels. Each such notification is called a page.
  *
- * Every worker runs this each second. Which pages are due follows from the incident and the time alone (`pagesDue`), so
- * there are no timers to lose. A page is marked as sent only after it is queued. After a crash in between, or in two
- * workers at once, it is queued again under the same key, made of incident, alert, step and person, which adds no
- * second message to the queue.
+ * Every worker process runs this once a second. `pagesDue` computes the due pages from the incident and the current
+ * time, so there are no timers that a crash could lose. We mark a page as sent only after queueing it. If we crash in
+ * between, or two workers race, the page is queued again under the same key, and the queue ignores the duplicate.
  *
- * A person can have several chat accounts. If Slack has not accepted the message after 30 seconds, for example, their
- * Discord account is tried. The result is recorded in the incident's timeline.
+ * A person can have several chat accounts, which we try in turn. For example, if Slack hasn't accepted the message
+ * after 30 seconds, we try their Discord account. The result is recorded in the incident's timeline.
  */
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -34,49 +33,56 @@ interface Options extends Keyspace {
   oncall: Oncall
   outbox: Outbox
   cards: CardStore
-  /** With several, each notification names its cluster. */
+  /** The configured clusters. If there are several, each message mentions its cluster in the title. */
   clusterNames?: readonly string[]
-  /** A person's accounts, in the order in which to try them. A person who cannot be reached has none. */
+  /** Returns a person's chat accounts in the order in which to try them. Empty if chat can't reach them. */
   accountsOf(person: string): readonly Identity[]
-  /** Without it, people get only direct messages. */
+  /** Sends push notifications to phones. If omitted, people only get direct messages. */
   push?: { queue: PushQueue; servicesOf(person: string): readonly PushService[] }
-  /** The person's language and time zone. */
+  /** Returns the language and time zone in which to format messages for the person. */
   renderContextOf(person: string, account: Identity): Promise<RenderContext>
+  /** Returns the chat channels in which the cluster's incidents are posted. */
   posts(cluster: string): readonly IncidentChannel[]
-  /** Sends changes of an incident to the pager, if one is configured. Returns whether none is left to send. */
+  /** Syncs an incident to the external pager, if one is configured. Returns whether the pager is up to date. */
   updatePager?: ((incident: Incident, context: OncallContext) => Promise<boolean>) | undefined
 }
 
-/** A direct message that the platform has not accepted yet. */
+/** A page whose direct message no chat platform has accepted yet. Stored in Redis. */
 interface PendingPage {
   incident: string
   page: string
   person: string
-  /** Milliseconds: when the first account was tried. */
+  /** When the first account was tried, in milliseconds since the epoch. */
   at: number
-  /** How many of the person's accounts were tried. */
+  /** How many of the person's accounts have been tried so far. */
   tried: number
-  /** All accounts were tried, and the incident says so. */
+  /** Set once all accounts have been tried and the failure is recorded in the incident's timeline. */
   failed?: true
 }
 
-/** The next account is tried if the platform of the previous one has not accepted the message within this time. */
+/** How long we wait for a chat platform to accept a direct message before we try the person's next account. */
 export const acceptTimeoutMs = 30_000
 const giveUpAfterMs = 24 * 3600_000
-/** Direct messages about a resolved incident are updated for this long. */
+/** How long after an incident is resolved we still update its direct messages. */
 const updateResolvedForMs = 24 * 3600_000
 const changesPerRead = 200
-/** Discord refuses a whole message for one longer id, and the key of a direct message contains the person's name. */
+/**
+ * Discord rejects the whole message if any button ID is longer than this. That can happen because the ID contains the
+ * message's key, which includes the person's name.
+ */
 const maxButtonIdLength = 100
 
-/** Keeps the open incidents in memory. A new process rebuilds that list from the log of changed incidents. */
+/**
+ * Sends the pages that are due. Caches the open incidents in memory; a new process rebuilds that cache from the log of
+ * changed incidents.
+ */
 export class OncallNotifier {
   readonly #options: Options
-  /** Incidents that are open, or resolved and the pager does not know it yet. */
+  /** Open and acknowledged incidents, plus resolved ones that the pager doesn't know about yet. Keyed by ID. */
   readonly #incidents = new Map<string, Incident>()
-  /** Incidents whose direct messages do not show their last change yet. */
+  /** IDs of the incidents that have changed since we last updated their direct messages. */
   readonly #outdatedIds = new Set<string>()
-  /** How far the log of changed incidents has been read. */
+  /** The sequence number up to which we have read the log of changed incidents. */
   #changeSeq = 0
 
   constructor(options: Options) {
@@ -89,7 +95,7 @@ export class OncallNotifier {
     await this.#readChanges()
     const context = await readOncallContext(oncall)
 
-    // An error with one incident must not stop the notifications of the others, so it is thrown at the end.
+    // An error in one incident must not block the others, so remember the first error and throw it at the end.
     let failure: Error | undefined
     for (const incident of this.#incidents.values()) {
       try {
@@ -104,6 +110,7 @@ export class OncallNotifier {
       }
     }
 
+    // Follow up on the direct messages that haven't been delivered yet.
     for (const [page, sealed] of Object.entries(await redis.hgetall(this.#key('pending')))) {
       await this.#checkPage(page, sealed).catch((cause) => {
         failure ??= new Error(`page ${page}`, { cause })
@@ -112,6 +119,7 @@ export class OncallNotifier {
     if (failure) throw failure
   }
 
+  /** Refreshes the cache with the incidents that have changed since the last call. */
   async #readChanges(): Promise<void> {
     const { incidents, oncall } = this.#options
     for (;;) {
@@ -132,11 +140,12 @@ export class OncallNotifier {
 
   #key = (name: string) => `${this.#options.prefix}:oncall:${name}`
 
-  /** Direct messages show the same card as the channels, so they change with the incident. */
+  /** Edits the direct messages that were already sent for an incident, so that they show its current state. */
   async #updateMessages(incident: Incident): Promise<void> {
     for (const card of await readPageCards(incident.id, this.#options)) await this.#putMessage(card, incident)
   }
 
+  /** Queues a new direct message about the incident, or an edit if a message with this key exists. */
   async #putMessage({ key, person, identity }: PageCard, incident: Incident): Promise<void> {
     const { renderContextOf, outbox, clusterNames = [] } = this.#options
     const context = await renderContextOf(person, identity)
@@ -150,14 +159,14 @@ export class OncallNotifier {
     await outbox.put({ key, target: identity, cluster, message, order: incident.version, language: context.language })
   }
 
-  /** Sends a page once: to its person, or to the channels if it has none. */
+  /** Sends a page to its person, or to the channels if it has no person. Skips a page that was already sent. */
   async #send({ id: page, person }: Page, incidentId: string): Promise<void> {
     const { redis, incidents } = this.#options
     const sentPagesKey = this.#key(`paged:${incidentId}`)
     const isSent = (await redis.sismember(sentPagesKey, page)) === 1
     if (isSent) return
 
-    // Somebody may have acknowledged it a moment ago.
+    // Reload the incident, because someone may have acknowledged it a moment ago.
     const incident = await incidents.get(incidentId)
     if (incident?.state !== 'open') return
 
@@ -190,6 +199,7 @@ export class OncallNotifier {
     }
   }
 
+  /** Sends the direct message to the next untried account, or records a failure if there is none left. */
   async #tryNextAccount(pending: PendingPage, incident: Incident): Promise<void> {
     const { accountsOf } = this.#options
     const { person, page, tried } = pending
@@ -214,10 +224,14 @@ export class OncallNotifier {
     const notification = { how: 'person', to: person, result: 'failed', once: `${page}.failed` } as const
     await this.#options.incidents.recordNotification(incident, notification)
 
-    // The platform may still accept a message later, which is then recorded as delivered.
+    // Keep tracking the page, so that we can still record it as delivered if a platform accepts it later.
     if (tried > 0) await this.#storePending({ ...pending, failed: true })
   }
 
+  /**
+   * Follows up on a pending page. Stops tracking it once it is delivered, a day old or unreadable. Otherwise tries the
+   * person's next account when the previous one has timed out.
+   */
   async #checkPage(page: string, sealed: string): Promise<void> {
     const { redis, recordCrypto, oncall, incidents } = this.#options
     const pending = recordCrypto.unwrap<PendingPage>('oncall-pending', page, sealed)
@@ -232,7 +246,7 @@ export class OncallNotifier {
     }
   }
 
-  /** Returns whether a platform has accepted the message, and if so adds that to the incident's timeline. */
+  /** Returns whether a platform has accepted the message, and if so records that in the incident's timeline. */
   async #recordIfDelivered({ page, person, tried, incident }: PendingPage): Promise<boolean> {
     const { accountsOf, cards, incidents } = this.#options
     for (const identity of accountsOf(person).slice(0, tried)) {

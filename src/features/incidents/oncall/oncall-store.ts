@@ -1,9 +1,9 @@
 /**
- * Stores the exceptions to the on-call plan in Redis: swaps, in which somebody takes over for a time, and maintenance
- * windows, in which expected problems page nobody.
+ * Stores the two kinds of exceptions to the on-call schedule in Redis: swaps, in which someone takes over the shift for
+ * a while, and maintenance windows, during which expected problems don't alert anyone.
  *
- * Each change is written to the audit trail first. A window's id is derived from the command that opened it, so a
- * command that is repeated after a crash overwrites the same window.
+ * Every change is written to the audit trail before it is stored. A window's ID is derived from the command that opened
+ * it, so a command that is repeated after a crash overwrites the same window.
  */
 import { createHash, randomUUID } from 'node:crypto'
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
@@ -13,18 +13,21 @@ import type { Keyspace } from '../../../engine/store/record-crypto.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import { type Oncall, type OncallMaintenanceWindow, openEndMs, type Swap } from './oncall.ts'
 
-/** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */
+/** How long we keep swaps and windows after they end, because incidents that they delayed may still be open. */
 const keepEndedMs = 7 * 24 * 3600_000
 
 interface Options extends Keyspace {
   plan: OncallPlan
-  /** Where the rotation can be set in the chat, its plan counts instead. */
+  /** Provided if the rotation can be edited from the chat. Its `oncall` schedule is then used instead of `plan`. */
   team?: { readonly oncall: OncallPlan; refresh(): Promise<void> }
   audit: WriteAudit
   now(): number
 }
 
-/** Swaps and maintenance windows in Redis, sealed: anyone who can write to Redis cannot suppress a page or choose who gets it. */
+/**
+ * The Redis implementation of `Oncall`. Records are signed, so write access to Redis isn't enough to suppress an alert
+ * or change who receives it.
+ */
 export class OncallStore implements Oncall {
   readonly #options: Options
   readonly #swaps: SealedHash<Swap>
@@ -50,7 +53,7 @@ export class OncallStore implements Oncall {
     })
   }
 
-  /** As of the last call of `swaps`, or of the last question about a role. */
+  /** The on-call schedule as of the team's last refresh, which happens in `swaps` and on role lookups. */
   get plan(): OncallPlan {
     return this.#options.team?.oncall ?? this.#options.plan
   }
@@ -64,13 +67,14 @@ export class OncallStore implements Oncall {
     const [swaps] = await Promise.all([this.#readAll(this.#swaps), team?.refresh()])
     if (!team) return swaps
 
-    // Somebody who has left the rotation must get no more alerts.
+    // Ignore the swaps of anyone who has since left the rotation, so that they get no more alerts.
     const everyone = this.plan.rotation?.everyone ?? []
     return swaps.filter(({ person }) => everyone.includes(person))
   }
 
   async addSwap(swap: Omit<Swap, 'id'>): Promise<Swap> {
-    // Swaps that begin at the same time are sorted by id, and the last one counts.
+    // Start the ID with the current time. Swaps that begin together are sorted by ID and the last one applies, so the
+    // newest wins.
     const added = { ...swap, id: `s-${this.now().toString(36)}${randomUUID().slice(0, 4)}` }
     await this.#store(this.#swaps, added, `oncall swap ${swap.person}`, swap.by)
     return added
@@ -108,6 +112,7 @@ export class OncallStore implements Oncall {
     return 'ended'
   }
 
+  /** Writes the change to the audit trail as the command `line`, run by `who`, and then saves the record. */
   async #store<T extends Swap | OncallMaintenanceWindow>(
     hash: SealedHash<T>,
     record: T,
@@ -119,6 +124,7 @@ export class OncallStore implements Oncall {
     await hash.set(record.id, record)
   }
 
+  /** Returns the records sorted by start time. Also deletes those that ended more than `keepEndedMs` ago. */
   async #readAll<T extends Swap | OncallMaintenanceWindow>(hash: SealedHash<T>): Promise<T[]> {
     const all = await hash.values()
     const expiredIds = all.filter(({ until }) => until < this.now() - keepEndedMs).map(({ id }) => id)

@@ -1,7 +1,12 @@
+/**
+ * Types for the two kinds of exceptions to the weekly on-call rotation. With `oncall swap`, someone takes over the
+ * shift for a while. With `oncall maintenance`, a user announces work so that the problems it causes don't alert
+ * anyone. `OncallStore` stores both in Redis.
+ */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { Identity } from '../../../core/roles.ts'
 
-/** A person who takes over for a time. Milliseconds, the clock of `Oncall.now`. */
+/** A period in which `person` takes over the shift. Times are in milliseconds, on the clock of `Oncall.now`. */
 export interface Swap {
   id: string
   person: string
@@ -10,53 +15,59 @@ export interface Swap {
   by: Identity
 }
 
-/** The guest of a maintenance window. */
+/** The guest that a maintenance window covers. */
 export interface MutedGuest {
-  /** As HA names it: `vm:100`. */
+  /** The guest's HA service ID, such as `vm:100`. */
   sid: string
-  /** As cards name it: `VM 100 (web1)`. */
+  /** The name to show in chat messages, such as `VM 100 (web1)`. */
   title: string
-  /** When it was muted, on the cluster's clock. A guest that gets its VMID later is another one. */
+  /** When the guest was muted, on the cluster's clock. Used to tell it from a later guest that reuses the VMID. */
   seenAtSeconds: number
 }
 
-/** A maintenance window: problems that the work is expected to cause are shown but notify nobody. */
+/** A period of announced work. The problems that it is expected to cause are still shown, but alert nobody. */
 export interface OncallMaintenanceWindow {
   id: string
   cluster: string
-  /** A window with neither a node nor a guest covers the whole cluster. */
+  /** The node that the window covers. If both `node` and `guest` are omitted, it covers the whole cluster. */
   node?: string
   guest?: MutedGuest
-  /** The reason that the person gave. */
+  /** The reason that the user gave. */
   why?: string | undefined
   from: number
-  /** Its end; earlier than planned if somebody ended it. */
+  /** When the window ends, in milliseconds since the epoch. Moved up if someone ends the window early. */
   until: number
-  /** It lasts until its node is back. `until` is first the time by which the node must go off, and then `openEndMs`. */
+  /**
+   * Set if the window lasts until its node is back online. `until` is at first the deadline for the node to go offline,
+   * and becomes `openEndMs` once it has.
+   */
   endsOnReturn?: true
   by: Identity
 }
 
-/** Stands for "no end" in a stored window, which needs a date. */
+/** The value of `until` for a window without a fixed end. It is a far-future date, since a date is required. */
 export const openEndMs = Date.UTC(9999, 0)
 
 export const isOpenEnded = ({ until }: { until: number | string }): boolean => new Date(until).getTime() === openEndMs
 
-/** Who changes a window in the audit trail, when no person does. */
+/** The actor shown in the audit trail when Quorum changes a window automatically. */
 export const watcherIdentity = 'quorum:watcher'
 
-/** What commands and on-call can do with swaps and maintenance windows. */
+/** Access to the on-call schedule, swaps and maintenance windows, for commands and the alerting code. */
 export interface Oncall {
-  /** Milliseconds: the clock for rotation, swaps and windows. */
+  /** Returns the current time in milliseconds, on the clock that the rotation, swaps and windows use. */
   now(): number
   readonly plan: OncallPlan
-  /** Current, future and lately ended ones, by their beginning. */
+  /** Returns the current, future and recently ended swaps, sorted by start time. */
   swaps(): Promise<Swap[]>
   addSwap(swap: Omit<Swap, 'id'>): Promise<Swap>
   windows(): Promise<OncallMaintenanceWindow[]>
-  /** @param once id of the command: if a crashed process repeats it, the window is not opened twice */
+  /**
+   * Opens a maintenance window.
+   * @param once the command's ID, so that a command that is repeated after a crash doesn't open a second window
+   */
   openWindow(window: Omit<OncallMaintenanceWindow, 'id'>, once: string): Promise<OncallMaintenanceWindow>
-  /** Takes the end from a window that is still open. */
+  /** Makes a window open-ended. Does nothing if it has already ended. */
   keepWindowOpen(id: string, by: Identity): Promise<void>
   endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'>
 }

@@ -1,12 +1,13 @@
 /**
- * Keeps an external pager (PagerDuty's Events API) in agreement with Quorum's incidents, in both directions.
+ * Keeps an external pager (PagerDuty) and Quorum's incidents in sync. For example, acknowledging an incident in the
+ * chat acknowledges its PagerDuty alert, and vice versa.
  *
- * Quorum stores what the pager knows of each incident, and derives the next action from the difference: trigger,
- * acknowledge or resolve. One queued job for each incident sends these in order and retries until the pager answers.
+ * For each incident we store what the pager already knows, and derive the next action from the difference: trigger,
+ * acknowledge or resolve. One queued job per incident sends these actions in order, and retries until the pager
+ * responds.
  *
- * The state is stored after sending, so a crash repeats the action with the same dedup key, by which the pager
- * recognises its alert. A trigger is also stored before sending, with a lower alert count: it is then still due after a
- * crash, and a later resolve is sent even if the pager's answer was never seen.
+ * The new state is stored after sending, so a crash repeats the action. That is harmless, because the pager recognizes
+ * its alert by the dedup key. A trigger is also stored before sending (see `#sendAll`).
  */
 import { backoffMs } from '../../../core/backoff.ts'
 import { timestampsAsText } from '../../../core/time.ts'
@@ -29,26 +30,31 @@ import { escalationStart, listSteps, type OncallContext } from './paging.ts'
 
 type PagerAction = 'trigger' | 'acknowledge' | 'resolve'
 
+/** What the pager knows about an incident. */
 export interface PagerState {
-  /** `Incident.alerts` when it was triggered last. */
+  /**
+   * The value of `Incident.alerts` (how many times the incident has called for attention) at the last trigger. We set
+   * it one lower to make the trigger due again.
+   */
   alerts: number
   state: 'triggered' | 'acknowledged' | 'resolved'
-  /** How many alerts of its own the pager has for the incident. @default 1 */
+  /** How many separate alerts the pager has for this incident, each with its own dedup key. @default 1 */
   keys?: number
 }
 
 interface PagerUpdate {
   action: PagerAction
-  /** Numbers of the pager's alerts to which the action applies: 1, 2, 3… */
+  /** The pager alerts that the action applies to, numbered from 1. */
   keys: number[]
-  /** What the pager knows after the action. */
+  /** The state to store once the action has been sent. */
   leaves: PagerState
 }
 
 /**
- * The next action to send to the pager, if it does not agree with the incident. A pager does not ring for
- * additions to an acknowledged alert, so a new problem after an acknowledgement triggers another alert. All of them are
- * resolved together.
+ * Returns the next action to send to the pager, or `undefined` if nothing is due.
+ *
+ * A pager doesn't ring for additions to an acknowledged alert, so a new problem after an acknowledgement triggers a
+ * separate alert. All of an incident's alerts are resolved together.
  */
 export function pagerDue(
   incident: Incident,
@@ -60,15 +66,16 @@ export function pagerDue(
 
   if (state === 'resolved') {
     if (!pagerState || pagerState.state === 'resolved') return undefined
-    const all = Array.from({ length: newestKey }, (_, i) => i + 1)
-    return { action: 'resolve', keys: all, leaves: { ...pagerState, state: 'resolved' } }
+    const allKeys = Array.from({ length: newestKey }, (_, i) => i + 1)
+    return { action: 'resolve', keys: allKeys, leaves: { ...pagerState, state: 'resolved' } }
   }
   if (state === 'acknowledged') {
     if (pagerState?.state !== 'triggered') return undefined
     return { action: 'acknowledge', keys: [newestKey], leaves: { ...pagerState, state: 'acknowledged' } }
   }
 
-  // The pager escalates by itself until it is told to stop. The lower count makes a trigger due again after the window.
+  // The pager keeps escalating until it is told to stop, so acknowledge the alert during a maintenance window. Lowering
+  // `alerts` makes a trigger due again after the window.
   if (pagerState?.state === 'triggered' && findMaintenance(incident, context.windows, context.now)) {
     const leaves: PagerState = { ...pagerState, alerts: alerts - 1, state: 'acknowledged' }
     return { action: 'acknowledge', keys: [newestKey], leaves }
@@ -77,6 +84,7 @@ export function pagerDue(
   const isTriggered = pagerState !== undefined && pagerState.alerts >= alerts && pagerState.state !== 'resolved'
   if (isTriggered) return undefined
 
+  // Only trigger once the escalation policy has reached a step that includes the pager.
   const start = escalationStart(incident, context)
   const step = listSteps(incident, context.plan).find(({ notify }) => notify.includes('pager'))
   if (start === undefined || !step || start + step.afterMs > context.now) return undefined
@@ -90,16 +98,17 @@ export function pagerDue(
 interface Options extends Keyspace {
   incidents: Incidents
   context(): Promise<OncallContext>
-  /** See `pagerClient`. */
+  /** Sends an event to the pager. Created by `pagerClient`. */
   send(event: PagerEvent): Promise<void>
-  /** Language and time zone of the alerts. */
+  /** The language and time zone of the alerts. */
   renderContext: RenderContext
-  /** Divides all waiting times, for tests. */
+  /** A factor by which all retry delays are divided, to speed up tests. */
   speed?: number
 }
 
-/** The dedup key of an incident at the pager. New problems after an acknowledgement get the numbers 2, 3… */
+/** Builds the ID of a pager alert: `quorum-i-4f2a9c01` for an incident's first, then `quorum-i-4f2a9c01#2`. */
 const makeDedupKey = (id: string, number: number) => `quorum-${id}${number > 1 ? `#${number}` : ''}`
+/** Matches a key from `makeDedupKey`, capturing the incident ID and the optional alert number. */
 const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
 
 const redisKey = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
@@ -109,7 +118,7 @@ const loadPagerState = async ({ redis, prefix, recordCrypto }: Keyspace, id: str
 
 const retentionSeconds = 180 * 24 * 3600
 
-/** Owns the queue of pager jobs and this process's worker for it. */
+/** Sends incident changes to the pager. Owns the BullMQ queue and this process's worker for it. */
 export class PagerSync {
   readonly #options: Options
   readonly #queue: Queue
@@ -125,7 +134,7 @@ export class PagerSync {
       backoff: { type: 'pager' },
     })
 
-    const work = async (job: Job<{ incident: string }>, token?: string) => {
+    const processJob = async (job: Job<{ incident: string }>, token?: string) => {
       try {
         await this.#sendAll(job.data.incident)
       } catch (error) {
@@ -135,17 +144,18 @@ export class PagerSync {
       }
     }
     const settings = { backoffStrategy: (attempts: number) => backoffMs(attempts) / speed }
-    this.#worker = startQueueWorker('pager', options, work, { concurrency: 10, settings })
+    this.#worker = startQueueWorker('pager', options, processJob, { concurrency: 10, settings })
   }
 
-  /** Queues a job if the pager does not agree with the incident. Returns whether it agrees. */
+  /** Returns whether the pager is up to date with the incident. If it isn't, queues a job to update it. */
   async update(incident: Incident, context: OncallContext): Promise<boolean> {
     const { id } = incident
-    const isInAgreement = pagerDue(incident, await loadPagerState(this.#options, id), context) === undefined
-    if (!isInAgreement) await this.#queue.add('pager', { incident: id }, { deduplication: { id } })
-    return isInAgreement
+    const isUpToDate = pagerDue(incident, await loadPagerState(this.#options, id), context) === undefined
+    if (!isUpToDate) await this.#queue.add('pager', { incident: id }, { deduplication: { id } })
+    return isUpToDate
   }
 
+  /** Sends actions for an incident until none is due, and records each result in the incident's timeline. */
   async #sendAll(id: string): Promise<void> {
     const { incidents, context, send, redis, prefix, recordCrypto } = this.#options
     for (;;) {
@@ -161,14 +171,15 @@ export class PagerSync {
       const store = (state: PagerState) =>
         redis.set(redisKey(prefix, id), recordCrypto.wrap('pager', id, state), 'EX', retentionSeconds)
 
-      // If this process is killed after the pager has accepted it, the alert must still be resolved some day.
+      // Store a trigger before sending it, so that the alert still gets resolved later if we crash without seeing the
+      // response. The lower `alerts` keeps the trigger due in the meantime.
       if (action === 'trigger') await store({ ...nextState, alerts: nextState.alerts - 1 })
       try {
         for (const key of keys) await send(this.#buildEvent(action, incident, key))
       } catch (error) {
         await record('failed', `${action}: ${(error as Error).message}`)
         if (!(error instanceof PagerRefused)) throw error
-        // Sending it again would change nothing, so it counts as sent.
+        // The pager would reject a retry too, so treat the action as sent.
         await store(nextState)
         continue
       }
@@ -198,12 +209,12 @@ export class PagerSync {
   }
 }
 
-/** The pager's clock may differ by this much. */
+/** How far the pager's clock may differ from ours. */
 const clockToleranceMs = 5000
 
 /**
- * Applies what a person did in the pager to the incident. Ignores actions on an alert that is not the newest one, and those
- * from before the incident's last alert.
+ * Creates the handler that acknowledges or resolves an incident when a user does so in the pager. It ignores actions on
+ * any but the newest pager alert, and actions from before the incident last called for attention.
  */
 export const applyPagerAction =
   (storage: Keyspace, incidents: Incidents) =>

@@ -1,10 +1,10 @@
 /**
- * The two HTTP ends of the PagerDuty integration: a client for its Events API v2, and the receiver of its signed
+ * The HTTP layer of the PagerDuty integration: a client for its Events API v2, and a route that receives its signed
  * webhooks.
  *
- * An alert is identified by a dedup key that Quorum chooses, such as `quorum-i-4f2a9c01`. A webhook may lack that key,
- * so it is also appended to the alert's summary and read back from the title. That is how an acknowledgement in
- * PagerDuty finds its incident in Quorum.
+ * We identify each alert by a dedup key of our choice, such as `quorum-i-4f2a9c01`. Webhooks don't always include that
+ * key, so we also append it to the alert's summary and parse it back out of the title. That is how an acknowledgement
+ * in PagerDuty is matched to its incident in Quorum.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Hono } from 'hono'
@@ -26,12 +26,12 @@ export interface PagerEvent {
   class: string
 }
 
-/** The pager rejected the event for good: a retry would be rejected as well. */
+/** Thrown if the pager rejects an event permanently, so there is no point in retrying. */
 export class PagerRefused extends Error {
   override readonly name = 'PagerRefused'
 }
 
-/** The pager could not be reached, or is overloaded: retry, after `retryAfterMs` if it says so. */
+/** Thrown if the pager is unreachable or overloaded. Retry the event, after `retryAfterMs` if that is set. */
 export class PagerUnavailable extends Error {
   override readonly name = 'PagerUnavailable'
   readonly retryAfterMs: number | undefined
@@ -46,8 +46,8 @@ const timeoutMs = 10_000
 const maxSummaryLength = 1024
 
 /**
- * Returns the function that sends an event; it resolves when the pager has accepted it.
- * @throws PagerRefused, PagerUnavailable
+ * Creates a function that sends an event and resolves once the pager has accepted it. That function throws
+ * `PagerRefused` or `PagerUnavailable` on failure.
  */
 export function pagerClient({ url, key }: { url: string; key: Secret }) {
   return async (event: PagerEvent): Promise<void> => {
@@ -76,24 +76,25 @@ function buildRequestBody({ action, dedupKey, summary, ...details }: PagerEvent,
   const body = { routing_key: key.reveal(), event_action: action, dedup_key: dedupKey }
   if (action !== 'trigger') return body
 
-  // The summary becomes the title of PagerDuty's incident, by which `readAction` recognises it.
+  // Append the dedup key to the summary, which becomes the title that `readAction` gets in webhooks.
   const suffix = ` [${dedupKey}]`
   const payload = { summary: summary.slice(0, maxSummaryLength - suffix.length) + suffix, ...details }
   return { ...body, payload, client: 'Quorum' }
 }
 
-/** What a person did in the pager. */
+/** An acknowledgement or resolution that a user made in PagerDuty. */
 export interface PagerUserAction {
   kind: 'ack' | 'resolve'
-  /** The dedup key that we sent. */
+  /** The dedup key that we sent with the alert. */
   key: string
+  /** The PagerDuty user, as `pager:<user ID>`. */
   by: string
-  /** Milliseconds, the pager's clock. */
+  /** When it happened, in milliseconds on the pager's clock. */
   at: number
 }
 
 const actionByEventType = { 'incident.acknowledged': 'ack', 'incident.resolved': 'resolve' } as const
-/** Only what a person did: PagerDuty also reports our own actions, as those of a `service_reference`. */
+/** Only accepts actions by users. PagerDuty also echoes our own actions, with the agent type `service_reference`. */
 const webhookSchema = z.object({
   event: z.object({
     event_type: z.enum(['incident.acknowledged', 'incident.resolved']),
@@ -104,7 +105,7 @@ const webhookSchema = z.object({
 })
 const maxWebhookBytes = 64 * 1024
 
-/** Receives PagerDuty's V3 webhooks. Without a valid signature they are answered with 401 and ignored. */
+/** Registers the route for PagerDuty's V3 webhooks. Requests without a valid signature get a 401 response. */
 export function pagerHook(
   app: Hono,
   secret: Secret,
@@ -122,12 +123,14 @@ export function pagerHook(
   })
 }
 
-/** An incident that PagerDuty made from an alert has no `incident_key` (REST reference, "List incidents"), only its title. */
+/** Parses a webhook body. Returns `undefined` unless a user acknowledged or resolved one of Quorum's alerts. */
 function readAction(body: string): PagerUserAction | undefined {
   const parsed = webhookSchema.safeParse(parseJson(body))
   if (!parsed.success) return undefined
 
   const { event_type, occurred_at, agent, data } = parsed.data.event
+  // An incident that PagerDuty created from an alert has no `incident_key` (REST reference, "List incidents"), so fall
+  // back to the key at the end of the title, such as `[quorum-i-4f2a9c01]`.
   const keyInTitle = /\[(quorum-[\w#-]+)\]\s*$/.exec(data.title ?? '')?.[1]
   const key = [data.incident_key, keyInTitle].find((candidate) => candidate?.startsWith('quorum-'))
   if (!key) return undefined
@@ -136,7 +139,10 @@ function readAction(body: string): PagerUserAction | undefined {
   return { kind: actionByEventType[event_type], key, at: occurred_at, by }
 }
 
-/** While the secret is being replaced, the header has one signature for each valid secret. */
+/**
+ * Verifies a webhook's signature. While the secret is being rotated, the header has one signature per valid secret, and
+ * any of them may match.
+ */
 function isSigned(body: string, header: string | undefined, secret: Secret): boolean {
   const expected = Buffer.from(`v1=${createHmac('sha256', secret.reveal()).update(body).digest('hex')}`)
   return (header ?? '').split(',').some((signature) => {

@@ -1,10 +1,11 @@
 /**
- * Computes who must have been notified about an incident by now. It sends nothing and has no timers, so every worker
- * gets the same answer, also after a crash.
+ * Computes who should have been notified (paged) about an incident by now. It sends nothing and has no timers, so every
+ * worker process gets the same result, even after a crash.
  *
- * The escalation policy has steps for each severity. For example, with "person at once, next after 10 minutes", the
- * person on call is paged first, the next in the rotation 10 minutes later, and then one after the other every 10
- * minutes until somebody acknowledges. Each new alert of the incident starts the steps again.
+ * The escalation policy lists steps for each severity. For example, with `person` immediately and `next` after 10
+ * minutes, we page the person on call first and the next in the rotation 10 minutes later. We then page one more person
+ * every 10 minutes until someone acknowledges. The steps start over with each new alert, that is, whenever
+ * `Incident.alerts` goes up.
  */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
@@ -15,18 +16,18 @@ import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
 import { listEscalationOrder, quietUntil } from './rotation.ts'
 
 export interface Page {
-  /** Made of incident, alert, step and recipient: the same page always has the same id, and is sent once. */
+  /** Built from the incident, alert, step and recipient. It is stable, so callers can send each page only once. */
   id: string
-  /** A name of `people`. Without one, the page goes to the incident's channels. */
+  /** The name of the person to notify. If omitted, the page goes to the incident's chat channels. */
   person?: string
 }
 
 export interface OncallContext {
-  /** Milliseconds, the clock of incidents. */
+  /** The current time in milliseconds, on the clock that incidents use. */
   now: number
   plan: OncallPlan
   swaps: readonly Swap[]
-  /** By their beginning. */
+  /** The maintenance windows, sorted by start time. */
   windows: readonly OncallMaintenanceWindow[]
 }
 
@@ -36,17 +37,22 @@ export async function readOncallContext(oncall: Oncall): Promise<OncallContext> 
 }
 
 /**
- * When the escalation of the last alert begins. Undefined during a maintenance window, a brief power cut, or quiet
- * hours unless the incident is critical. A window or quiet hours that covered the alert delay all steps. If they began
- * later, they only pause the steps, and those that have become due are taken at their end.
+ * Returns the time from which the delays of the escalation steps are counted, normally that of the latest alert.
+ * Returns `undefined` while escalation is on hold: during a maintenance window, a brief power cut, or quiet hours
+ * (unless the incident is critical).
+ *
+ * If the alert was raised during a window or quiet hours, all steps count from the end of that period. If the period
+ * began later, it only pauses the steps, and those that became due run when it ends.
  */
 export function escalationStart(incident: Incident, { now, plan, windows }: OncallContext): number | undefined {
   if (findMaintenance(incident, windows, now) || judgePowerCut(incident) === 'brief') return undefined
 
   let start = Date.parse(incident.alertedAt)
+  // Move the start past any finished maintenance window that was suppressing the alert.
   for (const window of windows) {
-    const hasHeldBack = window.from <= start && start < window.until && window.until <= now
-    if (hasHeldBack && listMaintenance(incident, windows, window.until - 1).includes(window)) start = window.until
+    const endedAfterCoveringStart = window.from <= start && start < window.until && window.until <= now
+    if (endedAfterCoveringStart && listMaintenance(incident, windows, window.until - 1).includes(window))
+      start = window.until
   }
 
   if (escalationSeverity(incident) === 'critical') return start
@@ -56,8 +62,9 @@ export function escalationStart(incident: Incident, { now, plan, windows }: Onca
 }
 
 /**
- * The escalation steps of an incident. A battery does not wait for later steps, so a critical power cut goes to the person on call
- * at once whatever the policy says, and an urgent one also to the pager, if the policy uses it at all.
+ * Returns the escalation steps for an incident. They come from the policy, except in a critical power cut, where the
+ * UPS battery may not last until the later steps. We then page the person on call immediately. If the power cut is
+ * urgent, we also move the external pager up, provided that the policy uses it.
  */
 export function listSteps(incident: Incident, plan: OncallPlan): OncallPlan['policy']['critical'] {
   const steps = escalationSteps(incident, plan)
@@ -73,20 +80,22 @@ export function listSteps(incident: Incident, plan: OncallPlan): OncallPlan['pol
 }
 
 /**
- * Whether the channels have already seen this alert. The first one comes with the incident's card. In a power cut, the
- * automatic shutdown posts its own messages, except when an acknowledgement has expired.
+ * Returns whether the channels have already seen the latest alert. The first alert arrives with the incident's own
+ * message. In a power cut, the automatic shutdown posts its own messages, except when the alert is for an expired
+ * acknowledgement.
  */
 function isKnownInChannels(incident: Incident): boolean {
   if (!isPowerCut(incident)) return incident.alerts === 1
   return !incident.timeline.some(({ act, at }) => act?.kind === 'expired' && at === incident.alertedAt)
 }
 
-/** Reminders are at least this far apart. */
+/** The minimum time between two reminders. */
 const minReminderIntervalMs = 5 * 60_000
 
 /**
- * The notifications that are due for an open incident: those of the configured escalation steps, then reminders to the
- * people on call in turn until somebody acknowledges it. Of missed reminders only the newest is returned.
+ * Returns the pages that are due for an open incident, including any that were already sent: first those of the
+ * escalation steps, then a reminder. Reminders go to the people in the rotation in turn until someone acknowledges.
+ * Only the latest reminder is returned, so missed ones are skipped.
  */
 export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   const { now, plan, swaps } = context
@@ -102,24 +111,25 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
     if (person !== undefined) pages.push({ id: `${alertId}.${step}.${slug(person)}`, person })
   }
 
-  /** Index in `people` of the last person that a step reached. */
+  /** The index in `people` of the last person whom a step has paged. */
   let lastPagedIndex = 0
   for (const [i, { afterMs, notify }] of steps.entries()) {
     if (start + afterMs > now) continue
-    const hasCard = afterMs === 0 && isKnownInChannels(incident)
+    const isAlreadyPosted = afterMs === 0 && isKnownInChannels(incident)
     for (const method of notify) {
       if (method === 'person') pagePerson(i, 0)
       if (method === 'next') {
         lastPagedIndex += 1
         pagePerson(i, lastPagedIndex)
       }
-      if (method === 'channel' && !hasCard) pages.push({ id: `${alertId}.${i}.channel` })
+      if (method === 'channel' && !isAlreadyPosted) pages.push({ id: `${alertId}.${i}.channel` })
     }
   }
 
   const notifiesPeople = steps.some(({ notify }) => notify.includes('person') || notify.includes('next'))
   if (!notifiesPeople) return pages
 
+  // After the last step, repeat at the interval between the last two steps.
   const lastStepMs = steps.at(-1)!.afterMs
   const intervalMs = Math.max(minReminderIntervalMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
   const reminderNumber = Math.floor((now - start - lastStepMs) / intervalMs)

@@ -1,9 +1,9 @@
 /**
- * The weekly on-call rotation and the quiet hours, computed from the time alone.
+ * Computes who is on call in the weekly rotation, and whether quiet hours apply, from the time alone.
  *
- * Nothing is stored at a handoff. Weeks are numbered from a fixed Monday, and the week's number modulo the number of
- * people selects who is on call. Handoffs are in local time: "Monday 09:00" stays at 09:00 when daylight saving time
- * begins.
+ * Nothing is stored when the shift changes hands. We number the weeks from a fixed Monday, and the week number modulo
+ * the number of people selects who is on call. Handoffs are in local time, so "Monday 09:00" stays at 09:00 when
+ * daylight saving time begins.
  */
 import type { OncallPlan, WeeklyRotation } from '../../../cluster/access/oncall-plan.ts'
 import { fromWallClock, minuteOfDay, toWallClock } from '../../../core/values/wall-clock.ts'
@@ -12,37 +12,45 @@ import type { Swap } from './oncall.ts'
 const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
 const weekMs = 7 * dayMs
-/** Weeks are counted from this Monday: 1969-12-29. */
+/** The start of week 0: Monday 1969-12-29, three days before the Unix epoch. */
 const firstMondayMs = -3 * dayMs
 
-/** Handoff at the beginning of a week, in local time as milliseconds. */
+/** Returns the local time of a week's handoff, in the millisecond format that `toWallClock` returns. */
 const getLocalHandoffMs = (week: number, { handoff }: WeeklyRotation) =>
   firstMondayMs + week * weekMs + (handoff.weekday - 1) * dayMs + handoff.minute * minuteMs
 
-/** Who is on call by the rotation alone, and from when until when. Handoffs keep their local time across daylight saving time. */
+/** Returns who is on call at `at` according to the rotation, ignoring swaps, and when their shift starts and ends. */
 export function turnAt(at: number, turns: WeeklyRotation, tz: string): { person: string; from: number; until: number } {
   let week = Math.floor((toWallClock(at, tz) - getLocalHandoffMs(0, turns)) / weekMs)
   const getTurnStart = (weekNumber: number) => fromWallClock(getLocalHandoffMs(weekNumber, turns), tz)
+  // That estimate is in local time, so correct it in case the clocks change around the handoff.
   while (getTurnStart(week) > at) week -= 1
   while (getTurnStart(week + 1) <= at) week += 1
 
   const { everyone } = turns
+  // The double modulo keeps the index from being negative.
   const index = ((week % everyone.length) + everyone.length) % everyone.length
   return { person: everyone[index]!, from: getTurnStart(week), until: getTurnStart(week + 1) }
 }
 
-/** The same order of turns, shifted so that its first person is on call at `at`. */
+/**
+ * Rotates the list of people so that its first person is on call at `at`. For example, if the current week selects
+ * index 1, `[ana, luis, marta]` becomes `[marta, ana, luis]`.
+ */
 export function startingWith(turns: WeeklyRotation, at: number, tz: string): WeeklyRotation {
   const { everyone } = turns
   const shift = everyone.length - everyone.indexOf(turnAt(at, turns, tz).person)
   return { ...turns, everyone: [...everyone.slice(shift), ...everyone.slice(0, shift)] }
 }
 
-/** The name as the configuration writes it, if somebody in the rotation is called so. */
+/** Looks up a name in the rotation, ignoring case, and returns it as it is spelled there. */
 export const findPerson = (name: string, { rotation }: Pick<OncallPlan, 'rotation'>): string | undefined =>
   rotation?.everyone.find((person) => person.toLowerCase() === name.toLowerCase())
 
-/** Whom to notify first, second, third…: who took over by a swap, who is on call, then the others in the order of the rotation. */
+/**
+ * Returns the people in the order in which to notify them: whoever has taken over through a swap, then the person whose
+ * week it is, then the others in rotation order.
+ */
 export function listEscalationOrder(
   at: number,
   plan: Pick<OncallPlan, 'rotation' | 'tz'>,
@@ -58,12 +66,13 @@ export function listEscalationOrder(
   return [...new Set(swap ? [swap.person, ...order] : order)]
 }
 
-/** The end of the quiet hours if `at` is within them, else undefined. */
+/** Returns when the quiet hours end, or `undefined` if `at` is outside them. */
 export function quietUntil(at: number, { quiet, tz }: Pick<OncallPlan, 'quiet' | 'tz'>): number | undefined {
   if (!quiet) return undefined
 
   const { fromMinute, toMinute } = quiet
   const minute = minuteOfDay(at, tz)
+  // Quiet hours can span midnight, such as 22:00 to 07:00.
   const isWithinOneDay = fromMinute < toMinute
   const isQuiet = isWithinOneDay ? minute >= fromMinute && minute < toMinute : minute >= fromMinute || minute < toMinute
   if (!isQuiet) return undefined

@@ -1,10 +1,10 @@
 /**
- * Parses an on-call rotation that somebody typed in the chat, such as the people `ana, luis then marta` and the handoff
- * `fri 17:00`.
+ * Parses an on-call rotation that a user typed in the chat, such as the people `ana, luis then marta` and the handoff
+ * (the weekly shift change) `fri 17:00`.
  *
- * People can be names of several words or the platform's mentions. The first one is on call from now, and the others
- * follow week by week. Each must have a role in Quorum, unless they have no chat account and are reached only by push
- * notification.
+ * People can be given as names, which may have several words, or as chat mentions. The first person is on call from
+ * now, and the others follow week by week. Everyone must have a role in Quorum, except people who have no chat account
+ * and only get push notifications.
  */
 import {
   findColleague,
@@ -34,7 +34,7 @@ interface Participant {
   account: Identity
 }
 
-/** For the command that calls `readRotation`. */
+/** The errors of `readRotation`, for the calling command to declare. */
 export const rotationErrors = defineTexts({
   en: {
     'not-in-team': {
@@ -67,14 +67,18 @@ export const rotationErrors = defineTexts({
 
 const rotationError = createErrorFactory(rotationErrors.en)
 
+/** Monday 09:00. */
 const defaultHandoff: Handoff = { weekday: 1, minute: 9 * 60 }
 const maxWordsInName = 4
+/** English and Spanish words that we skip between names, unless someone actually has that name. */
 const fillerWords = ['and', 'then', 'set', 'to', 'y', 'luego']
+/** Matches a time of day that stands as a separate word, such as `17:00`, `17h30` or `5 pm`. */
 const timeOfDayPattern = /(?<=^|\s)\d{1,2}(?:[:.h]\d\d(?: ?[ap]m)?| ?[ap]m)(?=\s|$)/i
 
 /**
- * The rotation that somebody typed; what they left out stays as it is. `viewers` are those in it who cannot acknowledge.
- * @throws UserError `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, and what `findColleague` throws
+ * Parses and validates a typed rotation. If the people or the handoff are omitted, the current ones are kept. Also
+ * returns the `viewers`: participants whose role doesn't allow them to acknowledge alerts.
+ * @throws UserError `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, or an error of `findColleague`
  */
 export async function readRotation(
   typed: TypedRotation,
@@ -88,16 +92,18 @@ export async function readRotation(
 
   const names: string[] = []
   const viewers: Participant[] = []
-  for (const word of splitPeople(people, services.access.people)) {
-    // Somebody who has only a push contact has no account that could hold a role.
-    const withoutAccount = services.access.people.find(({ name, ids }) => ids.length === 0 && isSamePerson(name, word))
+  for (const typedName of splitPeople(people, services.access.people)) {
+    // Skip the role check for someone who only has a push contact, since roles belong to chat accounts.
+    const withoutAccount = services.access.people.find(
+      ({ name, ids }) => ids.length === 0 && isSamePerson(name, typedName),
+    )
     if (withoutAccount) {
       if (names.includes(withoutAccount.name)) throw rotationError('twice-in-rotation', { name: withoutAccount.name })
       names.push(withoutAccount.name)
       continue
     }
 
-    const colleague = await findColleague(word, channel, services)
+    const colleague = await findColleague(typedName, channel, services)
     const participant = { name: nameOfColleague(colleague), account: colleague.account }
     const role = highestRole(await grantsOfAccounts(colleague.person?.ids ?? [colleague.account], services))
     if (role === undefined) throw rotationError('not-in-team', participant)
@@ -113,14 +119,14 @@ export async function readRotation(
   return { turns: startingWith({ everyone, handoff }, now, plan.tz), viewers }
 }
 
-/** Without quotes, `handoff:fri 17:00` leaves its time among the people. */
+/** Repairs an unquoted `handoff:fri 17:00`, whose time ends up in the `people` argument. */
 function moveTimeToHandoff(typed: TypedRotation): TypedRotation {
   const time = timeOfDayPattern.exec(typed.people ?? '')?.[0]
   if (typed.handoff === undefined || time === undefined) return typed
   return { people: typed.people?.replace(timeOfDayPattern, ''), handoff: `${typed.handoff} ${time}` }
 }
 
-/** A weekday alone keeps the time of day. */
+/** Parses a handoff such as `fri 17:00`. If only a weekday is given, keeps the current time of day. */
 function readHandoff(typed: string | undefined, current: Handoff): Handoff {
   if (typed === undefined) return current
 
@@ -130,13 +136,17 @@ function readHandoff(typed: string | undefined, current: Handoff): Handoff {
   return handoff
 }
 
-/** Splits at commas, arrows and spaces, except inside a mention or the name of a known person. */
+/**
+ * Splits a list of people at commas, semicolons, `→` and spaces, but keeps a mention (`<@U123>`) or a known name of
+ * several words together. Drops filler words.
+ */
 function splitPeople(text: string, people: readonly Person[]): string[] {
   const words: string[] = text.match(/<[^<>]*>|[^\s,;<→]+/g) ?? []
   const isKnown = (name: string): boolean => people.some((person) => isSamePerson(person.name, name))
 
   const typedNames: string[] = []
   while (words.length > 0) {
+    // Take the longest run of words that is a known name, or else a single word.
     let count = Math.min(maxWordsInName, words.length)
     while (count > 1 && !isKnown(words.slice(0, count).join(' '))) count -= 1
 
@@ -146,7 +156,7 @@ function splitPeople(text: string, people: readonly Person[]): string[] {
   return typedNames
 }
 
-/** The name in the rotation that a mention or a name means; undefined: that person has no turn. */
+/** Resolves a name or mention to a name in the rotation. Returns `undefined` if that person isn't in it. */
 export async function findInRotation(typed: string, channel: Target, services: Services): Promise<string | undefined> {
   const { plan } = services.oncall
   const rotationName = findPerson(typed, plan)
@@ -163,9 +173,9 @@ export async function findInRotation(typed: string, channel: Target, services: S
 
 const formatTimeOfDay = ({ minute }: Handoff): string => new Date(minute * 60_000).toISOString().slice(11, 16)
 
-/** `Monday 09:00`. */
+/** Formats a handoff, such as `Monday 09:00`. */
 export function describeHandoff(handoff: Handoff, language: Language): string {
-  // January 2024 began on a Monday.
+  // January 2024 began on a Monday, so its day numbers equal our weekday numbers.
   const day = new Date(Date.UTC(2024, 0, handoff.weekday))
   return `${day.toLocaleDateString(language, { weekday: 'long', timeZone: 'UTC' })} ${formatTimeOfDay(handoff)}`
 }

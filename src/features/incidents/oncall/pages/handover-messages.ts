@@ -1,6 +1,11 @@
 /**
- * Words the messages of a page that hands an incident over: the sender's status card, the colleague's direct message,
- * and the notices that tell the sender of an acceptance or of a long silence.
+ * Builds the chat messages for a handover, in which a user asks a colleague to take over an incident. There are three:
+ *
+ * - the status message that the sender sees, such as "Handover to Ana: not accepted yet"
+ * - the colleague's direct message, with an Accept button
+ * - a direct message that tells the sender that the colleague has accepted, or hasn't responded in time
+ *
+ * `page-messages.ts` adds the details to the first two, such as the reason and the incident's title.
  */
 import { defineTexts, interpolate, type Language } from '../../../../core/language.ts'
 import { type Action, type Message, optionalField, type State } from '../../../../core/message.ts'
@@ -62,6 +67,7 @@ const cardStates: Record<HandoverOutcome | 'pending', State> = {
   resolved: 'info',
 }
 
+/** Builds the title and state of the sender's status message, plus an explanation while the handover is pending. */
 export function headStatusCard({ request, outcome }: PageState, language: Language): Message {
   const texts = handoverTexts[language]
   const values = { person: request.personName }
@@ -72,6 +78,7 @@ export function headStatusCard({ request, outcome }: PageState, language: Langua
   return head
 }
 
+/** Builds the title and state of the colleague's message, plus the Accept button while the handover is pending. */
 export function headDirectMessage({ request, outcome }: PageState, language: Language): Message {
   const texts = handoverTexts[language]
   const stage = outcome ?? 'pending'
@@ -79,7 +86,7 @@ export function headDirectMessage({ request, outcome }: PageState, language: Lan
   return { title: interpolate(texts.toColleague[stage], { who: request.byName }), state: cardStates[stage], actions }
 }
 
-/** Writes the notice for the sender: the reminder while nobody has answered, and afterwards the outcome. */
+/** Builds the direct message to the sender: a reminder while the handover is pending, and its outcome afterwards. */
 export function writeSenderNotice(page: PageState, language: Language): Message {
   const { personName: person, incident } = page.request
   const texts = handoverTexts[language]

@@ -1,16 +1,24 @@
-/** Finds the incidents that somebody can hand over with `page`, and the colleagues who could accept them. */
+/**
+ * Helps the `page` command with handovers, in which a user asks a colleague to take over an incident. Picks the
+ * incidents that the user may mean, and checks that the colleague has the role needed to accept.
+ */
 import type { Target } from '../../../../core/message.ts'
 import { type Identity, isRoleAtLeast } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'
 import type { Incident } from '../../incidents.ts'
 
-/** Returns the incidents that the person has acknowledged, or all of them if the person has acknowledged none. */
+/** Returns the incidents that `person` has acknowledged, or all of `open` if they haven't acknowledged any. */
 export function preferOwnIncidents(open: readonly Incident[], person: Identity, { access }: Services): Incident[] {
-  const own = open.filter(({ state, ack }) => state === 'acknowledged' && ack && access.samePerson(ack.by, person))
-  return own.length > 0 ? own : [...open]
+  const acknowledgedByPerson = open.filter(
+    ({ state, ack }) => state === 'acknowledged' && ack && access.samePerson(ack.by, person),
+  )
+  return acknowledgedByPerson.length > 0 ? acknowledgedByPerson : [...open]
 }
 
-/** Returns the person's chat accounts that are operators of the cluster, in this channel or in a direct message. */
+/**
+ * Returns the person's chat accounts that have at least the operator role for the cluster, either in `channel` or in
+ * their direct messages.
+ */
 export async function listOperatorAccounts(
   person: string,
   { cluster, channel }: { cluster: string; channel: Target },

@@ -1,3 +1,7 @@
+/**
+ * Handles the button in the direct message that the `page` command sends to a colleague. It is Acknowledge for an
+ * ordinary page, and Accept for a handover (a request to take over an incident).
+ */
 import { UserError } from '../../../../core/errors.ts'
 import type { Locale } from '../../../../core/language.ts'
 import { isRoleAtLeast } from '../../../../core/roles.ts'
@@ -7,8 +11,8 @@ import { pageError } from './page-errors.ts'
 import { type PageRequest, parsePageId } from './pages.ts'
 
 /**
- * Handles Acknowledge in the direct message of a page, and Accept in that of a handover. Both count only for the person
- * who was paged. Acknowledge needs no role.
+ * Returns the handler for a click on a page's button, or `undefined` for any other click. Only the person who was paged
+ * may use the button. Acknowledging doesn't require a role.
  */
 export const pageClicks: CardClicks = async (click, locale, services) => {
   const { card, action, identity, target } = click
@@ -22,7 +26,7 @@ export const pageClicks: CardClicks = async (click, locale, services) => {
     line: `page ${request.personName}`,
     isRepeatable: true,
     async take() {
-      // In the web chat, others can open the channel that serves as somebody's direct messages.
+      // Check who clicked, because in the web chat others can open the channel that holds a user's direct messages.
       if (!request.accounts.includes(identity)) throw pageError('not-your-page', { person: request.personName })
       if (request.isHandover) await acceptHandover(request, click, locale, services)
       else await pages.acknowledge(request.id, { by: identity, via: 'button' }, target)
@@ -30,6 +34,7 @@ export const pageClicks: CardClicks = async (click, locale, services) => {
   }
 }
 
+/** Transfers the incident to the user who clicked. Throws a user error unless they are at least an operator. */
 async function acceptHandover(
   request: PageRequest,
   click: Click,
@@ -41,7 +46,8 @@ async function acceptHandover(
   const incident = request.incident && (await incidents.get(request.incident.id))
   if (!incident) throw new UserError('nothing-waits')
 
-  // The colleague may have lost the role since the offer. A role in a channel of the incident counts here too.
+  // Check the role again, since the colleague may have lost it after being asked. A role in one of the incident's
+  // channels is enough.
   const { cluster } = incident
   const places = [target, ...channels.posts(cluster)]
   const roles = await Promise.all(places.map((channel) => access.roleOf(identity, { cluster, channel })))
@@ -49,7 +55,7 @@ async function acceptHandover(
     throw pageError('cannot-take-over', { person: request.personName, cluster })
   }
 
-  // `once` belongs to the page and not to the click, so a second press changes nothing.
+  // Derive the deduplication key (`once`) from the page rather than the click, so that a second click does nothing.
   const action = { kind: 'accept', by: identity, page: request.id, once: `${request.id}.accept` } as const
   await changeIncident(incident.id, action, { target, card }, locale, services)
 }

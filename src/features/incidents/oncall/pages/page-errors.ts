@@ -1,3 +1,7 @@
+/**
+ * The user-facing errors of the `page` command, which sends a colleague an urgent notification, and of its buttons.
+ * Each has a message (`says`) and a `hint`, which is either advice or a command to try.
+ */
 import { createErrorFactory } from '../../../../core/errors.ts'
 import { defineTexts } from '../../../../core/language.ts'
 

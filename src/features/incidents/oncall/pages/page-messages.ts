@@ -1,9 +1,9 @@
 /**
- * The texts of the `page` command, with which one person wakes another: the sender's status message, the recipient's
- * direct message, and the push notification.
+ * Builds the messages of the `page` command, which sends a colleague an urgent notification. `page ana the NAS is down`
+ * results in a status message for the sender, and a direct message and push notification for Ana.
  *
- * The sender sees a line for each way of delivery. The page counts as failed only when all of them have failed and none
- * is still being retried.
+ * The status message has one line per delivery method (chat, ntfy or Pushover). We only show the page as failed once
+ * every method has failed and none is still being retried.
  */
 import { defineTexts, defineTranslation, interpolate, type Language } from '../../../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../../../core/message.ts'
@@ -61,8 +61,13 @@ interface RenderContext {
   strings: Strings
 }
 
+/** A way to deliver a page. `person` means a direct message in the chat. */
 type NotifyMethod = Exclude<Notification['how'], 'pager'>
 
+/**
+ * Builds the sender's status message, which shows the handover's progress or whether the page is acknowledged, still
+ * waiting or undeliverable.
+ */
 export function writeStatusCard(page: PageState, context: RenderContext): Message {
   const { request, ack } = page
   const strings = texts[context.language]
@@ -103,7 +108,10 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
   }
 }
 
-/** A success follows any failure, and a final failure follows one that was retried. */
+/**
+ * Returns the latest result for a delivery method, or `undefined` if there is none yet. A success supersedes any
+ * failure, and a final failure supersedes one that was retried.
+ */
 function findResult(method: NotifyMethod, { notifications }: PageState): Notification | undefined {
   const methodNotifications = notifications.filter(({ how }) => how === method)
   return (
@@ -121,6 +129,7 @@ function describeUnconfirmed(method: NotifyMethod, to: string, { language, strin
 const quoteReason = ({ text }: PageRequest, language: Language): string | undefined =>
   text === undefined ? undefined : interpolate(texts[language].quoted, { text })
 
+/** Builds the recipient's direct message. It has an Acknowledge or Accept button while an answer is expected. */
 export function writeDirectMessage(page: PageState, { language, strings }: RenderContext): Message {
   const { request, ack } = page
   const { byName: who, incident } = request
@@ -146,7 +155,7 @@ export function writeDirectMessage(page: PageState, { language, strings }: Rende
   }
 }
 
-/** A page is meant to wake somebody, so it always has the highest priority. */
+/** Builds the push notification. A page is meant to wake someone up, so it always has the highest severity. */
 export function writePushMessage(request: PageRequest, language: Language): Omit<PushMessage, 'id'> {
   const { byName, text, incident, isHandover } = request
   const strings = texts[language]

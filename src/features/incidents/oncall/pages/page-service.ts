@@ -1,11 +1,13 @@
 /**
- * Delivers a page, with which one person wakes another, and keeps its chat messages up to date.
+ * Delivers the urgent notifications that users send each other with the `page` command, and keeps their chat messages
+ * up to date. A page can also be a handover, which asks the recipient to take over an incident.
  *
- * The bot sends the first direct message itself, so that it arrives even while no worker runs. Workers do the rest in
- * `follow`: push notifications, for which only they have the secrets, and the person's other chat accounts.
+ * The bot process queues the first direct message itself, so that it arrives even if no worker process is running.
+ * Workers do the rest in `follow`: they send the push notifications (only they have the secrets for that) and try the
+ * recipient's other chat accounts.
  *
- * Messages and pushes have keys that are derived from the page's id, and each message is rendered from the stored page.
- * So after a crash, or in several workers at once, the same calls update what exists and queue nothing twice.
+ * The key of every message and push notification is derived from the page's ID, and messages are rendered from the
+ * stored page. Repeating a call after a crash, or in several workers at once, therefore never creates a duplicate.
  */
 import type { WriteAudit } from '../../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../../core/cards/outbox.ts'
@@ -46,12 +48,14 @@ interface Options extends Recipients {
   cards: Pick<CardStore, 'get'>
   audit: WriteAudit
   strings: Record<Language, Strings>
+  /** Returns the chat accounts and push services through which the person can be reached. */
   reachOf(person: string): Reach
+  /** Returns the language and time zone in which to format messages for the person. */
   renderContextOf(person: string, account?: Identity): Promise<RenderContext>
   now(): number
 }
 
-/** Used by both the bot and the workers. */
+/** Sends pages and tracks their delivery. Used by both the bot and the worker processes. */
 export class PageService implements Pages {
   readonly #options: Options
 
@@ -67,6 +71,7 @@ export class PageService implements Pages {
     return this.#options.store.get(id)
   }
 
+  /** Stores the page and queues its first direct message, unless it is a duplicate or exceeds the rate limit. */
   async send(request: PageRequest): Promise<PageAdmission> {
     const admission = await this.#options.store.admit(request)
     if (admission.kind === 'admitted') await this.#updateMessages(request.id)
@@ -90,7 +95,7 @@ export class PageService implements Pages {
     await this.#updateMessages(id)
   }
 
-  /** Copies the end of a handover from its incident to its page. */
+  /** Copies a handover's outcome, such as `accepted`, from the incident to the page once there is one. */
   async #recordOutcome(id: string): Promise<void> {
     const { store, incidents } = this.#options
     const page = await store.get(id)
@@ -101,7 +106,7 @@ export class PageService implements Pages {
     if (outcome !== 'pending') await store.addOutcome(id, outcome)
   }
 
-  /** Does what is due for the recent pages. Every worker calls it every second, and nothing is sent twice. */
+  /** Continues the delivery of all recent pages. Every worker calls this once a second. */
   async follow(pushes: Pick<PushQueue, 'add'>): Promise<void> {
     const { store, now } = this.#options
     for (const id of await store.listRecent(now())) {
@@ -118,6 +123,7 @@ export class PageService implements Pages {
     }
   }
 
+  /** Returns the callbacks through which the push queue renders this page, records results and acknowledges it. */
   async readSubject(id: string): Promise<PushSubject | undefined> {
     const { store, renderContextOf, identityOf, now } = this.#options
     const page = await store.get(id)
@@ -131,7 +137,10 @@ export class PageService implements Pages {
     }
   }
 
-  /** Records that a platform has accepted the message. Until then it tries the person's accounts in turn, as alerts do. */
+  /**
+   * Records the page as delivered once a chat platform has accepted the direct message. Until then, tries one more of
+   * the recipient's accounts every `acceptTimeoutMs`, and records a failure after the last.
+   */
   async #followDirectMessage(page: PageState): Promise<void> {
     const { store, cards, now } = this.#options
     const { id, accounts, personName, atMs } = page.request
@@ -147,13 +156,16 @@ export class PageService implements Pages {
     }
     if (!needsAnswer(page)) return
 
-    // After the clock was set back, nobody knows how long the page has waited, so every account is tried.
+    // If the clock was set back, we can't tell how long the page has been waiting, so try every account now.
     const wasClockSetBack = atMs > now() + clockSlackMs
-    const dueCount = wasClockSetBack ? accounts.length : Math.floor((now() - atMs) / acceptTimeoutMs) + 1
-    for (const account of accounts.slice(0, dueCount)) await this.#putDirectMessage(page, account)
-    if (dueCount > accounts.length) await record('failed', personName)
+    const dueAccountCount = wasClockSetBack ? accounts.length : Math.floor((now() - atMs) / acceptTimeoutMs) + 1
+    for (const account of accounts.slice(0, dueAccountCount)) await this.#putDirectMessage(page, account)
+    if (dueAccountCount > accounts.length) await record('failed', personName)
   }
 
+  /**
+   * Re-renders the page's messages. The recipient's first account always gets one, the others only if already tried.
+   */
   async #updateMessages(id: string): Promise<void> {
     const { store, cards } = this.#options
     const page = await store.get(id)
@@ -168,12 +180,13 @@ export class PageService implements Pages {
   }
 
   /**
-   * Tells the sender of an acceptance or a long silence in a direct message, because an edited card notifies nobody.
+   * Sends the sender a direct message when a handover is accepted or overdue. Editing the status message isn't enough,
+   * because an edit doesn't trigger a notification.
    */
   async #notifySender(page: PageState): Promise<void> {
     const { outbox, cards, renderContextOf, now } = this.#options
     const { id, by, atMs } = page.request
-    const put = async (key: string): Promise<void> => {
+    const putNotice = async (key: string): Promise<void> => {
       const { language } = await renderContextOf(by, by)
       const message = writeSenderNotice(page, language)
       await outbox.put({ key, target: by, message, language, order: getCardOrder(page) })
@@ -181,8 +194,9 @@ export class PageService implements Pages {
 
     const reminderKey = `handover.${id}.unanswered`
     const isOverdue = !page.outcome && now() - atMs >= handoverReminderMinutes * 60_000
-    if (isOverdue || (await cards.get(reminderKey))) await put(reminderKey)
-    if (page.outcome === 'accepted') await put(`handover.${id}.accepted`)
+    // If a reminder already exists, keep updating it so that it shows the outcome.
+    if (isOverdue || (await cards.get(reminderKey))) await putNotice(reminderKey)
+    if (page.outcome === 'accepted') await putNotice(`handover.${id}.accepted`)
   }
 
   async #putDirectMessage(page: PageState, account: Identity): Promise<void> {
@@ -197,20 +211,24 @@ export class PageService implements Pages {
     })
   }
 
-  /** The command's own answer says where the card is and who asked, so nothing is shown before that is stored. */
+  /**
+   * Replaces the `page` command's reply with the current status. Does nothing until that reply has been stored, because
+   * we need its channel and requester.
+   */
   async #updateStatusCard(page: PageState): Promise<void> {
     const { outbox, cards, strings } = this.#options
-    const answer = await cards.get(page.request.id)
-    if (!answer?.message.request) return
+    const commandReply = await cards.get(page.request.id)
+    if (!commandReply?.message.request) return
 
-    const { key, target, thread, language = 'en' } = answer
+    const { key, target, thread, language = 'en' } = commandReply
     const message = {
       ...writeStatusCard(page, { language, strings: strings[language] }),
-      request: answer.message.request,
+      request: commandReply.message.request,
     }
     const card = { key, target, language, message, order: getCardOrder(page) }
     await outbox.put(thread === undefined ? card : { ...card, thread, message: { ...message, thread } })
   }
 }
 
+/** Returns a version number that grows as the page progresses, so that the outbox can drop outdated updates. */
 const getCardOrder = (page: PageState): number => CardStage.final + countFacts(page)
