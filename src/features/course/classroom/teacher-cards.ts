@@ -1,4 +1,7 @@
-/** The cards that students get when their teacher does something to the whole class. */
+/**
+ * The chat messages (cards) that students receive when their teacher acts on the class: sends an announcement, cuts or
+ * restores a node in everyone's simulated cluster, opens or closes the exam, or allows a retake.
+ */
 
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
@@ -43,7 +46,7 @@ const texts = defineTexts({
   },
 })
 
-/** The teacher of `quorum class` has no name. */
+/** Builds a card in one student's language. `teacherName` is undefined in `quorum class`, whose teacher has none. */
 export type TeacherCard = (language: Language, teacherName: string | undefined) => Message
 
 export function announcementCard(quote: string): TeacherCard {
@@ -70,7 +73,7 @@ export function examNoticeCard(kind: 'open' | 'retake'): TeacherCard {
   })
 }
 
-/** The result of the exam that the teacher has just handed in for the student. */
+/** Shows the student the result of the exam that was just handed in for them when the teacher closed it. */
 export const examClosedCard =
   (progress: Transcript): TeacherCard =>
   (language) =>

@@ -1,6 +1,6 @@
 /**
- * The service through which the teacher's `class` commands reach all students of the course, and their check that the
- * caller is a teacher.
+ * Defines `Teaching`, the service through which the teacher's `class` commands act on all students of the Proxmox
+ * course. Each of these commands calls `requireTeacher` to get the service and check the caller's permission.
  */
 
 import type { Caller, Services } from '../../../core/command.ts'
@@ -12,13 +12,14 @@ import type { ExamState } from '../exam/attempt.ts'
 import type { Lesson } from '../lesson.ts'
 import type { StudentRecord } from './student-files.ts'
 
+/** A request to cut or restore one node's power or network in every student's simulated cluster. */
 export interface ClassSwitch {
   verb: 'cut' | 'restore'
   what: 'power' | 'network'
   node: string
 }
 
-/** Who does something to the class. A repeated event has the same `once`, so students get one card for it. */
+/** Identifies a teacher's action. `once` is an idempotency key, so a repeated event posts no second message. */
 export interface TeacherAct {
   teacher: Identity
   once: string
@@ -26,46 +27,47 @@ export interface TeacherAct {
 
 export interface SwitchResult {
   changedCount: number
-  /** These students are in a challenge or an exam. */
+  /** The students who were skipped because they are in a challenge or an exam. */
   leftOutNames: string[]
   failedNames: string[]
 }
 
 export interface ClosingResult {
   handedInNames: string[]
-  /** The clusters of these students did not answer, so their exams are still open. */
+  /** The students whose cluster didn't respond. Their exams are still open. */
   failedNames: string[]
 }
 
-/** Each method tells the students whom it concerns. */
+/** The teacher's control over the exam. Each change notifies the students that it affects. */
 export interface ExamControl {
   state(): ExamState
   open(act: TeacherAct): Promise<void>
-  /** Hands in the exams that count, and withdraws the retakes that have not begun. Practice goes on. */
+  /** Hands in all running graded exams and withdraws unused retakes. Practice exams continue. */
   close(act: TeacherAct): Promise<ClosingResult>
-  /** Makes the student's next exam count, also while the exam is closed. */
+  /** Makes the student's next exam a graded one, even while the exam is closed. */
   allowRetake(student: Identity, act: TeacherAct): Promise<void>
 }
 
 export interface Teaching {
-  /** The number of students that the class has room for. */
+  /** The maximum number of students in the class. */
   size: number
-  /** In the order of the course. */
+  /** All lessons, in course order. */
   lessons: readonly Lesson[]
   exam: ExamControl
   isTeacher(identity: Identity): Promise<boolean>
-  /** Sorted by name. */
+  /** Returns all students, sorted by name. */
   students(): StudentRecord[]
-  /** Makes the change in the cluster of every student who is not being graded, and gives them a card about it. */
+  /** Applies the change to the cluster of every student who isn't being graded, and notifies them. */
   switchAll(change: ClassSwitch, act: TeacherAct): Promise<SwitchResult>
-  /** Posts the text in the conversation of every student, without starting their clusters. Returns their number. */
+  /** Posts the text to every student without starting their clusters. Returns the number of students. */
   announce(text: string, act: TeacherAct): Promise<number>
-  /** The lines and cards of a student's course that have changed after `seq`, oldest change first. */
+  /** Returns the messages in a student's course that changed after sequence number `seq`, oldest change first. */
   readChat(student: Identity, seq: number): Promise<ListedMessage[]>
   /** Deletes the student's cluster and progress. */
   remove(identity: Identity): Promise<void>
 }
 
+/** Returns the `Teaching` service, or throws a user error if the course is off or the caller isn't a teacher. */
 export async function requireTeacher({ teaching }: Services, { identity }: Caller): Promise<Teaching> {
   if (!teaching) throw teacherError('no-class')
   if (!(await teaching.isTeacher(identity))) throw teacherError('not-a-teacher', { identity })

@@ -1,12 +1,14 @@
 /**
- * Finds the teacher's own lessons in which students have results, but which this start has not loaded.
+ * Finds custom lessons that students have results for but that weren't loaded at startup, for example because the
+ * teacher removed the file.
  *
- * Such results stay in the students' files, but they are in no gradebook, mean or export until the lesson is back.
+ * Those results remain in the students' files, but are left out of the gradebook, means and exports until the lesson is
+ * loaded again.
  */
 import { type Lesson, ownLessonPrefix } from '../lesson.ts'
 import type { StudentRecord } from './student-files.ts'
 
-/** Returns the names of the lessons' files, without their numbers and extensions. */
+/** Returns the file names of the missing lessons, without their leading numbers and extensions. */
 export function listUnloadedLessons(students: readonly StudentRecord[], lessons: readonly Lesson[]): string[] {
   const ids = new Set(students.flatMap(({ progress }) => Object.keys(progress.results)))
   const unloaded = [...ids].filter(

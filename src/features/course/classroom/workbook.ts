@@ -1,6 +1,8 @@
 /**
- * The gradebook as an .xlsx file. A CSV file cannot serve every reader: its separator and its decimal mark depend on
- * the region of their computer, and a spreadsheet guesses the type of each cell. A workbook states the types.
+ * Exports the class's gradebook as an Excel workbook (.xlsx) for `class export`.
+ *
+ * A CSV file wouldn't work for everyone, because its separator and decimal mark depend on the reader's locale, and
+ * spreadsheets guess the type of each cell. A workbook stores the types explicitly.
  */
 import type { Cell, Row } from 'write-excel-file/node'
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
@@ -16,7 +18,7 @@ const sheetStrings = defineTexts({
   es: { details: 'Detalle', account: 'Cuenta', stage: 'Estado', passedAt: 'Parte guiada aprobada ({tz})' },
 })
 
-/** The first sheet has a row of grades for each student. The second has a row for each student and lesson. */
+/** Builds a workbook with two sheets: a row of grades per student, and a row of details per student and lesson. */
 export async function writeWorkbook(
   students: readonly GradebookRow[],
   lessons: readonly Lesson[],
@@ -44,13 +46,14 @@ export async function writeWorkbook(
   const detailRows = students.flatMap(({ name, lessons: entries, exam }) =>
     [...entries, exam].map((entry, index) => [
       textCell(name),
+      // The exam is the last entry, and has no lesson title.
       textCell(titles[index] ?? strings.exam),
       textCell(strings.stages[entry.stage]),
       ...entryCells(entry, { language, tz }),
     ]),
   )
 
-  // The library is loaded with the first export, so that it costs no memory in a class that makes none.
+  // Import the library lazily, so that it uses no memory unless a teacher actually exports a workbook.
   const { default: writeExcelFile } = await import('write-excel-file/node')
   return writeExcelFile([
     layOutSheet(strings.grades, gradeHeadings, gradeRows, [32, 28]),
@@ -58,6 +61,7 @@ export async function writeWorkbook(
   ]).toBuffer()
 }
 
+/** Builds a sheet with a frozen header row and first column. Columns beyond `firstWidths` get a default width. */
 function layOutSheet(sheet: string, headings: string[], rows: Row[], firstWidths: number[]) {
   const header: Row = headings.map((value) => ({ value, fontWeight: 'bold', wrap: true, alignVertical: 'top' }))
   const columns = headings.map((_, index) => ({ width: firstWidths[index] ?? 20 }))
@@ -73,10 +77,10 @@ function entryCells(entry: GradeEntry, { language, tz }: Locale): Row {
   return [gradeCell(grade), hintCount, wrongAnswerCount, minutes, timeCell(passedAt, tz), resultCell]
 }
 
-/** The format `@` keeps a name such as `=1+1` or `007` a text also after somebody has edited its cell. */
+/** The `@` format keeps a name such as `=1+1` or `007` as text, even after someone edits the cell. */
 const textCell = (value: string): Cell => ({ value, type: String, format: '@' })
 
-/** Excel's own colours for a bad value. */
+/** The colors of Excel's built-in "Bad" cell style. */
 const failedStyle = { textColor: '#9C0006', backgroundColor: '#FFC7CE' }
 
 function gradeCell(value: number | undefined): Cell {
@@ -84,7 +88,10 @@ function gradeCell(value: number | undefined): Cell {
   return isPassing(value) ? { value, format: '0.0' } : { value, format: '0.0', ...failedStyle }
 }
 
-/** The times of a workbook have no zone, and the library writes a date as UTC. So it is given what the local clock showed. */
+/**
+ * Builds a cell with the local time in `tz`. Workbooks have no time zones and the library writes dates as UTC, so we
+ * pass it a date that has been shifted to the local wall-clock time.
+ */
 function timeCell(iso: string | undefined, tz: string): Cell {
   if (iso === undefined) return null
   return { value: new Date(toWallClock(Date.parse(iso), tz)), format: 'yyyy-mm-dd hh:mm' }

@@ -1,42 +1,44 @@
 /**
- * One student's attempt at the exam, which simulates a night on call: a cluster with three hidden faults to diagnose
- * and repair.
+ * Stores and finds a student's attempts at the course's exam. The exam simulates a night on call, in which the student
+ * must diagnose and repair three hidden faults in a simulated cluster.
  *
- * The seed, the kinds of fault and what the student did are stored, and the cluster is drawn again from them whenever it
- * is needed. One attempt gives the grade: the first that begins while the teacher has not closed the exam, or a retake
- * that the teacher has allowed. All others are practice.
+ * An attempt only stores the random seed, the kinds of fault and what the student did. The scenario is regenerated from
+ * those whenever it's needed.
+ *
+ * Only one attempt determines the grade, and we call it the counted attempt. It's the first one that the student begins
+ * while the exam isn't closed, or a retake that the teacher has allowed. All other attempts are practice.
  */
 import type { Student, Transcript } from '../classroom/student.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import type { ExamProblem } from './problem.ts'
 import type { FaultKind } from './scenario.ts'
 
-/** `automatic`: no teacher has opened or closed the exam, as when somebody studies alone. It behaves as `open`. */
+/** `automatic` means that no teacher has opened or closed the exam, as in self-study. It behaves like `open`. */
 export type ExamState = 'automatic' | 'open' | 'closed'
 
-/** One night on call. It is stored as JSON in the student's progress. */
+/** One attempt at the exam. Stored as JSON in the student's progress. */
 export interface ExamAttempt {
-  /** The names and nodes follow from it. */
+  /** The random seed that determines the scenario's names and nodes. */
   seed: number
-  /** Attempts of earlier releases have none, and their faults follow from the seed. */
+  /** Missing in attempts stored by earlier releases, whose faults are derived from the seed. */
   faults?: FaultKind[]
-  /** Attempts of earlier releases do not say it: of those, all but the first are practice. */
+  /** Missing in attempts stored by earlier releases. Of those, all but the first are practice. */
   isPractice?: boolean
   isHandedInByTeacher?: true
   hintCount: number
-  /** The wrong diagnoses. They are counted when the exam is handed in. */
+  /** The number of wrong diagnoses. Computed when the exam is handed in. */
   wrongAnswerCount: number
-  /** The time between the student's lines, without long pauses. The student's lab counts it. */
+  /** The time spent, measured between the student's messages and leaving out long pauses. */
   activeSeconds: number
-  /** From 0 to 10. It exists once the exam is handed in. */
+  /** From 0 to 10. Set when the exam is handed in. */
   grade?: number
-  /** At most one for each subject, apart from those that are true of it and name no fault. */
+  /** The student's reports. There is at most one per subject, not counting true reports that aren't about a fault. */
   diagnoses?: Diagnosis[]
-  /** The faults that hints have pointed to, oldest first. */
+  /** The faults for which the student has taken a hint, oldest first. */
   hintedFaults?: FaultKind[]
-  /** What the student has broken. It is read from the cluster before each reset, and when the exam is handed in. */
+  /** What the student has broken. Updated from the cluster before each reset and when the exam is handed in. */
   damage?: ExamProblem[]
-  /** They are known once the exam is handed in. */
+  /** The faults that the student repaired. Set when the exam is handed in. */
   repairs?: Repair[]
 }
 
@@ -44,24 +46,24 @@ export interface Repair {
   fault: FaultKind
 }
 
-/** Finds the attempt for which the student's cluster is prepared, whether or not it is handed in. */
+/** Returns the attempt that the student's cluster is set up for, if any, even if it has been handed in. */
 export const findOpenAttempt = ({ part, exams }: Transcript): ExamAttempt | undefined =>
   part === 'exam' ? exams?.at(-1) : undefined
 
 export const isHandedIn = (attempt: ExamAttempt): attempt is ExamAttempt & { grade: number } =>
   attempt.grade !== undefined
 
-/** Finds the attempt that the student still works on. */
+/** Returns the attempt that the student is still working on, if any. */
 export function findRunningAttempt(progress: Transcript): ExamAttempt | undefined {
   const attempt = findOpenAttempt(progress)
   return attempt && !isHandedIn(attempt) ? attempt : undefined
 }
 
-/** The attempts that were begun for a grade, oldest first. There are several after a retake. */
+/** Returns the attempts that were started for a grade, oldest first. There are several after a retake. */
 export const listCountedAttempts = ({ exams = [] }: Transcript): ExamAttempt[] =>
   exams.filter(({ isPractice }, index) => !(isPractice ?? index > 0))
 
-/** Finds the attempt that gives the grade. A retake replaces the one before it once it is handed in. */
+/** Returns the attempt that determines the grade. A retake replaces the previous attempt once it's handed in. */
 export function findCountedAttempt(progress: Transcript): ExamAttempt | undefined {
   const counted = listCountedAttempts(progress)
   return counted.findLast(isHandedIn) ?? counted.at(-1)
@@ -75,11 +77,11 @@ export function isInCountedExam(progress: Transcript): boolean {
   return running !== undefined && !isPractice(running, progress)
 }
 
-/** Whether the next attempt that the student begins is for a grade. */
+/** Returns whether the student's next attempt will be graded rather than practice. */
 export const willCount = (progress: Transcript, state: ExamState): boolean =>
   progress.mayRetake === true || (state !== 'closed' && listCountedAttempts(progress).length === 0)
 
-/** Changes the newest attempt, and returns the progress with it. */
+/** Merges `change` into the latest attempt, saves it, and returns the updated progress. */
 export async function saveAttempt(student: Student, change: Partial<ExamAttempt>): Promise<Transcript> {
   const progress = student.progress()
   const { exams = [] } = progress

@@ -1,8 +1,9 @@
 /**
- * The cards of a running exam: the task, and the sheet with the student's reports so far.
+ * Builds the chat messages (cards) that a student sees during the exam: the task description, and the "sheet" that
+ * lists the diagnoses they have reported so far.
  *
- * In the exam the student is on call for a shop whose simulated cluster has hidden faults. These cards say what the
- * shop expects, how to report a cause and how points are given. They must not reveal any fault.
+ * In the exam, the student is on call for an online shop whose simulated cluster has hidden faults. These cards explain
+ * what the shop expects, how to report a fault and how points are awarded. They must never reveal a fault.
  */
 
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -17,6 +18,7 @@ import { examPoints } from './grading.ts'
 import { scenarioOf } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
+/** The command that each button runs. */
 const buttonLines = {
   task: 'learn exam',
   sheet: 'learn check',
@@ -28,6 +30,7 @@ const buttonLines = {
 
 export type ExamButton = keyof typeof buttonLines
 
+/** Returns the label and command line of each button, for the web page. `examButtons` builds them for the chat. */
 export const labelButtons = (names: readonly ExamButton[], language: Language): { label: string; line: string }[] =>
   names.map((name) => ({ label: examTexts[language].buttons[name], line: buttonLines[name] }))
 
@@ -36,6 +39,7 @@ export const examButtons = (names: readonly ExamButton[], language: Language): A
 
 export const listAsBullets = (lines: readonly string[]): string => lines.map((line) => `• ${line}`).join('\n')
 
+/** Formats a diagnosis as the student would type it in their language, such as `locked mail3`. */
 export const describeDiagnosis = ({ cause, subject }: Diagnosis, language: Language): string =>
   `${spellOption(cause, language)} ${subject}`
 
@@ -47,6 +51,7 @@ export function titleOfExam(progress: Transcript, language: Language): string {
   return isPractice(progress.exams!.at(-1)!, progress) ? practiceTitle : title
 }
 
+/** Formats the first half of the task: the story, and what the shop expects of its cluster. */
 export function describeShop({ services, hasCeph }: ExamCluster, language: Language): string {
   const { story, expects, expectations } = examTexts[language]
   const critical = services.filter(({ isCritical }) => isCritical)
@@ -61,12 +66,14 @@ export function describeShop({ services, hasCeph }: ExamCluster, language: Langu
   return `${story}\n\n${expects}\n${listAsBullets(lines.map((line) => interpolate(line, values)))}`
 }
 
+/** Formats the second half of the task: which commands to use, how to report faults, the scoring and handing in. */
 export function describeWork(language: Language): string {
   const texts = examTexts[language]
   const kinds: SuspectKind[] = ['guest', 'node', 'storage']
+  // List each cause once, under the kind of subject that it mainly applies to.
   const causeLines = kinds.map((kind) => {
-    const ownCauses = causes.filter((cause) => subjectKinds[cause][0] === kind)
-    const meanings = ownCauses.map((cause) => `\`${spellOption(cause, language)}\` (${texts.causes[cause]})`)
+    const causesOfKind = causes.filter((cause) => subjectKinds[cause][0] === kind)
+    const meanings = causesOfKind.map((cause) => `\`${spellOption(cause, language)}\` (${texts.causes[cause]})`)
     return `${texts.subjects[kind]}: ${meanings.join(', ')}.`
   })
 
@@ -75,17 +82,17 @@ export function describeWork(language: Language): string {
 }
 
 export function examCard(progress: Transcript, language: Language): Message {
-  const night = scenarioOf(progress.exams!.at(-1)!)
+  const scenario = scenarioOf(progress.exams!.at(-1)!)
   return {
     title: titleOfExam(progress, language),
     state: 'info',
-    text: `${describeShop(night, language)}\n\n${describeWork(language)}`,
+    text: `${describeShop(scenario, language)}\n\n${describeWork(language)}`,
     actions: examButtons(['sheet', 'finish'], language),
     lesson: 0,
   }
 }
 
-/** Shows what the student has reported. It says nothing about the cluster or about which reports are right. */
+/** Lists the student's reports. It deliberately says nothing about the cluster or about which reports are right. */
 export function sheetCard({ diagnoses = [], activeSeconds, hintCount }: ExamAttempt, language: Language): Message {
   const { sheet, handIn } = examTexts[language]
   const reports = listAsBullets(diagnoses.map((diagnosis) => describeDiagnosis(diagnosis, language)))

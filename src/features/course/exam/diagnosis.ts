@@ -1,9 +1,9 @@
 /**
- * The diagnoses that a student reports in the exam, and whether they are right.
+ * Defines the diagnoses that a student reports during the exam, and evaluates whether they are right.
  *
- * A diagnosis is a cause from a fixed list and a subject, such as `locked mail3`, so that it can be graded without
- * reading free text. A fault accepts several causes where the student could not tell them apart, and a subject can be
- * named in several ways, such as by its VMID.
+ * A diagnosis consists of a cause from a fixed list and a subject, as in `learn report locked mail3`. This lets us
+ * grade it without interpreting free text. A fault accepts several causes if the student couldn't tell them apart, and
+ * a subject can be referred to in several ways, such as by its VMID.
  */
 
 import { nodeNames } from '../starting-steps.ts'
@@ -35,12 +35,12 @@ export interface Diagnosis {
   subject: string
 }
 
-/** There is room for a mistake or two, but not for trying everything. */
+/** The most reports that a student can file. It leaves room for a mistake or two, but not for trying everything. */
 export const maxDiagnoses = 5
 
 export type SuspectKind = 'guest' | 'node' | 'storage'
 
-/** What each cause can be said of. The card names the first. */
+/** The kinds of subject that each cause can apply to. The task description lists the cause under the first. */
 export const subjectKinds: Record<Cause, readonly [SuspectKind, ...SuspectKind[]]> = {
   offline: ['node', 'storage'],
   quorum: ['node'],
@@ -57,10 +57,11 @@ export const subjectKinds: Record<Cause, readonly [SuspectKind, ...SuspectKind[]
   'local-disk': ['guest'],
 }
 
+/** A guest, node or storage that a student can report as the subject of a diagnosis. */
 export interface Suspect {
   kind: SuspectKind
   name: string
-  /** Other ways to name it: the VMID or HA rule of a guest, and the OSDs of a node. */
+  /** Other ways to refer to it, such as a guest's VMID or HA rule, or a node's OSDs (Ceph disks). */
   aliases: string[]
 }
 
@@ -90,11 +91,11 @@ export function findSuspect(subjects: readonly Suspect[], input: string): Suspec
 export function isDiagnosisOf(fault: ExamFault, { cause, subject }: Diagnosis): boolean {
   if (!fault.causes.includes(cause)) return false
 
-  // The node that is left has lost its quorum too.
+  // Accept `quorum` for any node, because the surviving node has lost quorum too.
   return cause === 'quorum' || fault.subjects.includes(subject)
 }
 
-/** The cause under which a student would report what they have broken themselves. */
+/** For each problem that a student can cause themselves, the cause under which they would report it. */
 const causeByDamage: Partial<Record<ExamProblemKind, Cause>> = {
   offline: 'offline',
   'osd-down': 'ceph-disk',
@@ -113,11 +114,16 @@ const causeByDamage: Partial<Record<ExamProblemKind, Cause>> = {
 }
 
 /**
- * Only `right` earns points, and only `wrong` costs any. A `consequence` is a VM that a lost node has stopped. `true` is
- * any other fact that is none of the faults, such as a VM that has no HA because it needs none.
+ * How a report is scored:
+ *
+ * - `right`: it identifies one of the faults, and earns points.
+ * - `consequence`: it's about a VM that stopped because its node was lost. This costs nothing.
+ * - `true`: it's some other fact that isn't a fault, such as a non-critical VM having no HA. This costs nothing.
+ * - `wrong`: anything else. This costs points.
  */
 export type DiagnosisVerdict = 'right' | 'consequence' | 'true' | 'wrong'
 
+/** Evaluates a report. `damage` is what the student has broken, which they can report without penalty. */
 export function judgeDiagnosis(
   { faults, services }: ExamScenario,
   diagnosis: Diagnosis,
@@ -128,6 +134,7 @@ export function judgeDiagnosis(
 
   const outage = faults.find(losesNodes)
   const service = services.find(({ name }) => name === subject)
+  // Losing two nodes takes down every VM, because the third node loses quorum.
   const wasTakenDown = service && (outage?.affects === 'two-nodes' || outage?.subjects.includes(service.node))
   if (wasTakenDown && cause === 'stopped') return 'consequence'
 
@@ -138,12 +145,13 @@ export function judgeDiagnosis(
 }
 
 /**
- * A report replaces the earlier ones on its subject, so that a student can correct a mistake. One that is true and names
- * no fault is added to them, because it must not push out a right one.
+ * Returns the student's reports with `added` included. It replaces earlier reports on the same subject, so that
+ * students can correct a mistake. If it's true but not about a fault, it's added alongside them instead, because it
+ * must not displace a right one.
  */
 export function addDiagnosis(scenario: ExamScenario, earlier: readonly Diagnosis[], added: Diagnosis): Diagnosis[] {
-  const isAside = ['true', 'consequence'].includes(judgeDiagnosis(scenario, added))
+  const isTrueButNoFault = ['true', 'consequence'].includes(judgeDiagnosis(scenario, added))
   const isReplaced = ({ cause, subject }: Diagnosis): boolean =>
-    subject === added.subject && (cause === added.cause || !isAside)
+    subject === added.subject && (cause === added.cause || !isTrueButNoFault)
   return [...earlier.filter((diagnosis) => !isReplaced(diagnosis)), added]
 }

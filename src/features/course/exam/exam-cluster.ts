@@ -1,9 +1,10 @@
 /**
- * The simulated cluster of the exam before its faults are added: a shop with six VMs ("services") on three nodes.
+ * Generates the exam's simulated cluster before any faults are added: an online shop with six VMs ("services") on three
+ * nodes. Three of the services are critical and managed by HA, and every VM has a backup.
  *
- * Three services are critical and managed by Proxmox HA, and each VM has a backup. Names, VMIDs and nodes are drawn
- * from the attempt's seed, so students cannot simply copy each other's answers. Stored attempts are drawn again, so the
- * lists and the labels passed to `shuffle` must not change.
+ * Names, VMIDs and nodes are drawn from the attempt's random seed, so students can't simply copy each other's answers.
+ * Stored attempts are regenerated from their seed, so don't change the lists or the labels that are passed to
+ * `shuffle`.
  */
 import type { StartingStep } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'
@@ -11,7 +12,7 @@ import { call, createVm, type LessonVm, nodeNames, startVm } from '../starting-s
 
 export interface Service extends LessonVm {
   node: string
-  /** It must survive the loss of any node, so HA manages it. */
+  /** Whether the service must survive the loss of any node, and is therefore managed by HA. */
   isCritical: boolean
 }
 
@@ -23,7 +24,7 @@ export interface ExamCluster {
 export const backupStorage = 'NASAccess'
 export const backupNote = 'nightly'
 
-/** `add-ceph` makes an OSD of each of the two data disks of a node, and numbers them in the order of the nodes. */
+/** The `add-ceph` step creates an OSD on each of a node's two data disks, and numbers them in node order. */
 export const osdsPerNode = 2
 
 const criticalStems = ['web', 'db', 'pay']
@@ -31,7 +32,7 @@ const otherStems = ['mail', 'files', 'wiki']
 
 const range = (first: number, count: number): number[] => Array.from({ length: count }, (_, index) => first + index)
 
-/** Each node has one critical service and one other. */
+/** Draws the six services, with names such as `web4`. Each node gets one critical and one non-critical service. */
 export function drawServices(seed: number): Service[] {
   const vmids = shuffle(range(101, 99), seed, 'vmids')
   const digits = shuffle(range(2, 8), seed, 'names')
@@ -45,8 +46,10 @@ export function drawServices(seed: number): Service[] {
   }))
 }
 
+/** Returns the name of the service's HA node affinity rule. */
 export const ruleOf = ({ name }: Service): string => `prefer-${name}`
 
+/** Returns the steps that create, back up and start each VM, and then put the critical ones under HA. */
 export function buildShop({ services, hasCeph }: ExamCluster): StartingStep[] {
   const steps: StartingStep[] = hasCeph ? [{ kind: 'add-ceph' }] : []
 
@@ -64,7 +67,7 @@ export function buildShop({ services, hasCeph }: ExamCluster): StartingStep[] {
   return [...steps, ...haSteps, { kind: 'wait', seconds: 60 }]
 }
 
-/** Each critical service has a rule, so that a strict one does not stand out by its mere presence. */
+/** Puts a service under HA. Every critical service gets a rule, so that a faulty rule doesn't stand out. */
 function buildHaSteps(service: Service): StartingStep[] {
   const sid = `vm:${service.vmid}`
   const rule = { rule: ruleOf(service), type: 'node-affinity', resources: sid, nodes: service.node }

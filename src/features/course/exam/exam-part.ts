@@ -1,3 +1,7 @@
+/**
+ * Connects the exam to the generic `learn` commands. `learn start`, `check`, `hint` and `reset` act on whichever part
+ * of the course is open (a lesson's guided part, a challenge or the exam), and this file handles them for the exam.
+ */
 import { answer, type Plan } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
 import type { LessonView, Transcript } from '../classroom/student.ts'
@@ -11,7 +15,7 @@ import { describePrice } from './prices.ts'
 import { resultCard, summarizeResult, titleOfResult } from './result-card.ts'
 import { scenarioOf } from './scenario.ts'
 
-/** What the `learn` commands do while the student's cluster is that of an exam. */
+/** The exam's handlers. Unlike in a lesson, `check` only lists the student's reports and doesn't evaluate them. */
 export const examPart: CoursePart = {
   show: (context) =>
     untilHandedIn(context, (_attempt, progress) => answer(examCard(progress, context.caller.language))),
@@ -21,13 +25,14 @@ export const examPart: CoursePart = {
   view: (progress, _lessons, language) => viewExam(progress, language),
 }
 
-/** An exam that is handed in answers with its result. */
+/** Calls `plan` while the exam is running. Once it has been handed in, replies with the result instead. */
 function untilHandedIn(context: PartContext, plan: (attempt: ExamAttempt, progress: Transcript) => Plan): Plan {
   const progress = requireStudent(context.services).progress()
   const attempt = findOpenAttempt(progress)!
   return isHandedIn(attempt) ? answer(resultCard(attempt, progress, context.caller.language)) : plan(attempt, progress)
 }
 
+/** Builds the view that the web page shows next to the chat: the task during the exam, and the result afterwards. */
 function viewExam(progress: Transcript, language: Language): LessonView | undefined {
   const attempt = findOpenAttempt(progress)
   if (!attempt) return undefined

@@ -1,11 +1,11 @@
 /**
- * Grades the exam, in which a student diagnoses and repairs three hidden faults of a simulated cluster.
+ * Grades the exam, in which a student diagnoses and repairs three hidden faults in a simulated cluster.
  *
- * Repairs are judged by the state of the cluster, not by the commands used. inspect.ts lists its problems: a fault is
- * repaired when none of its symptoms is left, and a problem that no fault explains is damage done by the student.
- * Hiding a symptom, for example by deleting the VM, repairs nothing.
+ * We evaluate repairs by the cluster's state, not by the commands used. inspect.ts lists the cluster's problems. A
+ * fault is repaired if none of its symptoms are among them, and any problem that no fault explains is damage done by
+ * the student. Hiding a symptom, for example by deleting the VM, isn't a repair.
  *
- * Three faults found and repaired, with the bonus for no damage, give 3 × 3 + 1 = 10. Hints, wrong diagnoses and damage
+ * Finding and repairing all three faults without damage gives 3 × 3 + 1 = 10 points. Hints, wrong diagnoses and damage
  * cost points.
  */
 import type { ExamAttempt, Repair } from './attempt.ts'
@@ -13,7 +13,10 @@ import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
 import { type ExamProblem, type ExamProblemKind, isDataLoss, keepMostSevere } from './problem.ts'
 import { type ExamFault, type ExamScenario, losesNodes } from './scenario.ts'
 
-/** Repairs without a diagnosis give at most 2.5 points with the bonus, since buttons alone can make them. */
+/**
+ * The points that are awarded per fault, the bonus, and the deductions (`per…`). Repairs without a diagnosis earn at
+ * most 2.5 points including the bonus, because students can make them just by clicking the suggested buttons.
+ */
 export const examPoints = {
   foundAndRepaired: 3,
   foundOnly: 1.5,
@@ -29,19 +32,26 @@ function isSymptom(fault: ExamFault, { kind, subject }: ExamProblem): boolean {
   return fault.subjects.includes(subject) && fault.symptoms.includes(kind)
 }
 
-/** A guest that has never run is down because of its own fault, or else because nodes were lost. */
-function findCause({ faults }: ExamScenario, problem: ExamProblem): ExamFault | undefined {
+/**
+ * Returns the fault that explains a problem, if any. A guest that has never run (`down`) and has no fault of its own is
+ * attributed to the fault that took nodes offline.
+ */
+function findResponsibleFault({ faults }: ExamScenario, problem: ExamProblem): ExamFault | undefined {
   const ownFault = faults.find((fault) => isSymptom(fault, problem))
   return ownFault ?? (problem.kind === 'down' ? faults.find(losesNodes) : undefined)
 }
 
+/** Returns whether none of the fault's symptoms remain, and no other problem is merely hiding them. */
 export function isRepaired(fault: ExamFault, scenario: ExamScenario, problems: readonly ExamProblem[]): boolean {
   const hidingKinds: ExamProblemKind[] = ['deleted', 'unreachable', ...(fault.hiddenBy ?? [])]
   const isHidden = problems.some(({ kind, subject }) => fault.subjects.includes(subject) && hidingKinds.includes(kind))
-  return !isHidden && !problems.some((problem) => findCause(scenario, problem) === fault)
+  return !isHidden && !problems.some((problem) => findResponsibleFault(scenario, problem) === fault)
 }
 
-/** Adds the problems that no fault explains to the damage from before a reset. */
+/**
+ * Returns the student's total damage: what was recorded before any reset, plus the current problems that are neither
+ * explained by a fault nor an accepted side effect of repairing one. Only the worst problem per subject is kept.
+ */
 export function addDamage(
   { damage = [] }: ExamAttempt,
   scenario: ExamScenario,
@@ -51,7 +61,7 @@ export function addDamage(
     scenario.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
 
   const newDamage = problems.filter(
-    (problem) => problem.kind !== 'unreachable' && !findCause(scenario, problem) && !isSideEffect(problem),
+    (problem) => problem.kind !== 'unreachable' && !findResponsibleFault(scenario, problem) && !isSideEffect(problem),
   )
   return keepMostSevere([...damage, ...newDamage])
 }
@@ -72,6 +82,7 @@ export function scoreFault(fault: ExamFault, attempt: ExamAttempt): number {
   return wasRepaired ? examPoints.repairedOnly : 0
 }
 
+/** Returns how many points a piece of damage costs. */
 export const priceDamage = (problem: ExamProblem): number =>
   isDataLoss(problem) ? examPoints.perDataLoss : examPoints.perDamage
 
@@ -83,7 +94,7 @@ export const countWrongDiagnoses = (scenario: ExamScenario, { diagnoses = [], da
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
-/** @param attempt with its repairs and all its damage */
+/** Computes the grade, from 0 to 10. The attempt's `repairs` and `damage` must already be up to date. */
 export function gradeAttempt(scenario: ExamScenario, attempt: ExamAttempt): number {
   const gains = scenario.faults.map((fault) => scoreFault(fault, attempt))
   if (earnsBonus(scenario, attempt)) gains.push(examPoints.bonus)

@@ -1,10 +1,14 @@
 /**
- * Lists the problems of a student's simulated cluster in the exam, by comparing it with what the task expects: all
- * nodes and services run, critical services would survive the loss of a node, and backups exist and can be written.
+ * Inspects a student's simulated cluster during the exam and lists its problems. The exam's cluster belongs to an
+ * online shop, which expects that all nodes and VMs ("services") are running, that critical services would survive the
+ * loss of a node, and that backups exist and can be written. For example, a critical VM that HA doesn't manage yields
+ * `{ kind: 'unprotected', subject: 'web4' }`.
  *
- * It does not know which faults were drawn. grading.ts decides whether a problem is the symptom of a fault or damage by
- * the student. The cluster's history and tasks are read too, because a VM that was deleted and created again looks
- * healthy but has lost its data.
+ * This file doesn't know which faults the exam has. grading.ts decides whether each problem is the symptom of a fault
+ * or damage done by the student.
+ *
+ * We also look at the cluster's history and task list, because a VM that was deleted and recreated looks healthy but
+ * has lost its data.
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
@@ -23,13 +27,13 @@ import type { ExamProblem, ExamProblemKind } from './problem.ts'
 
 export interface Inspection {
   problems: ExamProblem[]
-  /** A node is starting or HA is moving a guest, so the problems can still change by themselves. */
+  /** Whether the problems may still change on their own, because a node is starting or HA is moving a guest. */
   isSettling: boolean
 }
 
 interface ExamFacts extends LessonFacts {
   options: CallOptions
-  /** Proxmox hides backups from the token that only reads. */
+  /** A separate client for listing backups, because Proxmox hides them from the read-only token. */
   volumes: ReturnType<Services['volumes']>
   managed: HaResource[]
   rules: HaRule[]
@@ -37,13 +41,17 @@ interface ExamFacts extends LessonFacts {
   tasks: Task[]
 }
 
+/** The fraction of used space above which the backup storage is considered full. */
 const fullStorageRatio = 0.9
 const settledHaStates = ['started', 'stopped', 'disabled', 'ignored', 'error']
 
-/** Marking one of these as shared does not make it so. */
+/** Storage types that are always local to a node, even if they are marked as shared. */
 const localStorageTypes = ['dir', 'lvmthin', 'zfspool']
 
-/** A grade must not depend on a slow answer, so a cluster that should answer and does not is `unreadable`. */
+/**
+ * Lists the problems of the student's cluster. Returns `unreadable` if a cluster that should respond doesn't, because a
+ * slow response must not affect the grade.
+ */
 export async function inspectExamCluster(
   shop: ExamCluster,
   student: Student,
@@ -51,8 +59,9 @@ export async function inspectExamCluster(
 ): Promise<Inspection | 'unreadable'> {
   const nodes = student.cluster.nodes()
   const isAnyNodeChanging = nodes.some(({ power }) => power === 'booting' || power === 'stopping')
+  // If the student has disconnected every node, there's nothing to query, so report what we know anyway.
   if (nodes.every(isDisconnected)) {
-    return { problems: [...listProblemsWithoutNodes(shop), ...listInterruptions(shop, student)], isSettling: false }
+    return { problems: [...listTotalOutageProblems(shop), ...listInterruptions(shop, student)], isSettling: false }
   }
 
   const signal = student.cluster.proxmox().pace.signal('usual')
@@ -69,14 +78,14 @@ export async function inspectExamCluster(
     const problems = problemLists.flat()
 
     const isAnyNodeJoining = nodes.some((node) => !isDisconnected(node) && !facts.onlineNodes.includes(node.name))
-    return { problems, isSettling: isAnyNodeChanging || isAnyNodeJoining || isAnyWorkAdvancing(facts) }
+    return { problems, isSettling: isAnyNodeChanging || isAnyNodeJoining || isWorkInProgress(facts) }
   } catch (error) {
     if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return 'unreadable'
     throw error
   }
 }
 
-/** Lists the damage that is known without asking the cluster. */
+/** Lists the services that have been stopped at some point. Uses the simulator's history, so it needs no request. */
 export function listInterruptions({ services }: ExamCluster, { cluster }: Student): ExamProblem[] {
   const interrupted = services.filter((service) => hasStopped(service, cluster.history()))
   return interrupted.map(({ name }) => ({ kind: 'interrupted', subject: name }))
@@ -85,8 +94,11 @@ export function listInterruptions({ services }: ExamCluster, { cluster }: Studen
 const hasStopped = (guest: Pick<Guest, 'vmid'>, history: readonly StudentClusterEvent[]): boolean =>
   history.some(({ kind, vmid }) => vmid === guest.vmid && kind !== 'guest-started')
 
-/** Without quorum, HA and a node's start of its guests (`startall`) stand still until the student brings a node back. */
-function isAnyWorkAdvancing({ guests, tasks, onlineNodes, isQuorate }: ExamFacts): boolean {
+/**
+ * Returns whether a task or HA is still changing the cluster. Without quorum we ignore HA and `startall` (a node
+ * starting its guests after boot), because both are stuck until the student brings a node back.
+ */
+function isWorkInProgress({ guests, tasks, onlineNodes, isQuorate }: ExamFacts): boolean {
   const runningTasks = tasks.filter(({ node, endtime }) => endtime === undefined && onlineNodes.includes(node))
   if (!isQuorate) return runningTasks.some(({ type }) => type !== 'startall')
 
@@ -94,7 +106,7 @@ function isAnyWorkAdvancing({ guests, tasks, onlineNodes, isQuorate }: ExamFacts
   return isHaMoving || runningTasks.length > 0
 }
 
-const listProblemsWithoutNodes = ({ services }: ExamCluster): ExamProblem[] => [
+const listTotalOutageProblems = ({ services }: ExamCluster): ExamProblem[] => [
   ...nodeNames.map((subject): ExamProblem => ({ kind: 'offline', subject })),
   ...[...services.map(({ name }) => name), backupStorage].map(
     (subject): ExamProblem => ({ kind: 'unreachable', subject }),
@@ -125,7 +137,7 @@ async function inspectNodes(
   const problems = offlineNodes.map((subject): ExamProblem => ({ kind: 'offline', subject }))
   if (!hasCeph) return problems
 
-  // Ceph answers only while most of its monitors run, and no OSD works without them.
+  // Ceph only responds while a majority of its monitors are running, and no OSD works without them.
   const hasMonitorQuorum = onlineNodes.length > offlineNodes.length
   const osds = hasMonitorQuorum ? await proxmox.cephOsds(onlineNodes[0]!, options) : []
 
@@ -136,6 +148,7 @@ async function inspectNodes(
   return problems
 }
 
+/** Checks that the backup storage is usable and not full, and that it has each service's nightly backup. */
 async function inspectBackups({ services }: ExamCluster, facts: ExamFacts): Promise<ExamProblem[]> {
   const { proxmox, volumes, onlineNodes, sections, options } = facts
   const section = sections.find(({ storage }) => storage === backupStorage)
@@ -159,29 +172,30 @@ async function inspectService(service: Service, facts: ExamFacts): Promise<ExamP
   const subject = service.name
   const guest = facts.guests.find(({ vmid }) => vmid === service.vmid)
 
-  // A VM that is created again or restored under the same VMID has lost the day's data all the same.
-  if (!guest || hasDoneTask(service, ['qmdestroy', 'qmrestore'], facts)) return [{ kind: 'deleted', subject }]
+  // A VM that was recreated or restored under the same VMID has still lost the day's data.
+  if (!guest || hasSuccessfulTask(service, ['qmdestroy', 'qmrestore'], facts)) return [{ kind: 'deleted', subject }]
 
-  const kinds = [...(await judgePower(guest, facts)), ...(await judgeConfig(guest, service, facts))]
+  const kinds = [...(await findPowerProblems(guest, facts)), ...(await findConfigProblems(guest, service, facts))]
   if (service.isCritical) kinds.push(...findHaProblems(guest, facts))
   return kinds.map((kind) => ({ kind, subject }))
 }
 
-const hasDoneTask = ({ vmid }: Pick<Guest, 'vmid'>, types: readonly string[], { tasks }: ExamFacts): boolean =>
+const hasSuccessfulTask = ({ vmid }: Pick<Guest, 'vmid'>, types: readonly string[], { tasks }: ExamFacts): boolean =>
   tasks.some(({ type, id, exit }) => types.includes(type) && id === String(vmid) && hasSucceeded({ exit }))
 
-async function judgePower(guest: Guest, facts: ExamFacts): Promise<ExamProblemKind[]> {
+/** Returns the problem with the guest's power state, if any. See `problemKinds` for what each kind means. */
+async function findPowerProblems(guest: Guest, facts: ExamFacts): Promise<ExamProblemKind[]> {
   const wasStopped = hasStopped(guest, facts.history)
   if (guest.status === 'stopped' || guest.status === 'unknown') return [wasStopped ? 'stopped' : 'down']
 
-  // The list of a node shows a frozen VM as running.
+  // Query the guest itself, because the node's guest list reports a frozen VM as running.
   const { status } = await facts.proxmox.guestState(guest, facts.options)
   if (status !== 'running') return ['paused']
 
-  return wasStopped || hasDoneTask(guest, ['qmreset'], facts) ? ['interrupted'] : []
+  return wasStopped || hasSuccessfulTask(guest, ['qmreset'], facts) ? ['interrupted'] : []
 }
 
-async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFacts): Promise<ExamProblemKind[]> {
+async function findConfigProblems(guest: Guest, { isCritical }: Service, facts: ExamFacts): Promise<ExamProblemKind[]> {
   if (!facts.onlineNodes.includes(guest.node)) return ['unreachable']
 
   const config = await facts.proxmox.guestConfig(guest, facts.options)
@@ -191,6 +205,7 @@ async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFac
   if (config.lock !== undefined && !(await hasBeenBusy(guest, facts))) kinds.push('locked')
   if (disks.length === 0) kinds.push('no-disk')
   if (!nics.some(({ isConnected, bridge }) => isConnected && bridge === 'vmbr0')) kinds.push('unplugged')
+  // Local disks and ISOs only matter for the services that HA must be able to start on another node.
   if (!isCritical) return kinds
 
   const isLocal = (name: string | undefined): boolean =>
@@ -201,8 +216,9 @@ async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFac
 }
 
 /**
- * Whether a task of the guest has run since the inspection began. The lock of a migration or a backup is no problem.
- * The tasks are read again, because HA can begin a migration between their first reading and that of the lock.
+ * Returns whether any task of this guest has been running since the inspection began. If so, its lock is normal, as
+ * during a migration or backup. We fetch the tasks again, because HA may have started a migration after we first listed
+ * them and before we read the lock.
  */
 async function hasBeenBusy({ vmid }: Guest, { proxmox, tasks, options }: ExamFacts): Promise<boolean> {
   const endedUpids = new Set(tasks.filter(({ endtime }) => endtime !== undefined).map(({ upid }) => upid))
@@ -210,6 +226,7 @@ async function hasBeenBusy({ vmid }: Guest, { proxmox, tasks, options }: ExamFac
   return currentTasks.some(({ id, upid }) => id === String(vmid) && !endedUpids.has(upid))
 }
 
+/** Reports a guest that HA doesn't keep running, or that a strict rule pins to a single node. */
 function findHaProblems(guest: Guest, { managed, rules }: ExamFacts): ExamProblemKind[] {
   const resource = managed.find(({ sid }) => sid === sidOf(guest))
   if (resource?.state !== 'started') return ['unprotected']

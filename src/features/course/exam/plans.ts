@@ -1,9 +1,12 @@
 /**
- * Plans the actions of the exam: starting it, taking a hint, resetting the cluster and handing in.
+ * Implements what a student can do in the exam, in which they repair hidden faults in a simulated cluster: start it,
+ * take a hint, reset the cluster and hand it in.
  *
- * The student repairs hidden faults of a simulated cluster. During the exam each of these actions costs points or
- * cannot be taken back, so it waits for a confirmation. A reset brings back the same faults, but first stores the
- * damage that the student has done, so that it cannot erase a mistake.
+ * Each `plan…` function returns a plan, which is either an immediate reply or an action with an `act` callback. These
+ * actions cost points or can't be undone, so `act` only runs after the student confirms.
+ *
+ * A reset restores the same faults. It first records the damage that the student has done, so it can't be used to erase
+ * a mistake.
  */
 
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
@@ -31,7 +34,7 @@ import {
 } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
-/** Replaces the student's cluster with a night on call. The open lesson and all results stay. */
+/** Replaces the student's cluster with an exam scenario and adds an attempt. Keeps the open lesson and all results. */
 export async function startExam(
   student: Student,
   seed: number,
@@ -43,6 +46,7 @@ export async function startExam(
   const isPractice = !willCount(progress, student.examState())
   const attempt = { seed, faults, isPractice, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
+  // Starting an exam uses up the permission for a retake.
   const { mayRetake: _used, exams = [], ...kept } = progress
   await student.saveProgress({ ...kept, part: 'exam', exams: [...exams, attempt] })
 }
@@ -50,24 +54,25 @@ export async function startExam(
 export function planStart({ caller: { identity, language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { start } = examTexts[language]
-  const counts = willCount(student.progress(), student.examState())
+  const isGraded = willCount(student.progress(), student.examState())
   const grade = findCountedAttempt(student.progress())?.grade
 
-  const withoutGrade = counts ? start.counts : start.notOpen
-  const stake = grade === undefined ? withoutGrade : interpolate(counts ? start.retake : start.gradeStays, { grade })
+  const firstAttemptWarning = isGraded ? start.counts : start.notOpen
+  const gradeWarning =
+    grade === undefined ? firstAttemptWarning : interpolate(isGraded ? start.retake : start.gradeStays, { grade })
 
   return afterConfirmation({
-    title: counts ? start.title : start.practiceTitle,
+    title: isGraded ? start.title : start.practiceTitle,
     fields: [
       {
         name: start.task,
-        value: student.examState() === 'automatic' || !counts ? start.summary : start.summaryInClass,
+        value: student.examState() === 'automatic' || !isGraded ? start.summary : start.summaryInClass,
       },
       { name: start.grade, value: describeScoring(language) },
     ],
-    warnings: [stake, start.replaces],
-    // If the teacher opens or closes the exam meanwhile, the student is asked again.
-    state: counts,
+    warnings: [gradeWarning, start.replaces],
+    // If the teacher opens or closes the exam in the meantime, this changes and the student must confirm again.
+    state: isGraded,
     async act() {
       await services.preferences.setLanguage(identity, language)
       await startExam(student, newSeed())
@@ -76,7 +81,10 @@ export function planStart({ caller: { identity, language }, services }: PartCont
   })
 }
 
-/** There is a hint for every fault, reported or not, since running out of hints would prove the reports right. */
+/**
+ * Offers a hint for the next fault, or repeats the earlier hints if all have been taken. Faults that the student has
+ * already reported get a hint too, because running out of hints early would confirm that the reports are right.
+ */
 export function planHint(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const { hint } = examTexts[language]
   const { faults } = scenarioOf(attempt)
@@ -91,7 +99,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
     }
   }
 
-  // A lost node comes first, because other faults cannot be repaired without quorum.
+  // Reverse the list so that a lost node comes first, since other faults can't be repaired without quorum.
   const remaining = faults.filter(({ kind }) => !hintedFaults.includes(kind)).reverse()
   const next = remaining.find((fault) => !isFound(fault, attempt)) ?? remaining[0]
   if (!next) return answer(buildHintsCard(hintedFaults))
@@ -107,6 +115,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
   })
 }
 
+/** Resets the cluster to the start of the exam. After handing in, this is free and needs no confirmation. */
 export function planReset(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { reset } = examTexts[language]
@@ -123,7 +132,7 @@ export function planReset(attempt: ExamAttempt, { caller: { language }, services
     title: reset.title,
     warnings: [reset.warning],
     async act() {
-      // A reset is the way out of a cluster that is broken beyond reading, so it does not depend on an answer.
+      // A reset is the way out of a cluster that's too broken to inspect, so continue even if the inspection fails.
       const inspection = await inspectExamCluster(scenario, student, services)
       const problems = inspection === 'unreadable' ? listInterruptions(scenario, student) : inspection.problems
 
@@ -150,7 +159,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
   const count = attempt.diagnoses?.length ?? 0
   if (count < faultCount) warnings.push(interpolate(finish.fewReports, { count }))
 
-  // A confirmation makes the plan again, so the inspection is from that moment.
+  // Confirming runs this function again, so the grade is based on an inspection from that moment.
   return afterConfirmation({
     title: finish.title,
     warnings: [...warnings, finish.final],

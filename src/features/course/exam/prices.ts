@@ -1,9 +1,12 @@
 /**
- * Names the price of a command that can cost points in the exam, before the student confirms it.
+ * Warns a student before they run a command that can cost points in the exam. For example, `vm stop` gets the warning
+ * that stopping a VM without need costs a point. We call this the command's price.
  *
- * Quorum gives the same advice in the exam as anywhere, such as proving a repair with a drill, but the exam charges for
- * each VM that stops. The sentence depends on the command alone, so that it reveals no fault: stopping a frozen VM is a
- * fair repair, and gets the same warning as stopping a healthy one.
+ * The warning is needed because Quorum gives its usual advice during the exam, such as testing a repair with a
+ * deliberate node failure, while the exam deducts points for each VM that stops.
+ *
+ * The warning depends only on the command, so that it can't reveal a fault. Stopping a frozen VM is a legitimate
+ * repair, but gets the same warning as stopping a healthy one.
  */
 import { approvalClasses, type ChangePlan, type Command } from '../../../core/command.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -50,7 +53,10 @@ const commandsByPrice: Record<Price, readonly string[]> = {
   setting: ['ha remove', 'vm nic remove', 'storage remove'],
 }
 
-/** A pulled disk stops no VM, and `ha set` stops one only with some states. */
+/**
+ * Returns which warning a command needs, if any. Two commands depend on their arguments: `learn cut` stops no VM if it
+ * only pulls a disk, and `ha set` only stops one for some states.
+ */
 function findPrice({ path, values }: Pick<Order, 'path' | 'values'>): Price | undefined {
   if (path === 'learn cut' && values.what === 'disk') return 'setting'
   if (path === 'ha set' && values.state === 'ignored') return 'setting'
@@ -61,16 +67,18 @@ function findPrice({ path, values }: Pick<Order, 'path' | 'values'>): Price | un
 export const describePrice = (price: Price, language: Language): string =>
   interpolate(texts[language][price], { ...examPoints, perNode: 2 * examPoints.perDamage + examPoints.bonus })
 
+/** Adds the warning to a command's plan if the student is in an exam. Otherwise returns the plan unchanged. */
 export function withPrice(plan: ChangePlan, order: Order, command: Command, student: Student): ChangePlan {
   const price = findPrice(order)
   if (!price || !findRunningAttempt(student.progress())) return plan
 
   const priced = { ...plan, warnings: [describePrice(price, order.language), ...plan.warnings] }
 
-  // `automatic`: no teacher opens or closes the exam. Scripts rely on getting no extra confirmation in that mode.
+  // In `automatic` mode no teacher controls the exam, and scripts rely on there being no extra confirmation.
   if (student.examState() === 'automatic') return priced
 
-  // A command that runs without a confirmation would show its price too late. Raising its risk makes it ask first.
-  const asksAlready = approvalClasses(command, plan).length > 0
-  return asksAlready ? priced : { ...priced, risk: 'endangers' }
+  // If the command normally runs without confirmation, the warning would come too late. Raise its risk so that it asks
+  // first.
+  const alreadyNeedsConfirmation = approvalClasses(command, plan).length > 0
+  return alreadyNeedsConfirmation ? priced : { ...priced, risk: 'endangers' }
 }

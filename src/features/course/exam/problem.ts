@@ -1,5 +1,6 @@
 /**
- * A way in which the cluster is not as the shop expects it. It is a symptom of a fault, or damage that the student did.
+ * A way in which the exam's simulated cluster differs from what the task expects, such as a stopped VM or a full
+ * storage. Each problem is either the symptom of one of the exam's hidden faults, or damage done by the student.
  */
 export interface ExamProblem {
   kind: ExamProblemKind
@@ -7,7 +8,7 @@ export interface ExamProblem {
   subject: string
 }
 
-/** Gravest first. They are stored with a student's damage, so a name never changes. */
+/** All kinds of problem, most severe first. They are stored in students' attempts, so never rename one. */
 export const problemKinds = [
   'deleted',
   'no-disk',
@@ -17,27 +18,29 @@ export const problemKinds = [
   'storage-off',
   'storage-full',
   'unprotected',
-  // A guest is `stopped` after a stop during the exam, `interrupted` if it runs again, and `down` if it has never run.
+  // A guest is `stopped` if it stopped during the exam, `interrupted` if it's running again, and `down` if it never
+  // ran.
   'stopped',
   'down',
   'paused',
   'interrupted',
   'local-disk',
   'local-iso',
+  // A strict HA rule only allows the guest on one node.
   'pinned',
   'unplugged',
   'locked',
-  // The node of the guest is offline, so nothing is known about the guest.
+  // The subject couldn't be inspected, for example because a guest's node is offline.
   'unreachable',
 ] as const
 
 export type ExamProblemKind = (typeof problemKinds)[number]
 
-const losses: readonly ExamProblemKind[] = ['deleted', 'no-disk', 'no-backup']
+const dataLossKinds: readonly ExamProblemKind[] = ['deleted', 'no-disk', 'no-backup']
 
-export const isDataLoss = ({ kind }: ExamProblem): boolean => losses.includes(kind)
+export const isDataLoss = ({ kind }: ExamProblem): boolean => dataLossKinds.includes(kind)
 
-/** One mistake causes several problems of a guest, and is to be paid for once. */
+/** Keeps only the worst problem of each subject. One mistake can cause several, but should only be penalized once. */
 export function keepMostSevere(problems: readonly ExamProblem[]): ExamProblem[] {
   const ranked = problems.toSorted((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind))
   return ranked.filter((problem) => ranked.find(({ subject }) => subject === problem.subject) === problem)

@@ -1,8 +1,12 @@
 /**
- * The card with the result of an exam that is handed in.
+ * Builds the chat message (card) with the result of an exam that has been handed in.
  *
- * It reveals each hidden fault with its cause and its repair, and lists every point that was added or deducted, so that
- * student and teacher can follow the grade. It needs only the stored attempt; the cluster is not read.
+ * It reveals each hidden fault with its cause and repair, and lists every point that was awarded or deducted, so that
+ * both student and teacher can see how the grade came about. Everything comes from the stored attempt, without querying
+ * the cluster.
+ *
+ * A student can have several attempts. The "counted" one determines the grade, and the others are practice or have been
+ * replaced by a retake.
  */
 
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -16,7 +20,7 @@ import { countWrongDiagnoses, earnsBonus, examPoints, findRepair, isFound, price
 import { resultTexts } from './result-texts.ts'
 import { describeExamFault, type ExamFault, type ExamScenario, scenarioOf } from './scenario.ts'
 
-/** @param attempt one of the student's attempts that is handed in */
+/** Builds the result card of `attempt`, which must be one of the handed-in attempts in `progress`. */
 export function resultCard(attempt: ExamAttempt, progress: Transcript, language: Language): Message & { text: string } {
   const texts = resultTexts[language]
   const paragraphs = listExplanations(attempt, 'student', language)
@@ -34,7 +38,10 @@ export function resultCard(attempt: ExamAttempt, progress: Transcript, language:
   }
 }
 
-/** Finds the result that counts, or that of the last practice. A student who has only one of them gets that one. */
+/**
+ * Builds the card of the counted attempt or of the latest practice attempt. Falls back to the other kind if the student
+ * doesn't have the wanted one, and returns `undefined` if they haven't handed in any.
+ */
 export function findResultCard(
   wanted: 'counted' | 'practice',
   progress: Transcript,
@@ -55,8 +62,8 @@ export function findResultCard(
 }
 
 /**
- * The result that counts, for the teacher. There is none until such an exam is handed in. It has no repairs, because a
- * teacher's click on one could reach a real cluster.
+ * Explains the counted attempt to the teacher, or returns `undefined` if none has been handed in. The repair commands
+ * are left out, because a teacher who clicked one could run it on a real cluster.
  */
 export function explainCountedExam(
   progress: Transcript,
@@ -92,7 +99,7 @@ function listExplanations(attempt: ExamAttempt, reader: 'student' | 'teacher', l
   return paragraphs
 }
 
-/** A retake names the grades that it has replaced. It is one paragraph, or none. */
+/** For a retake, returns a paragraph that lists the grades it replaced. Otherwise returns an empty list. */
 function describeReplacedGrades(attempt: ExamAttempt, progress: Transcript, language: Language): string[] {
   const counted = listCountedAttempts(progress)
   const grades = counted.slice(0, Math.max(0, counted.indexOf(attempt))).map(({ grade }) => grade)
@@ -129,7 +136,7 @@ function describeOutcome(fault: ExamFault, number: number, attempt: ExamAttempt,
   return lines.join('\n')
 }
 
-/** Lists all that the grade has beyond the points of the faults. */
+/** Lists what else affected the grade besides the faults: damage, other reports, hints and the bonus. */
 function listAdjustments(scenario: ExamScenario, attempt: ExamAttempt, language: Language): string[] {
   const texts = resultTexts[language]
   const { damage = [], diagnoses = [], hintCount } = attempt
@@ -139,7 +146,7 @@ function listAdjustments(scenario: ExamScenario, attempt: ExamAttempt, language:
     return interpolate(texts.broken, { problem: description, points: priceDamage(problem) })
   })
 
-  // An earlier release charged for true reports, and a stored grade is explained as it was given.
+  // An earlier release deducted points for true reports. If this attempt was graded that way, explain it that way.
   const wereTrueReportsCharged = attempt.wrongAnswerCount > countWrongDiagnoses(scenario, attempt)
   for (const diagnosis of diagnoses) {
     const verdict = judgeDiagnosis(scenario, diagnosis, damage)

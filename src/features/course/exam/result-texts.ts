@@ -1,6 +1,8 @@
+/**
+ * The English and Spanish texts for the result of the course's exam. The texts that describe each individual fault are
+ * defined with the fault, in the `faults` folder.
+ */
 import { defineTexts } from '../../../core/language.ts'
-
-/** The texts of an exam's result. Those of each fault are in its recipe. */
 
 const en = {
   title: 'Exam result: {grade} of 10',

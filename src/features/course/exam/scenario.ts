@@ -1,12 +1,13 @@
 /**
- * Draws the exam of one attempt from its seed: the simulated cluster of a shop, and three faults that happened during
- * the night.
+ * Generates the scenario of an exam attempt from its random seed: the simulated cluster of an online shop, and three
+ * faults that happened during the night, such as a power cut, a frozen VM and a VM that is missing from HA. Each kind
+ * of fault is defined by a "recipe" in the `faults` folder.
  *
- * Each fault must be discoverable on its own. So faults that would hide or repair each other are not combined, and a
- * faulty VM is moved off a node that another fault takes down.
+ * The student must be able to discover each fault independently. So we never combine faults that would hide or repair
+ * each other, and we move a faulty VM off any node that another fault takes down.
  *
- * The seed and the kinds of fault are stored, and earlier releases stored only the seed. Any change to the other draws
- * here would change the exams that students have open or have handed in.
+ * An attempt only stores its seed and the kinds of fault (earlier releases stored just the seed). Changing any other
+ * random draw in this file would change the exams that students have open or have already handed in.
  */
 
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -22,29 +23,30 @@ import { haFaults } from './faults/ha-faults.ts'
 
 export const faultCount = 3
 
-/** The simulated time that passes after a fault that takes nodes away, and after any other. */
+/** How much simulated time passes after a fault that takes nodes down. */
 const fencingWaitSeconds = 240
+/** How much simulated time passes after any other fault. */
 const settleWaitSeconds = 30
 
 const recipesByKind = { ...haFaults, ...guestFaults, ...clusterFaults }
 
-/** It is stored with a student's result, so a name never changes. */
+/** Identifies a fault. These names are stored in students' results, so never rename one. */
 export type FaultKind = keyof typeof recipesByKind
 
 const recipes: Record<FaultKind, FaultRecipe> = recipesByKind
 
-/** Stored attempts are drawn again from their seeds, so this list and its order must stay as they are. */
+/** Stored attempts are regenerated from their seeds, so this list and its order must not change. */
 export const faultKinds = Object.keys(recipes) as FaultKind[]
 
 export interface ExamFault extends FaultRecipe {
   kind: FaultKind
   target: ExamTarget
-  /** The name of its guest or storage, or of its nodes. */
+  /** The names of the affected guest, storage or nodes. */
   subjects: readonly string[]
 }
 
 export interface ExamScenario extends ExamCluster {
-  /** A fault that takes nodes away is the last. */
+  /** If one of the faults takes nodes down, it comes last. */
   faults: ExamFault[]
 }
 
@@ -55,28 +57,29 @@ const affectsService = ({ affects }: FaultRecipe): boolean =>
 
 const isHardwareFault = (recipe: FaultRecipe): boolean => losesNodes(recipe) || recipe.affects === 'ceph-disk'
 
-/** Whether one of the two faults would hide or repair the other. */
+/** Returns whether one of the two faults would hide or repair the other. */
 function areInConflict(a: FaultRecipe, b: FaultRecipe): boolean {
   if (isHardwareFault(a) && isHardwareFault(b)) return true
   if (a.affects === 'backup-storage' && b.affects === 'backup-storage') return true
 
-  // Without quorum, the watchdog restarts the node that is left.
+  // Losing two nodes costs the third its quorum, so its watchdog restarts it. That would clear some faults.
   const pair = [a, b]
   return pair.some(({ affects }) => affects === 'two-nodes') && pair.some(({ endsWithRestart }) => endsWithRestart)
 }
 
-/** So that luck does not decide the grade, every exam has one fault of each group. */
-const mix: readonly (readonly FaultKind[])[] = [
-  // `status` or `health` names these, of the cluster and of a VM.
+/** Every exam has one fault from each of these groups, so that luck doesn't decide the grade. */
+const faultGroups: readonly (readonly FaultKind[])[] = [
+  // The `status` or `health` command points these out. The first group affects the cluster and the second a VM.
   ['power-cut', 'cut-cable', 'lost-quorum', 'pulled-disk', 'full-storage', 'disabled-storage'],
   ['local-iso', 'local-disk', 'strict-rule', 'frozen', 'leftover-lock'],
-  // Neither names these, because only the shop knows that they are wrong. Without this one, an exam is not passed.
+  // Neither command points these out, because they are only wrong given what the shop expects. A student who misses
+  // this fault can't pass.
   ['not-in-ha', 'ha-disabled', 'crashed', 'unplugged-nic'],
 ]
 
 export function drawFaultKinds(seed: number): FaultKind[] {
   const kinds: FaultKind[] = []
-  for (const [index, group] of mix.entries()) {
+  for (const [index, group] of faultGroups.entries()) {
     kinds.push(shuffle(group, seed, `group ${index}`).find((kind) => fitsWith(kinds, kind))!)
   }
   return kinds
@@ -85,8 +88,8 @@ export function drawFaultKinds(seed: number): FaultKind[] {
 const fitsWith = (kinds: readonly FaultKind[], added: FaultKind): boolean =>
   !kinds.some((other) => areInConflict(recipes[added], recipes[other]))
 
-/** The draw of the attempts that are stored without their faults. */
-function drawUnmixedKinds(seed: number): FaultKind[] {
+/** Draws faults without regard to the groups. Only used for old attempts, which were stored without their faults. */
+function drawLegacyFaultKinds(seed: number): FaultKind[] {
   const kinds: FaultKind[] = []
   for (const kind of shuffle(faultKinds, seed, 'faults')) {
     if (fitsWith(kinds, kind)) kinds.push(kind)
@@ -94,9 +97,10 @@ function drawUnmixedKinds(seed: number): FaultKind[] {
   return kinds.slice(0, faultCount)
 }
 
+/** Generates the shop's VMs and picks the VM or nodes that each fault affects. */
 export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = drawFaultKinds(seed)): ExamScenario {
   const services = drawServices(seed)
-  // The labels are hashed with the seed, so other words would give every stored attempt another night.
+  // These labels are hashed with the seed, so rewording them would change the scenario of every stored attempt.
   const nodes = shuffle(nodeNames, seed, 'struck nodes')
   const candidates = shuffle(services, seed, 'struck services')
   const critical = candidates.filter(({ isCritical }) => isCritical)
@@ -110,26 +114,29 @@ export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = dra
   })
   faults.sort((a, b) => Number(losesNodes(a)) - Number(losesNodes(b)))
 
-  // A lost node would hide the faults of its guests, so those are placed on the node that no fault affects.
+  // A lost node would hide the faults of its guests, so move those guests to the node that no fault affects.
   const lostNodes = faults.find(losesNodes)?.target.nodes ?? []
   const affectedServices: Service[] = faults.filter(affectsService).map(({ target }) => target.service)
   for (const service of affectedServices) {
     if (lostNodes.includes(service.node)) service.node = nodes.at(-1)!
   }
 
-  // A lost node takes its Ceph disks with it, which would look like one more fault.
+  // Leave out Ceph if a node is lost. Its Ceph disks would go down with it, which would look like another fault.
   return { services, faults, hasCeph: lostNodes.length === 0 }
 }
 
 export const scenarioOf = ({ seed, faults }: Pick<ExamAttempt, 'seed' | 'faults'>): ExamScenario =>
-  drawExamScenario(seed, faults ?? drawUnmixedKinds(seed))
+  drawExamScenario(seed, faults ?? drawLegacyFaultKinds(seed))
 
 function listSubjects(recipe: FaultRecipe, { service, nodes }: ExamTarget): readonly string[] {
   if (affectsService(recipe)) return [service.name]
   return recipe.affects === 'backup-storage' ? [backupStorage] : nodes
 }
 
-/** HA has acted on the settings before a node fails, and has fenced that node before the student arrives. */
+/**
+ * Returns the steps that build the shop and then cause each fault. The waits let HA apply its settings before a node
+ * fails, and fence that node before the student gets the cluster.
+ */
 export function startingStateOf(scenario: ExamScenario): StartingState {
   const steps = buildShop(scenario)
   for (const fault of scenario.faults) {

@@ -1,6 +1,8 @@
+/**
+ * The English and Spanish texts that a student sees during the course's exam. None of them may reveal which faults the
+ * exam has. The texts of the result are in result-texts.ts.
+ */
 import { defineTexts } from '../../../core/language.ts'
-
-/** The texts of the exam until it is handed in. None of them may say which faults were drawn. */
 
 const en = {
   title: 'Exam: a night on call',
