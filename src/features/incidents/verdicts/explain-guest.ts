@@ -1,8 +1,13 @@
 /**
- * The answer to the command `why GUEST`: what is the matter with the guest, what happens next, and what to do.
+ * Builds the reply to `why GUEST`, such as `why web1`: what is wrong with the guest, what will happen next, and what
+ * the user should do.
  *
- * Proxmox spreads that over its high-availability (HA) status, the guest's tasks, its node and its storages. This
- * file reads them all. A guest that has died, is frozen or is silent has a card of its own; guest-card.ts writes the others.
+ * Proxmox spreads that information over the HA status, the guest's tasks, its node and its storages. This file reads
+ * all of them and picks the kind of reply (a "card" is a chat message):
+ *
+ * 1. A guest that has crashed or frozen is described by `explainFault`.
+ * 2. A running guest that has stopped responding is described by `explainSilence`, unless Proxmox shows the cause.
+ * 3. Everything else is described by `describeGuest` in `guest-card.ts`.
  */
 
 import { findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
@@ -37,6 +42,7 @@ const maxIncidents = 50
 
 type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 
+/** Reads the cluster-wide state that `why` needs. If the incidents can't be read, sets `unread` instead of throwing. */
 export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterSituation> {
   const [ha, incidents] = await Promise.all([
     readHa(proxmox, signal),
@@ -56,13 +62,17 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
     : { ...clusterFacts, incidents: [], unread: incidents.reason }
 }
 
-/** @throws UserError as `findGuest` */
+/**
+ * Builds the reply for the guest that the user typed, and adds a note if its alerts are muted.
+ * @throws UserError from `findGuest` if the name doesn't identify a guest
+ */
 export async function explainGuest(
   context: Context,
   clusterFacts: ClusterSituation,
   typedGuest: string,
 ): Promise<Answer> {
   const subject = findSubject(clusterFacts, typedGuest.trim().toLowerCase(), context.cluster)
+  // If the guest's node is missing from the cluster, check whether it is still running but cut off.
   const absentNodes = listAbsentNodes(clusterFacts.nodes).filter((node) => node === subject.guest?.node)
   const cutOffNodes = await context.proxmox.cutOffNodes(absentNodes, { signal: context.signal })
   const [card, muteFields] = await Promise.all([
@@ -93,9 +103,10 @@ async function explainSubject(
     incidents: clusterFacts.incidents,
   }
   const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
-  // A failed start may be newer than the incident, and its reasons name the repair.
+  // Prefer a failed start to the fault. It may be newer than the incident, and its explanation includes the fix.
   if (fault && !facts.hasFailedStart) return fault
 
+  // Add who requested the guest's last task, and whether Quorum itself runs in this guest.
   await namePeople(facts, context)
   facts.isOwn = isOwnGuest(context.services.power.findOwnPlace(context.cluster), subject.vmid)
   const card = await describeWithJob(context, clusterFacts, subject, facts)
@@ -103,12 +114,15 @@ async function explainSubject(
 
   const guest = { ...subject.guest, status: status as Guest['status'] }
   const state = describePower(guest, renderContext.strings)
-  const now = facts.guest?.isSilent ? [] : [describeFormerState({ state, node: guest.node }, caller.language)]
-  if (status === 'stopped') return { ...card, fields: [...(card.fields ?? []), ...now] }
+  const currentStateFields = facts.guest?.isSilent
+    ? []
+    : [describeFormerState({ state, node: guest.node }, caller.language)]
+  if (status === 'stopped') return { ...card, fields: [...(card.fields ?? []), ...currentStateFields] }
 
+  // The guest is on, so check whether it responds to our probes ("signals").
   const signals = await services.signals?.read(context.cluster)
   const verdict = findVerdict(signals, subject.sid, guest.uptime)
-  // A failure that Proxmox shows, such as a lost disk or network, is the cause of the silence and comes first.
+  // If Proxmox shows a failure, such as a lost disk or network, report that rather than the silence it causes.
   const hasKnownCause =
     card.state === 'failed' || facts.unpluggedNics !== undefined || facts.nicsWithoutBridge !== undefined
   if (verdict && !hasKnownCause && isSilence(judgeGuest({ ...guest, signal: verdict.signal }))) {
@@ -118,10 +132,14 @@ async function explainSubject(
   const maySeeScreen = isRoleAtLeast(caller.role, 'operator')
   const screens = maySeeScreen ? listScreenCommands([{ guest: subject.sid }], caller.language) : []
   const actions = [...(card.actions ?? []), ...screens.map(({ line, label }) => commandButton(line, label))]
-  const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller), ...now]
+  const fields = [...(card.fields ?? []), ...describeAnswers(signals, guest, caller), ...currentStateFields]
   return actions.length === 0 ? { ...card, fields } : { ...card, fields, actions }
 }
 
+/**
+ * Calls `describeGuest`, and adds any Quorum job that explains the guest's state, such as a reboot. While that job is
+ * running, our advice is to follow it, unless the guest also has a real fault.
+ */
 async function describeWithJob(
   context: Context,
   clusterFacts: ClusterSituation,
@@ -133,11 +151,16 @@ async function describeWithJob(
   const { sid, guest } = facts
   const offlineNodes = listAbsentNodes(clusterFacts.nodes)
   const tasks = guest && isSwitchedOff(guest) ? facts.tasks : []
-  const acts = await readOwnActs(context, { offlineNodes, sids: [sid], incidents: clusterFacts.incidents, tasks })
+  const relatedJobs = await readOwnActs(context, {
+    offlineNodes,
+    sids: [sid],
+    incidents: clusterFacts.incidents,
+    tasks,
+  })
 
-  const nodeJob = guest && offlineNodes.includes(guest.node) ? acts.byNode.get(guest.node) : undefined
-  const job = acts.bySid.get(sid) ?? nodeJob
-  // A backup has reasons of its own.
+  const nodeJob = guest && offlineNodes.includes(guest.node) ? relatedJobs.byNode.get(guest.node) : undefined
+  const job = relatedJobs.bySid.get(sid) ?? nodeJob
+  // Ignore the job during a backup, because `describeGuest` explains backups itself.
   if (!job || guest?.backup) {
     const card = describeGuest(clusterFacts, subject, facts, renderContext)
     return { ...card, fields: [...(card.fields ?? []), ...(await readLastJobFields(context, subject.vmid))] }
@@ -153,13 +176,13 @@ async function describeWithJob(
   return isUnderWay(job) && !hasFault ? deferToJob(card, job, renderContext) : card
 }
 
-/** The sentence of an error, unless it has places whose values are not known here. */
+/** Returns the message for an error code, or `undefined` if there is none or it has placeholders we can't fill. */
 function findErrorText(errors: object, code = ''): string | undefined {
   const says = (errors as Record<string, { says: string }>)[code]?.says
   return says === undefined || /\{\w+\}/.test(says) ? undefined : says
 }
 
-/** HA may still manage a guest that no longer exists; `guest` is then absent. */
+/** Finds the guest that the user typed. The result has no `guest` if HA still manages one that no longer exists. */
 function findSubject(snapshot: HaSnapshot, typedGuest: string, cluster: string): ExplainedGuest {
   const isManaged = snapshot.managed.some(({ sid }) => sid === typedGuest || String(vmidOfSid(sid)) === typedGuest)
   if (isManaged) return findManaged(snapshot, typedGuest, cluster)

@@ -1,9 +1,13 @@
 /**
- * The answer to the command `why NODE`: what is the matter with the node's guests, and why it went down.
+ * Builds the reply to `why NODE`, such as `why pve2`: how the node's guests are affected, and why it went down.
  *
- * What can be said depends on the node. If it is back, its own log has been judged, and that "verdict" names the cause.
- * If it is offline, only the other nodes' logs show how it left: in an orderly way or without notice. If it is listed
- * as online but does not answer, the person is told to ask again.
+ * `describeNode` handles these cases in order:
+ *
+ * 1. The node is running but cut off from the cluster.
+ * 2. The node is still booting.
+ * 3. The node is online. We show the "verdict", which is the cause of its last outage according to its own log.
+ * 4. The node is listed as online but doesn't respond. We tell the user to ask again.
+ * 5. The node is offline. Only the other nodes' logs can show whether it left cleanly or disappeared.
  */
 import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import type { HaSnapshot } from '../../../cluster/guests/ha-state.ts'
@@ -106,37 +110,42 @@ interface NodeFacts {
     cutOffNodes?: readonly string[]
     unread?: Reason
   }
-  /** Of a storage that its guests may use. */
+  /** An outage of a storage that the node's guests may use. */
   outage?: StorageOutage | undefined
   qdevice?: Qdevice | undefined
-  /** The unresolved ones. */
+  /** The cluster's unresolved incidents. */
   incidents: readonly Incident[]
   history: NodeHistory
-  /** The job that takes it down on purpose, or has left it off. */
+  /** The Quorum job that is taking the node down on purpose, or has left it off. */
   job: OwnJob | undefined
-  /** Of the person who asks. */
+  /** The role of the user who ran the command. */
   role: Role | undefined
 }
 
-/** What the card says whatever the node's history is. */
+/** The parts of the reply that describe the present, and don't depend on the node's history. */
 interface CurrentState {
   node: string
+  /** What is broken, what will happen next, and what the user should do. */
   outlook: Outlook
   guestsText: string
   incidentFields: Field[]
 }
 
+/**
+ * Builds the reply. If a Quorum job took the node down, mentions that job. While the job is running, our advice is to
+ * follow it, unless a storage has failed or the cluster has lost quorum.
+ */
 export function explainNode(facts: NodeFacts, context: RenderContext): Answer {
   const { job, snapshot, outage, history } = facts
   const card = describeNode(facts, context)
   if (!job) return card
 
-  const act = describeAct(job, context.language)
+  const jobText = describeAct(job, context.language)
   if (history.state === 'down') {
     const { cause } = texts[context.language]
-    card.fields = (card.fields ?? []).map((field) => (field.name === cause ? { ...field, value: act } : field))
+    card.fields = (card.fields ?? []).map((field) => (field.name === cause ? { ...field, value: jobText } : field))
   } else {
-    card.text = `${act}\n${card.text}`
+    card.text = `${jobText}\n${card.text}`
   }
 
   const hasFault = outage?.state === 'failed' || !outlookCluster(snapshot).hasQuorum
@@ -151,22 +160,24 @@ function describeNode(
   const node = outlookNode(snapshot, name)
   const guests = outlookGuestsOfNode(snapshot, node, incidents)
   const { manualPowerNodes } = snapshot
+  // Set if some data couldn't be read, in which case we can't claim that the guests are fine.
   const unread = snapshot.unread ?? snapshot.hidden?.[0]?.reason
   const outlook = describeOutlook({ node, guests, ...outlookCluster(snapshot), manualPowerNodes, unread }, context)
   if (outage) {
     outlook.broken = `${outage.cause} ${outlook.broken}`.trim()
-    outlook.action = putFirst(outage.action, outlook, context)
+    outlook.action = prependAdvice(outage.action, outlook, context)
   }
 
-  let fallback = strings.notAllClear
-  if (node.state === 'online' && isClear(outlook, context)) fallback = strings.allRunning
-  else if (node.state !== 'online' && !unread) fallback = strings.nobodyAffected
+  let defaultGuestsText = strings.notAllClear
+  if (node.state === 'online' && isClear(outlook, context)) defaultGuestsText = strings.allRunning
+  else if (node.state !== 'online' && !unread) defaultGuestsText = strings.nobodyAffected
 
+  // If the node has lost its connection to the QDevice (the external tie-breaker vote), mention that first.
   const lacksVote = listNodesWithView(qdevice, 'ended', 'disconnected').includes(name)
   const qdeviceNote = lacksVote && describeQdevice(qdevice, context.language)
-  if (qdeviceNote) outlook.action = putFirst(qdeviceNote.text, outlook, context)
+  if (qdeviceNote) outlook.action = prependAdvice(qdeviceNote.text, outlook, context)
 
-  const sentences = [outlook.broken || fallback]
+  const sentences = [outlook.broken || defaultGuestsText]
   if (snapshot.manager?.nodes[name] === 'maintenance') sentences.push(strings.inMaintenance)
 
   const incidentFields = incidents
@@ -210,12 +221,14 @@ function describeNode(
   return { title, ...describeOffline(current, history, context) }
 }
 
-const putFirst = (step: string, { action }: Outlook, { strings }: RenderContext): string =>
+/** Prepends `step` to the outlook's advice, or returns just `step` if the advice is "Nothing to do". */
+const prependAdvice = (step: string, { action }: Outlook, { strings }: RenderContext): string =>
   action === strings.ha.outlook.nothingToDo ? step : `${step}\n${action}`
 
 const isClear = ({ broken, action }: Outlook, { strings }: RenderContext): boolean =>
   broken === '' && action === strings.ha.outlook.nothingToDo
 
+/** Describes an online node. A recent outage is the main text, while an older one becomes a "Last boot" field. */
 function describeOnline(
   current: CurrentState,
   { verdict, uptimeSeconds, isRecent }: RejoinedNode,
@@ -224,28 +237,28 @@ function describeOnline(
   const { node, outlook, guestsText, incidentFields } = current
   const strings = texts[context.language]
   const verdictText = [`${summarizeVerdict(verdict, context)}.`, ...listVerdictDetails(verdict, context)].join(' ')
-  const basis = describeBasis(verdict, context)
+  const evidence = describeBasis(verdict, context)
   const guestsState = isClear(outlook, context) ? 'ok' : 'warning'
 
   if (!isRecent) {
     const bootedAt = timestampMarkup(verdict.bootedAtSeconds * 1000, context)
     const lastBoot = { name: strings.lastBoot, value: `${bootedAt}: ${verdictText}` }
-    const fields = [...outlookFields(outlook, context.strings), ...incidentFields, lastBoot, ...basis.fields]
-    return { ...basis, title: interpolate(strings.online, { node }), state: guestsState, text: guestsText, fields }
+    const fields = [...outlookFields(outlook, context.strings), ...incidentFields, lastBoot, ...evidence.fields]
+    return { ...evidence, title: interpolate(strings.online, { node }), state: guestsState, text: guestsText, fields }
   }
 
   const advice = verdict.cause === 'no-privilege' ? strings.grant : adviseOn(verdict, context)
   const title = hasRebooted(verdict) ? strings.onlineAgain : strings.online
   return {
-    ...basis,
+    ...evidence,
     title: interpolate(title, { node, time: formatDuration(uptimeSeconds) }),
     state: advice === undefined ? guestsState : 'warning',
     text: `${verdictText}\n${guestsText}`,
-    fields: [...listOutlookFields(outlook, advice, context), ...incidentFields, ...basis.fields],
+    fields: [...listOutlookFields(outlook, advice, context), ...incidentFields, ...evidence.fields],
   }
 }
 
-/** The advice about the node follows that about its guests, or takes the place of "Nothing to do". */
+/** Returns the outlook's fields, with `advice` about the node appended or replacing "Nothing to do". */
 function listOutlookFields(outlook: Outlook, advice: string | undefined, { strings }: RenderContext): Field[] {
   const fields = outlookFields(outlook, strings)
   if (advice === undefined) return fields

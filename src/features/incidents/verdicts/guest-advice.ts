@@ -1,8 +1,11 @@
 /**
- * Decides what `why` puts first for a guest that runs, and what it advises.
+ * Decides which reason the `why GUEST` command shows first, and which advice it gives.
  *
- * Proxmox calls a VM running although its network is disconnected or a lock blocks its backups. Such a fault leads the
- * card, and its repair takes the place of "Nothing to do".
+ * Proxmox reports a VM as running even if its network is disconnected or a stale lock blocks its backups. In such a
+ * case we show the fault first, and replace "Nothing to do" with the command that fixes it.
+ *
+ * The `Outlook` that these functions adjust is the general forecast for the guest: what is broken, what will happen
+ * next, and what the user should do.
  */
 import { type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import type { ReasonCode, WhyReason } from '../../../cluster/ha/why/reason.ts'
@@ -11,7 +14,7 @@ import { defineTexts } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 
-/** Nobody has to care about these reasons. */
+/** Reasons that describe a normal state rather than a problem. */
 export const normalReasons: readonly ReasonCode[] = [
   'runs-as-wanted',
   'on-favourite',
@@ -38,7 +41,7 @@ export const normalReasons: readonly ReasonCode[] = [
   'backup-unclear',
 ]
 
-/** These are faults of a guest that runs, and Proxmox's state of the guest does not show them. */
+/** Faults that a guest can have while Proxmox reports it as running normally. */
 const hiddenFaults: readonly ReasonCode[] = [
   'stale-lock',
   'stale-container-lock',
@@ -57,7 +60,7 @@ const hiddenFaults: readonly ReasonCode[] = [
   'mapping-lacking',
 ]
 
-/** "Nothing to do" would contradict these reasons. */
+/** Reasons that would make the advice "Nothing to do" wrong. */
 const reasonsToAct: readonly ReasonCode[] = [
   ...hiddenFaults,
   'off-disabled',
@@ -82,7 +85,10 @@ const texts = defineTexts({
   },
 })
 
-/** A fault of a running guest, or a stale lock on any, says more than the ordinary reason for its state. */
+/**
+ * Moves the first hidden fault to the front if the first reason is only a normal one. Applies to guests that are
+ * running or have a stale lock.
+ */
 export function leadWithFault(reasons: readonly WhyReason[], { guest }: WhyFacts): readonly WhyReason[] {
   const fault = reasons.find(({ code }) => hiddenFaults.includes(code))
   const mayLead = guest?.status === 'running' || guest?.isLockStale
@@ -90,11 +96,13 @@ export function leadWithFault(reasons: readonly WhyReason[], { guest }: WhyFacts
   return [fault, ...reasons.filter((reason) => reason !== fault)]
 }
 
+/** Returns whether a lock would block the command, such as `vm start 100`. */
 const isRefusedByLock = (command: string): boolean => /^(vm|ct) (start|stop) /.test(command)
 
-/** Takes out the starts and stops that the guest's lock would refuse. */
+/** Removes the start and stop commands that the guest's lock would block, and advises to unlock or wait instead. */
 export function respectLock(outlook: Outlook, { sid, guest }: WhyFacts, { strings, language }: RenderContext): Outlook {
-  // A start removes the lock of a hibernated VM, and the card puts `vm unlock` before the start for a stale one.
+  // Two locks are no obstacle: starting a hibernated VM removes its `suspended` lock, and for a VM's stale lock we
+  // suggest `vm unlock` before the start.
   const isLiftedFirst = guest?.lock === 'suspended' || (guest?.isLockStale && sid.startsWith('vm:'))
   if (guest?.lock === undefined || isLiftedFirst || !outlook.commands.some(isRefusedByLock)) return outlook
 
@@ -102,7 +110,10 @@ export function respectLock(outlook: Outlook, { sid, guest }: WhyFacts, { string
   return { ...outlook, action, commands: outlook.commands.filter((command) => !isRefusedByLock(command)) }
 }
 
-/** The outlook knows only whether the guest runs, so the repairs of its other faults are added here. */
+/**
+ * Builds the fields with the forecast and advice. The outlook only considers whether the guest is running, so we add
+ * the repair commands for its other faults here.
+ */
 export function listAdviceFields(
   outlook: Outlook,
   reasons: readonly { code: ReasonCode; repair: string | undefined }[],

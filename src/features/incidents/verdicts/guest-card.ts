@@ -1,8 +1,14 @@
 /**
- * Writes the card of `why GUEST` from the facts that explain-guest.ts has read.
+ * Builds the chat message for `why GUEST` from the facts that `explain-guest.ts` has read. For example, its title may
+ * be "VM 100 (web1) is not running", followed by the reason and what to do about it.
  *
- * `findReasons` turns the facts into reasons, of which the first is the main text. A node that boots or does not answer
- * takes precedence, and so does an outage of Ceph, the distributed storage.
+ * `findReasons` turns the facts into a list of reasons. Normally the first becomes the main text and the others become
+ * "Also" fields. These cases take precedence, in this order:
+ *
+ * 1. The guest no longer exists.
+ * 2. Its node is booting.
+ * 3. Its node timed out or doesn't respond.
+ * 4. The Ceph cluster that holds its disks has failed.
  */
 
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
@@ -29,10 +35,10 @@ import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuest, outlookNode, predictFailedNode } from '../outlook-facts.ts'
 import { leadWithFault, listAdviceFields, normalReasons, respectLock } from './guest-advice.ts'
 
-/** These are a problem even if Proxmox lists the guest as running. */
+/** Reasons that count as a failure even if Proxmox lists the guest as running. */
 export const severeReasons: readonly ReasonCode[] = ['disk-lost', 'no-quorum', 'error', 'gave-up', 'wrong-node']
 
-/** The text of these reasons names the next step itself. */
+/** Reasons whose text already says what to do, so we leave out the separate advice. */
 const reasonsWithNextStep: readonly ReasonCode[] = ['disk-lost', 'disarmed', 'template', 'is-template', 'clearing']
 
 const en = {
@@ -81,13 +87,14 @@ const texts = defineTexts({
 })
 
 export interface ClusterSituation extends HaSnapshot {
+  /** The nodes that Quorum can't power on remotely. */
   manualPowerNodes: readonly string[]
   boots: BootingNodes
-  /** Only the node in question is asked. */
+  /** Nodes that are running but cut off from the cluster. We only check the node that the question is about. */
   cutOffNodes?: readonly string[]
-  /** The unresolved ones. */
+  /** The cluster's unresolved incidents. */
   incidents: readonly Incident[]
-  /** Why the incidents could not be read. Only they know which stopped guests should be running. */
+  /** Set if the incidents couldn't be read. Without them we can't tell which stopped guests should be running. */
   unread?: Reason
 }
 
@@ -101,6 +108,7 @@ export function describeGuest(
 ): Answer {
   const { strings, language } = context
   const guestTexts = texts[language]
+  // Clusters that use HA groups instead of HA rules need different wording for some reasons.
   const groupReasons: Partial<Record<ReasonCode, string>> = clusterFacts.groups ? groupReasonTexts[language] : {}
   const reasons = leadWithFault(findReasons(facts), facts).map(({ code, values, prediction, raw, repair }) => {
     const statement = interpolateUnchecked(groupReasons[code] ?? strings.ha.reasons[code], { ...values, vmid }).trim()
@@ -120,6 +128,7 @@ export function describeGuest(
   const node = outlookNode(clusterFacts, guest.node)
   const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
   const unread = facts.unread ?? clusterFacts.unread
+  // Predicts what will happen next and what the user should do, assuming that the node is in the given state.
   const predictOutlook = (assumedNode: OutlookNode) => {
     const recoveries =
       assumedNode.state === 'online' ? undefined : predictFailedNode(clusterFacts, node.name, clusterFacts.incidents)
@@ -132,7 +141,7 @@ export function describeGuest(
     )
   }
 
-  const actFields = reasons.filter(({ code }) => code === 'own-act').map(toField)
+  const jobFields = reasons.filter(({ code }) => code === 'own-act').map(toField)
   const boot = clusterFacts.boots.get(node.name)
   const mayStartAtBoot =
     status === 'stopped' && !guest.template && !reasons.some(({ code }) => severeReasons.includes(code))
@@ -141,7 +150,7 @@ export function describeGuest(
       title: interpolate(mayStartAtBoot ? guestTexts.notRunning : guestTexts.unclear, values),
       state: 'warning',
       text: describeBoot(node.name, boot, language),
-      fields: [...listBootOutlook(node.name, context), ...actFields],
+      fields: [...listBootOutlook(node.name, context), ...jobFields],
     }
   }
 
@@ -152,12 +161,12 @@ export function describeGuest(
       text: interpolate(guestTexts.late, values),
       fields: [
         { name: strings.ha.outlook.labels.action, value: `${guestTexts.askAgain}\n\`/pve why ${vmid}\`` },
-        ...actFields,
+        ...jobFields,
       ],
     }
   }
 
-  // The node is still listed as online, so it may have failed a moment ago.
+  // The node is still listed as online but may have just failed, so say what would happen in that case.
   if (status === 'no-answer') {
     const next = interpolate(guestTexts.ifFailed, {
       node: node.name,
@@ -168,7 +177,7 @@ export function describeGuest(
       title: interpolate(guestTexts.unclear, values),
       state: 'warning',
       text: interpolate(guestTexts.noAnswer, values),
-      fields: [...fields, ...actFields],
+      fields: [...fields, ...jobFields],
     }
   }
 
@@ -176,15 +185,17 @@ export function describeGuest(
   const isDown = outlook.broken !== ''
   const titleKey = chooseTitle(guest, node, { isDown, hasLostDisk: mainReason?.code === 'disk-lost' })
 
-  // Nothing else helps a guest before its Ceph is back.
+  // If Ceph has failed, give only that advice, because nothing else will help until it is back.
   const outage = facts.ceph && !guest.template ? findCephOutage(facts.ceph, language) : undefined
   if (outage?.state === 'failed') {
-    const ownFields = reasons.filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code)).map(toField)
+    const guestFaultFields = reasons
+      .filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code))
+      .map(toField)
     return {
       title: interpolate(guestTexts.notWorking, { ...values, state: outage.summary }),
       state: 'failed',
       text: outage.cause,
-      fields: [{ name: strings.ha.outlook.labels.action, value: outage.action }, ...ownFields],
+      fields: [{ name: strings.ha.outlook.labels.action, value: outage.action }, ...guestFaultFields],
     }
   }
 
@@ -206,7 +217,8 @@ export function describeGuest(
     card.text = mainReason?.code === 'node-offline' ? cutOff : `${cutOff} ${text}`
   }
   if (status === 'stopped' && clusterFacts.incidents.some((incident) => isLeftOffByDrill(incident, facts.sid))) {
-    // Proxmox shows the shutdown of its node as a stop that root has asked for.
+    // A drill shut down the guest's node and didn't restart the guest. Proxmox shows that as a stop requested by root,
+    // which would look intentional.
     const looksIntended = mainReason === undefined || normalReasons.includes(mainReason.code)
     if (looksIntended) return { ...card, state: 'failed', text: guestTexts.leftOff }
   }
@@ -232,7 +244,7 @@ function chooseTitle(
   { isDown, hasLostDisk }: { isDown: boolean; hasLostDisk: boolean },
 ): TitleKey {
   if (guest.template) return 'isTemplate'
-  // A node without a network can go on running its guests.
+  // The state is unclear unless the node is known to be off, since a node without network may still run its guests.
   if (node.state !== 'online') return isDown && !node.isOff ? 'unclear' : 'notRunning'
 
   const condition = judgeGuest({ ...guest, isStorageUnavailable: hasLostDisk })
@@ -254,6 +266,7 @@ const titleByCondition: Record<GuestCondition, TitleKey> = {
   unknown: 'unclear',
 }
 
+/** Returns the severity of the reply, based on its main reason and whether the guest is down. */
 function rateReason(reason: ReasonCode | undefined, { isDown }: { isDown: boolean }): State {
   if (reason === undefined) return isDown ? 'failed' : 'info'
   if (normalReasons.includes(reason)) return 'info'

@@ -1,8 +1,8 @@
 /**
- * Adds to `why GUEST` what Quorum itself does or has done to the guest, and for whom.
+ * Adds Quorum's own jobs to the reply of the `why` command: what Quorum is doing or has done, and for whom.
  *
- * In the middle of `vm reboot web1`, Proxmox shows a stopped VM that no task has stopped. The job is then the cause, and
- * the advice to start the VM would get in its way.
+ * For example, in the middle of `vm reboot web1`, Proxmox shows a stopped VM without a task that stopped it. The job is
+ * then the real cause, and our usual advice to start the VM would interfere with it.
  */
 import type { WithStrings } from '../../../cluster/guests/guest-command.ts'
 import type { WhyFacts } from '../../../cluster/ha/why/why-facts.ts'
@@ -15,7 +15,10 @@ import { actTexts, adviseToFollow, describeJob } from '../own-acts.ts'
 
 type Context = Pick<WithStrings<never>, 'cluster' | 'services' | 'caller'>
 
-/** A task of Quorum runs under its token. This puts in the person who asked for it, or who had it stopped. */
+/**
+ * Updates `facts` with the users who requested or stopped the guest's last task. Proxmox only knows that the task ran
+ * under Quorum's API token.
+ */
 export async function namePeople(facts: WhyFacts, { services, cluster }: Context): Promise<void> {
   const { lastTask, lastFailed } = facts
   if (lastTask?.upid === undefined) return
@@ -30,7 +33,7 @@ export async function namePeople(facts: WhyFacts, { services, cluster }: Context
 const recentMs = 3600_000
 const isPowerOrMove = byWorker('guest-power', 'guest-migrate', 'ha-move')
 
-/** The field that names the guest's last job, if that has started, stopped or moved it within the last hour. */
+/** Returns a field describing the guest's last job, if that was a successful power action or move in the last hour. */
 export async function readLastJobFields({ services, cluster, caller }: Context, vmid: number): Promise<Field[]> {
   const isOnGuest: WorkFilter = ({ subjects }) => subjects.changes.includes(`guest:${vmid}`)
   const [job] = await bestEffort(services.work.listEnded(cluster, isOnGuest), 'the card claims nothing about jobs', [])
@@ -40,11 +43,14 @@ export async function readLastJobFields({ services, cluster, caller }: Context, 
   return optionalField(actTexts[caller.language].lastJob, hasResult && describeJob(job, caller.language))
 }
 
-/** The forecast and the advice assume that nobody is at work, so the running job takes their place. */
+/**
+ * Replaces the reply's forecast and advice, which assume that no job is running, with the advice to follow the job.
+ * Also downgrades `failed` to `warning`.
+ */
 export function deferToJob(card: Answer, job: OwnJob, { strings, language }: RenderContext): Answer {
   const { next, action } = strings.ha.outlook.labels
-  const others = (card.fields ?? []).filter(({ name }) => name !== next && name !== action)
-  const deferred = { ...card, fields: [{ name: action, value: adviseToFollow(job, language) }, ...others] }
+  const otherFields = (card.fields ?? []).filter(({ name }) => name !== next && name !== action)
+  const deferred = { ...card, fields: [{ name: action, value: adviseToFollow(job, language) }, ...otherFields] }
   if (card.state === 'failed') deferred.state = 'warning'
   return deferred
 }

@@ -1,9 +1,9 @@
 /**
- * Decides which nodes of an incident still need a "verdict", the explanation from their logs of why they were away, and
- * adds one to the incident.
+ * Finds the nodes of an incident that still need a verdict, and adds verdicts to the incident. A verdict is the
+ * explanation, taken from a node's logs, of why it was missing from the cluster, such as a reboot or a lost network.
  *
- * A node's log can be read only when it is back, so each return is an open question until a verdict with that time is
- * stored. Nothing else records the work, so any process can find what is left after a crash.
+ * We can only read a node's log once the node is back. So each return needs a verdict until one with that return time
+ * is stored. Since this follows from the incident alone, any process can pick up the remaining work after a crash.
  */
 import type { Absence } from '../../../cluster/nodes/logs/read-verdict.ts'
 import type { LogVerdict } from '../../../cluster/nodes/logs/verdict.ts'
@@ -15,17 +15,20 @@ export interface UnexplainedAbsence {
   absence: Absence
 }
 
-/** A node that comes and goes all night must not make its incident grow without end. */
+/** Keeps the incident from growing without limit if a node comes and goes all night. */
 const maxVerdictsPerNode = 10
 
 const toSeconds = (at: string): number => Date.parse(at) / 1000
+/** Returns whether the problem is cluster-wide: quorum was lost, or we couldn't reach the cluster (`unseen`). */
 const isOutageProblem = ({ key }: Problem): boolean => key === 'quorum' || key === 'unseen'
 
 /**
- * The nodes that are back, and have no verdict for that return.
- * @param sinceSeconds earlier returns get none, on the clock of events
+ * Returns the nodes that are back but have no verdict for that return yet.
+ * @param sinceSeconds for a node without a verdict, earlier returns are ignored. Uses the same clock as event
+ *   timestamps.
  */
 export function listOpenQuestions(incident: Incident, sinceSeconds: number): UnexplainedAbsence[] {
+  // The problem of a lost node has a key such as `node pve1`.
   const lostNodes = incident.problems.flatMap(({ key }) => /^node (.+)/.exec(key)?.[1] ?? [])
   const outageNodes = incident.outage?.nodes.map(({ name }) => name) ?? []
 
@@ -35,6 +38,10 @@ export function listOpenQuestions(incident: Incident, sinceSeconds: number): Une
   })
 }
 
+/**
+ * Returns the period of absence that the node's verdicts don't cover yet. Returns `undefined` if there is none, or if
+ * the node is still missing, was removed or has too many verdicts.
+ */
 function findAbsence(incident: Incident, node: string, sinceSeconds: number): Absence | undefined {
   const verdicts = listNodeVerdicts(incident, node)
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed' && event.node === node)
@@ -43,18 +50,19 @@ function findAbsence(incident: Incident, node: string, sinceSeconds: number): Ab
   const problems = incident.problems.filter((problem) => problem.key === `node ${node}` || isOutageProblem(problem))
   if (problems.some(isActive)) return undefined
 
-  const judgedUntilSeconds = verdicts.at(-1)?.backAtSeconds ?? sinceSeconds
-  const unjudged = problems.filter(({ over }) => toSeconds(over!) > judgedUntilSeconds)
-  if (unjudged.length === 0) return undefined
+  // None of the problems is active, so each has its end time in `over`.
+  const explainedUntilSeconds = verdicts.at(-1)?.backAtSeconds ?? sinceSeconds
+  const unexplainedProblems = problems.filter(({ over }) => toSeconds(over!) > explainedUntilSeconds)
+  if (unexplainedProblems.length === 0) return undefined
 
   return {
-    of: unjudged.every(isOutageProblem) ? 'cluster' : 'node',
-    lostAtSeconds: Math.min(...unjudged.map((problem) => findBeginSeconds(incident, problem))),
-    backAtSeconds: Math.max(...unjudged.map(({ over }) => toSeconds(over!))),
+    of: unexplainedProblems.every(isOutageProblem) ? 'cluster' : 'node',
+    lostAtSeconds: Math.min(...unexplainedProblems.map((problem) => findBeginSeconds(incident, problem))),
+    backAtSeconds: Math.max(...unexplainedProblems.map(({ over }) => toSeconds(over!))),
   }
 }
 
-/** An outage is reported only once it has lasted, and its event says since when. */
+/** Returns when a problem began. An outage is only reported after a while, so prefer its event's `since`. */
 function findBeginSeconds({ timeline }: Incident, { kind, at }: Problem): number {
   const event = timeline.find((entry) => entry.event?.kind === kind && entry.event.at === at)?.event
   return toSeconds(event?.since ?? at)
@@ -63,7 +71,10 @@ function findBeginSeconds({ timeline }: Incident, { kind, at }: Problem): number
 const listNodeVerdicts = ({ verdicts = [] }: Incident, node: string): IncidentVerdict[] =>
   verdicts.filter((verdict) => verdict.node === node)
 
-/** Stores a verdict, and gives it a line in the thread if it is news. Returns the same object if that return has one already. */
+/**
+ * Returns the incident with the verdict added, plus a timeline entry if the verdict says something new. Returns the
+ * same object if that absence already has a verdict.
+ */
 export function addVerdict(
   incident: Incident,
   verdict: LogVerdict,
@@ -76,7 +87,7 @@ export function addVerdict(
   const verdicts = [...(incident.verdicts ?? []), { ...verdict, backAtSeconds }]
   const stored = raiseVersion({ ...incident, verdicts })
 
-  // If Quorum alone could not reach the nodes, it is no news that they ran.
+  // If the cluster kept its quorum and only we couldn't reach it, it's no surprise that the nodes kept running.
   const hasLostQuorum = incident.problems.some(({ key }) => key === 'quorum')
   const isObvious = verdict.cause === 'kept-running' && !hasLostQuorum && verdict.evidence.length === 0
   const isRepeated = verdict.cause === 'cut-off' && previous?.cause === 'cut-off' && previous.nic === verdict.nic

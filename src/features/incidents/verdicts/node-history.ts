@@ -1,8 +1,8 @@
 /**
- * Reads what the command `why NODE` says about a node's past.
+ * Reads a node's recent history for the `why NODE` command.
  *
- * For a node that is back, that is a "verdict": the cause of its last absence, judged from the logs. For an offline
- * node, whose own log cannot be read, it is how the remaining nodes saw it leave.
+ * For an online node, that is a "verdict": the cause of its last absence from the cluster, according to the logs. An
+ * offline node's own log can't be read, so we report how the remaining nodes saw it leave.
  */
 
 import { tokenIdOf } from '../../../cluster/access/rights.ts'
@@ -21,20 +21,21 @@ export interface RejoinedNode {
   state: 'back'
   verdict: LogVerdict
   uptimeSeconds: number
-  /** It is probably what the person asks about. */
+  /** Whether the absence was in the last day, and so is probably what the user is asking about. */
   isRecent: boolean
 }
 
 export type NodeHistory =
   | RejoinedNode
-  /** It is listed as online, and does not answer. `isLate`: only the time ran out. */
+  /** The node is listed as online but doesn't respond. `isLate` is set if the request merely timed out. */
   | { state: 'silent'; isLate?: true | undefined }
-  /** `deniedToken` may not read the logs of the other nodes. */
+  /** The node is offline. `deniedToken` is the ID of our API token if it may not read the other nodes' logs. */
   | { state: 'down'; departure: Departure | undefined; deniedToken: string | undefined }
 
 const recentSeconds = 86_400
+/** How far back we search the other nodes' logs for an offline node's departure. */
 const departureWithinSeconds = 7 * 86_400
-/** The time of a boot is computed from two answers, so two readings of it differ a little. */
+/** Boot times this close together mean the same boot. We compute them from two API responses, so they vary a bit. */
 const sameBootSeconds = 30
 
 export async function readNodeHistory(
@@ -59,7 +60,8 @@ export async function readNodeHistory(
   const uptimeSeconds = nowSeconds - bootedAtSeconds
   const recentSince = nowSeconds - recentSeconds
 
-  // Only an incident knows that the node was away without a reboot.
+  // If the node was cut off from the cluster since its last boot, report that instead. Only the verdict stored in an
+  // incident knows about an absence without a reboot.
   const storedVerdict = findNewestVerdict(incidents, node)
   const wasCutOffLast =
     storedVerdict?.cause === 'cut-off' &&
@@ -67,7 +69,7 @@ export async function readNodeHistory(
     storedVerdict.backAtSeconds > Math.max(bootedAtSeconds, recentSince)
   if (wasCutOffLast) return { state: 'back', verdict: storedVerdict, uptimeSeconds, isRecent: true }
 
-  // The first boot of a new node has no log before it either, and is no failure.
+  // A new node has no log from before its first boot, so don't treat that alone as a recent failure.
   const { verdict } = reading
   const wasLost = incidents.some(
     (incident) => incident.node === node && Date.parse(incident.lastAt) / 1000 > recentSince,

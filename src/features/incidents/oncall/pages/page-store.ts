@@ -1,10 +1,12 @@
 /**
- * Stores pages (one person waking another) in Redis, and limits how often somebody can be paged.
+ * Stores pages in Redis, and rate-limits them. A page is an urgent notification that one user sends to another with the
+ * `page` command.
  *
- * Each page is a hash with one signed field for each fact: the request, each delivery result, the acknowledgement and
- * a handover's outcome. Fields are only added, so processes never conflict and the first acknowledgement wins. A
- * request whose id is already stored is admitted again without counting against the limit, which makes it safe to
- * repeat after a crash.
+ * Each page is a hash with one signed field per fact: the request, each delivery result, the acknowledgement and, for a
+ * handover, its outcome. Fields are never overwritten, so processes can't conflict and the first acknowledgement wins.
+ *
+ * A request whose ID is already stored is accepted again without counting against the limit, so it is safe to repeat
+ * after a crash.
  */
 import type { Keyspace } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
@@ -22,11 +24,19 @@ import {
 } from './pages.ts'
 
 const limitWindowMs = pageLimit.withinMinutes * 60_000
+/** An identical page within this time is treated as an accidental duplicate. */
 const repeatWindowMs = 60_000
 
 /**
- * Checks the limits and stores the request in one step, so that two bots cannot both take the last place.
- * KEYS page recent timesOfPerson samePage; ARGV id sealed atMs limitWindowMs limitCount repeatWindowMs keepSeconds followForMs
+ * Checks the limits and stores the request atomically, so that two bot processes can't both use the last free slot.
+ *
+ * KEYS:
+ * 1. the page's hash
+ * 2. the sorted set of all recent pages
+ * 3. the sorted set of the recipient's recent pages, for the rate limit
+ * 4. a short-lived marker for pages with the same content
+ *
+ * ARGV: id, sealed, atMs, limitWindowMs, limitCount, repeatWindowMs, keepSeconds, followForMs
  */
 const admitScript = `
 if redis.call('EXISTS', KEYS[1]) == 1 then return {'admitted'} end
@@ -50,12 +60,14 @@ export class PageStore {
 
   constructor(options: Keyspace) {
     this.#options = options
+    // Register pages with the monitor that detects lost records in Redis.
     this.#trackRecord = options.recordCrypto.monitor.register('page', async (id) => {
       const page = await this.#read(id)
       return page && { revision: countFacts(page) }
     })
   }
 
+  /** Stores a new page, unless it is a duplicate or the recipient has been paged too often. */
   async admit(request: PageRequest): Promise<PageAdmission> {
     const { redis, recordCrypto } = this.#options
     const { id, by, person, text = '', incident, isHandover, atMs } = request
@@ -77,7 +89,7 @@ export class PageStore {
 
   async get(id: string): Promise<PageState | undefined> {
     const page = await this.#read(id)
-    // An old page may expire while it is monitored, which would be reported as a loss.
+    // Only monitor recent pages. An old one could expire while it is monitored, and would be reported as lost.
     if (page && isRecent(page, Date.now())) this.#trackRecord(id, { revision: countFacts(page) })
     return page
   }
@@ -120,7 +132,7 @@ export class PageStore {
     await redis.hsetnx(this.#key(`facts:${id}`), 'outcome', recordCrypto.wrap('page-outcome', id, { outcome }))
   }
 
-  /** The ids of the pages that workers still follow. */
+  /** Returns the IDs of the pages that are recent enough for workers to keep delivering them. */
   listRecent(nowMs: number): Promise<string[]> {
     return this.#options.redis.zrangebyscore(this.#key('recent'), nowMs - followForMs, '+inf')
   }

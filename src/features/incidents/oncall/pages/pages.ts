@@ -1,6 +1,8 @@
 /**
- * The model of `page`, with which one person wakes another. The notifications of the escalation policy are in
- * ../paging.ts.
+ * Types and limits for the `page` command. With `page ana the NAS is down`, a user sends Ana an urgent direct message
+ * and push notification, and sees when she acknowledges it.
+ *
+ * The automatic notifications about incidents are also called pages, but are in `../paging.ts`.
  */
 import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
@@ -10,7 +12,7 @@ import type { PushService } from '../push/push.ts'
 
 /** The ways in which a person can be reached. */
 export interface Reach {
-  /** For a direct message, in the order in which to try them. */
+  /** The chat accounts for direct messages, in the order in which to try them. */
   accounts: readonly Identity[]
   services: readonly PushService[]
 }
@@ -18,17 +20,17 @@ export interface Reach {
 export const isReachable = ({ accounts, services }: Reach): boolean => accounts.length + services.length > 0
 
 export interface PageRequest extends Reach {
-  /** The key of the card that answers the command. */
+  /** The page's ID, which is also the key of the chat message that replies to the command. */
   id: string
   by: Identity
-  /** Only the bot knows the names that a platform shows, so they are stored for the workers. */
+  /** The sender's display name. We store it because the worker processes can't look up names on chat platforms. */
   byName: string
-  /** A name of `people`, or an account that has none. */
+  /** The recipient: a team member's name, or an account ID if the account doesn't belong to one. */
   person: string
   personName: string
   text?: string | undefined
   incident?: { id: string; titles: Record<Language, string> } | undefined
-  /** The page asks the person to take `incident` over. */
+  /** Set if the page asks the recipient to take over `incident`. */
   isHandover?: true | undefined
   atMs: number
 }
@@ -39,48 +41,62 @@ export interface PageAck {
   via: 'button' | 'pushover'
 }
 
-/** A request with all that is known about it. */
+/** A page together with everything that has happened to it since it was sent. */
 export interface PageState {
   request: PageRequest
+  /** The results of the delivery attempts. */
   notifications: Notification[]
   ack?: PageAck | undefined
-  /** How its handover has ended. An acknowledgement in Pushover only silences the phone, and accepts nothing. */
+  /**
+   * How the handover ended, if this page is one. Acknowledging in Pushover only silences the phone, and doesn't accept
+   * the handover.
+   */
   outcome?: HandoverOutcome | undefined
 }
 
-/** Facts are only ever added, so their number tells the newer of two states. */
+/** Counts what has been recorded about a page. Facts are only ever added, so this works as a version number. */
 export const countFacts = ({ notifications, ack, outcome }: PageState): number =>
   notifications.length + (ack ? 1 : 0) + (outcome ? 1 : 0)
 
 export const needsAnswer = ({ ack, outcome }: PageState): boolean => ack === undefined && outcome === undefined
 
-/** The sender of a handover is told if it has no answer after this time. */
+/** How long a handover can stay unanswered before we notify its sender. */
 export const handoverReminderMinutes = 10
 
-/** A page that is sent later than this, as after a restore from a backup, would wake somebody for nothing. */
+/**
+ * How long we keep trying to deliver a page. Sending it any later, such as after restoring a backup, would wake someone
+ * up for nothing.
+ */
 export const followForMs = 3600_000
 
 export const isRecent = ({ request }: PageState, nowMs: number): boolean => nowMs - request.atMs <= followForMs
 
-/** One person is paged at most this often, by all senders together. */
+/** How often one person can be paged, counting all senders together. */
 export const pageLimit = { count: 3, withinMinutes: 15 } as const
 
-/** `repeated`: the same person has sent the same page within the last minute, as by a double click. */
+/**
+ * The result of trying to send a page:
+ *
+ * - `admitted`: the page was stored and will be delivered.
+ * - `repeated`: the sender already sent the same page within the last minute, for example by double-clicking.
+ * - `limited`: the recipient has reached `pageLimit`, and can be paged again in `waitMs`.
+ */
 export type PageAdmission = { kind: 'admitted' } | { kind: 'repeated' } | { kind: 'limited'; waitMs: number }
 
-/** What the command and the button of a page can do. */
+/** The operations that the `page` command and its buttons use. */
 export interface Pages {
   reachOf(person: string): Reach
-  /** A request with the same id is sent once. */
+  /** Sends a page. Calling this again with the same ID doesn't send it twice. */
   send(request: PageRequest): Promise<PageAdmission>
   get(id: string): Promise<PageState | undefined>
-  /** The first acknowledgement counts. */
+  /** Acknowledges a page. Only the first acknowledgement is recorded. */
   acknowledge(id: string, ack: Omit<PageAck, 'atMs'>, target: Target): Promise<void>
-  /** Brings the messages of a handover up to date with its incident. */
+  /** Updates a handover's chat messages to match the current state of its incident. */
   followHandover(id: string): Promise<void>
 }
 
+/** Builds the key of the direct message to one account, such as `page.<id>.slack.U123`. */
 export const toPageCardKey = (id: string, account: Identity): string => `page.${id}.${account.replace(':', '.')}`
 
-/** The id of the page in the key of its direct message. */
+/** Extracts the page's ID from a key built by `toPageCardKey`. Returns `undefined` for any other key. */
 export const parsePageId = (card: string): string | undefined => /^page\.([^.]+)\./.exec(card)?.[1]

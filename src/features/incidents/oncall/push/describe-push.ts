@@ -1,10 +1,13 @@
-/** Describes for the chat what became of a push notification to a phone, sent through the service ntfy or Pushover. */
+/**
+ * Formats the result of a push notification (sent through ntfy or Pushover) as a line for a chat message, such as "Sent
+ * to Ana (ntfy): accepted by the server".
+ */
 import { defineTexts, interpolate, type Language } from '../../../../core/language.ts'
 import type { PushProblem, PushService } from './push.ts'
 
 export const serviceNames: Record<PushService, string> = { ntfy: 'ntfy', pushover: 'Pushover' }
 
-/** A server's answer does not prove that a phone has rung, so no text says so. */
+/** None of these texts claims that the phone rang, because the server's response doesn't prove that. */
 const texts = defineTexts({
   en: {
     accepted: 'Sent to {to} ({service}): accepted by the server',
@@ -50,7 +53,7 @@ const texts = defineTexts({
   },
 })
 
-/** What became of a push notification. Without a problem, its server has accepted it. */
+/** Describes the result of a push notification. An undefined `problem` means that the server accepted it. */
 export function describePush(
   { to, service, problem }: { to: string; service: PushService; problem: PushProblem | undefined },
   language: Language,

@@ -1,9 +1,10 @@
 /**
- * Connects an incident to push notifications: what the phone shows, whether it should still ring, and where the result
- * is recorded.
+ * Adapts an incident to the `PushSubject` interface, through which the push queue finds out what to show on the phone,
+ * whether it should still ring, and where to record the result.
  *
- * Pushover lets a person acknowledge on the phone, and reports that through a "receipt". It acknowledges the incident
- * if the person may do so; otherwise the timeline says why the alerts go on.
+ * With Pushover, a user can acknowledge the notification on their phone, which we learn by polling its "receipt". That
+ * also acknowledges the incident, if the user is allowed to do so. Otherwise we note in the incident's timeline why the
+ * alerts continue.
  */
 import type { Identity } from '../../../../core/roles.ts'
 import { timestampsAsText } from '../../../../core/time.ts'
@@ -16,11 +17,11 @@ import type { Oncall } from '../oncall.ts'
 import type { PushMessage } from './push.ts'
 import type { PushSubject } from './push-steps.ts'
 
-/** What a push notification needs to know about the person that it goes to. */
+/** Looks up details of the person who receives a push notification. */
 export interface Recipients {
-  /** The person's language and time zone. */
+  /** Returns the language and time zone in which to format messages for the person. */
   renderContextOf(person: string): Promise<RenderContext>
-  /** The identity under which the person acknowledges in Pushover. */
+  /** Returns the identity to record when the person acknowledges in Pushover. */
   identityOf(person: string): Identity
 }
 
@@ -28,10 +29,15 @@ interface Responders extends Recipients {
   mayAcknowledge(person: string, cluster: string): boolean
 }
 
-/** Where the audit trail says that an acknowledgement by a receipt was made. */
+/** Shown in the audit trail in place of a chat channel when someone acknowledges through Pushover. */
 export const receiptTarget = 'pushover:receipt'
 
-/** One alert of an incident. A later alert has notifications of its own, so a receipt of this one does not acknowledge it. */
+/**
+ * Returns the push subject for one alert of an incident, or `undefined` if the incident no longer exists.
+ *
+ * An incident can alert several times, and `alerts` says which time is meant. Each alert has its own notifications, so
+ * `isWaiting` becomes false when there is a newer one, and an old receipt can't acknowledge it.
+ */
 export async function readIncidentSubject(
   { id, alerts }: Pick<Incident, 'id' | 'alerts'>,
   incidents: Incidents,
@@ -58,7 +64,7 @@ export async function readIncidentSubject(
   }
 }
 
-/** The incident's card without its details, as plain text. */
+/** Converts the incident's chat message to plain text, leaving out the detail fields. */
 function writeAlert(incident: Incident, context: RenderContext): Omit<PushMessage, 'id'> {
   const { title, text = title, fields = [] } = incidentCard(incident, context)
   const lines = fields.filter(({ weight }) => weight !== 'detail').map(({ name, value }) => `${name}: ${value}`)

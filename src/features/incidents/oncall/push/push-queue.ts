@@ -1,10 +1,11 @@
 /**
- * Sends push notifications to phones in the background, so that a slow push server delays no other alert.
+ * Sends push notifications to phones in the background, so that a slow push server doesn't delay other alerts.
  *
- * Each notification is one BullMQ job and one signed record in Redis with its state. The job takes a step, stores the
- * record, and is postponed when it has to wait. After a crash, another worker repeats the step that was not stored, so
- * a message can be sent twice, with the same id. A finished record is kept, so adding the notification again sends
- * nothing.
+ * Each notification is one BullMQ job plus a signed Redis record that holds its state. The job advances the state one
+ * step at a time (see `push-steps.ts`), saves it after each step, and postpones itself when it has to wait.
+ *
+ * After a crash, another worker repeats the step that wasn't saved, so a message can be sent twice with the same ID. We
+ * keep the records of finished notifications, so adding one again sends nothing.
  */
 import { clockSlackMs } from '../../../../core/time.ts'
 import {
@@ -22,14 +23,14 @@ import { type Push, requestGapMs, type StepOptions, takeStep } from './push-step
 interface Options extends StepOptions {
   redis: Redis
   prefix: string
-  /** How many times faster than real time `now` runs, for tests. */
+  /** How many times faster than real time the `now` clock runs. For tests. */
   speed?: number
 }
 
-/** Servers that do not answer must not use up the places of those that do. */
+/** Set high, so that jobs waiting on an unresponsive server don't take up all the slots. */
 const concurrency = 100
 
-/** Every worker has one, and each job runs in one worker at a time. */
+/** The queue of push notifications. Every worker process has an instance, and a job runs in one of them at a time. */
 export class PushQueue {
   readonly #options: Options
   readonly #queue: Queue
@@ -40,7 +41,7 @@ export class PushQueue {
     this.#queue = openQueue('push', options, {
       removeOnComplete: true,
       removeOnFail: true,
-      // These attempts are for errors of Redis. The steps retry those of a push server themselves.
+      // These attempts cover Redis errors. Errors from a push server are retried by the steps themselves.
       attempts: 1000,
       backoff: { type: 'fixed', delay: requestGapMs },
     })
@@ -49,7 +50,10 @@ export class PushQueue {
     this.#worker.on('failed', (_job, err) => options.log.warn({ err }, 'a push notification is tried again'))
   }
 
-  /** @param once the same value queues nothing new for the same service, whenever and in whichever worker */
+  /**
+   * Queues a notification.
+   * @param once a deduplication key. Adding the same key and service again, from any worker, sends nothing new.
+   */
   async add({ cause, person, service }: Pick<Push, 'cause' | 'person' | 'service'>, once: string): Promise<void> {
     const { redis, recordCrypto, now } = this.#options
     const id = `p${recordCrypto.name(['push', once, service])}`
@@ -65,6 +69,7 @@ export class PushQueue {
     const id = job.id!
     let push = recordCrypto.unwrap<Push>('push', id, await redis.get(this.#key(id)))
 
+    // If the record was saved in the future, the clock has been set back, so shift its times back too.
     const clockSetBackMs = (push?.storedAtMs ?? 0) - now()
     if (push && clockSetBackMs > clockSlackMs) {
       push = { ...push, queuedAtMs: push.queuedAtMs - clockSetBackMs, notBeforeMs: push.notBeforeMs - clockSetBackMs }
@@ -75,7 +80,7 @@ export class PushQueue {
       const waitMs = push.notBeforeMs - now()
       if (waitMs > 0) await postpone(job, token, Math.ceil(waitMs / speed))
 
-      // If this process dies during the request, the next one still leaves the gap.
+      // Save a delay before the request, so that if we crash during it, the next worker doesn't retry too soon.
       await this.#store({ ...push, notBeforeMs: now() + requestGapMs })
       push = await takeStep(push, this.#options)
       await this.#store(push)

@@ -1,14 +1,17 @@
 /**
- * The life of one push notification. Each step makes at most one request, and may be repeated after a crash.
+ * The state machine for one push notification, run by `PushQueue`. Each step makes at most one request to the push
+ * server, and may be repeated after a crash.
  *
  *     sending → reporting → ringing → cancelling → finished
  *
- * `sending` retries temporary failures for 15 minutes, and `reporting` records the result with the incident or page.
- * Only Pushover's emergency messages ring: they repeat on the phone, and come with a receipt that is polled to learn
- * whether the person has acknowledged. If somebody acknowledges in the chat first, the ringing is cancelled.
+ * - `sending` sends the message, and retries temporary failures for 15 minutes.
+ * - `reporting` records the result on the incident or page that caused the notification.
+ * - `ringing` only applies to Pushover's emergency messages, which repeat on the phone until acknowledged. We poll the
+ *   message's receipt to learn whether the user has done so.
+ * - `cancelling` stops the ringing, for example because someone acknowledged in the chat first.
  *
- * A crash after the server has accepted a message sends it again with the same id. ntfy then replaces the first copy,
- * and Pushover's copies are cancelled together by that id. Each result is recorded only once.
+ * If we crash after the server has accepted a message, we send it again with the same ID. ntfy then replaces the first
+ * copy, and Pushover's copies are cancelled together by that ID. Each result is recorded only once.
  */
 
 import type { Log } from '../../../../core/log.ts'
@@ -19,9 +22,10 @@ import { type NtfyTopic, publishToNtfy } from './ntfy.ts'
 import { PushError, type PushMessage, type PushProblem, type PushService } from './push.ts'
 import { type Pushover, ringForSeconds } from './pushover.ts'
 
-/** What somebody is woken for: one alert of an incident (see `Incident.alerts`), or a colleague's `page`. */
+/** Why a notification is sent: an incident's alert (numbered by `Incident.alerts`), or a user's `page` command. */
 export type PushCause = { kind: 'incident'; id: string; alerts: number } | { kind: 'page'; id: string }
 
+/** The stored state of one notification to one person through one service. */
 export interface Push {
   id: string
   cause: PushCause
@@ -29,22 +33,24 @@ export interface Push {
   service: PushService
   state: 'sending' | 'reporting' | 'ringing' | 'cancelling' | 'finished'
   queuedAtMs: number
-  /** No request is made before this time, by whichever worker. */
+  /** The earliest time at which any worker may make the next request. */
   notBeforeMs: number
-  /** If this is in the future, the clock was set back since. Earlier releases did not store it. */
+  /** When the record was last saved, used to detect that the clock was set back. Missing in older records. */
   storedAtMs?: number
   failedAttempts: number
-  /** Why sending has ended without success. */
+  /** Why the message wasn't sent. Only set once we have stopped trying. */
   problem?: PushProblem
-  /** Encrypted. */
+  /** Pushover's receipt ID for an emergency message, encrypted. */
   receipt?: string
 }
 
-/** An incident or a page, as far as a push notification needs it. */
+/** The incident or page that a notification is about. */
 export interface PushSubject {
-  /** Whether it still waits for somebody to acknowledge it. */
+  /** Whether the subject still needs to be acknowledged. */
   isWaiting: boolean
+  /** Builds the message for the person. */
   write(person: string): Promise<Omit<PushMessage, 'id'>>
+  /** Stores a delivery result. */
   record(notification: Notification): Promise<unknown>
   acknowledge(person: string): Promise<unknown>
 }
@@ -56,7 +62,7 @@ export interface PushContacts {
 
 export interface StepOptions {
   recordCrypto: RecordCrypto
-  /** There is no subject if its record no longer exists. */
+  /** Loads the incident or page. Returns `undefined` if it no longer exists. */
   readSubject(cause: PushCause): Promise<PushSubject | undefined>
   contactsOf(person: string): PushContacts
   pushover: Pushover | undefined
@@ -64,14 +70,14 @@ export interface StepOptions {
   log: Pick<Log, 'warn'>
 }
 
-/** Pushover allows a receipt to be polled, and a failed request to be repeated, no sooner than this. */
+/** The minimum delay that Pushover allows between polls of a receipt, and before retrying a failed request. */
 export const requestGapMs = 5000
 const maxRetryGapMs = 60_000
 const retryForMs = 15 * 60_000
-/** By then even a message that was accepted at the last attempt has stopped ringing. */
+/** How long after queueing we give up polling. By then, even a message from the last attempt has stopped ringing. */
 const followForMs = retryForMs + ringForSeconds * 1000
 
-/** Takes the next step, and returns the notification as it is afterwards. */
+/** Runs the step for the notification's current state, and returns the updated notification. */
 export async function takeStep(push: Push, options: StepOptions): Promise<Push> {
   const subject = await options.readSubject(push.cause)
   if (!subject) return { ...push, state: 'finished' }
@@ -120,6 +126,7 @@ async function sendToContact(
   return {}
 }
 
+/** Schedules a retry with exponential backoff, or moves on to `reporting` if the error is final or time is up. */
 async function retryOrGiveUp(push: Push, error: PushError, subject: PushSubject, options: StepOptions): Promise<Push> {
   const { person, service, failedAttempts, queuedAtMs } = push
   const { fault, status } = error
@@ -135,7 +142,7 @@ async function retryOrGiveUp(push: Push, error: PushError, subject: PushSubject,
   return { ...push, failedAttempts: failedAttempts + 1, notBeforeMs }
 }
 
-/** The first failure that is retried and the result are each recorded once. */
+/** Records a delivery result. The `once` key limits this to the first retried failure and the final result. */
 async function recordResult({ id, person, service }: Push, problem: PushProblem | undefined, subject: PushSubject) {
   const once = `push.${id}.${problem?.isRetried ? 'retried' : 'result'}`
   await subject.record({ how: service, to: person, result: problem ? 'failed' : 'delivered', problem, once })
@@ -144,7 +151,7 @@ async function recordResult({ id, person, service }: Push, problem: PushProblem 
 function chooseStateAfterReport({ service, receipt, problem }: Push): Push['state'] {
   if (receipt !== undefined) return 'ringing'
 
-  // An attempt whose answer was lost may have started the ringing.
+  // Cancel to be safe: an earlier attempt may have started the ringing even though we never got its response.
   const mayRing = service === 'pushover' && problem?.fault === 'not-needed'
   return mayRing ? 'cancelling' : 'finished'
 }
@@ -156,9 +163,9 @@ async function pollReceipt(push: Push, subject: PushSubject, options: StepOption
 
   const status = await pushover.readReceipt(receipt)
   if (status === 'acknowledged') {
-    // The request may have taken seconds, in which the incident may have got a new alert.
-    const current = await readSubject(push.cause)
-    if (current?.isWaiting) await current.acknowledge(push.person)
+    // Reload the subject. The request can take seconds, and the incident may have had a new alert in that time.
+    const latestSubject = await readSubject(push.cause)
+    if (latestSubject?.isWaiting) await latestSubject.acknowledge(push.person)
     return { ...push, state: 'cancelling' }
   }
 
@@ -171,6 +178,7 @@ async function cancelRinging(push: Push, { pushover }: StepOptions): Promise<Pus
   return { ...push, state: 'finished' }
 }
 
+/** Handles a failed poll or cancellation. Retries a temporary error while the phone may still be ringing. */
 function retryWhileRinging(push: Push, error: unknown, { now, log }: StepOptions): Push {
   if (!(error instanceof PushError)) throw error
 

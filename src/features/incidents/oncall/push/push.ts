@@ -1,4 +1,7 @@
-/** What the push services have in common: a message, and the ways in which sending it fails. */
+/**
+ * Types and helpers shared by the clients for the two push notification services, ntfy and Pushover: the message, its
+ * size limits, and the ways in which sending it can fail.
+ */
 import type { Severity } from '../../../../core/cluster-events.ts'
 
 export const pushServices = ['ntfy', 'pushover'] as const
@@ -6,15 +9,16 @@ export type PushService = (typeof pushServices)[number]
 
 export const isPushService = (method: string): method is PushService => method === 'ntfy' || method === 'pushover'
 
-/** Plain text for the lock screen of a phone. */
+/** A plain-text message for a phone's lock screen. */
 export interface PushMessage {
-  /** Letters and digits. A message that is sent again after a crash has the same one. */
+  /** An alphanumeric ID, which stays the same if the message is resent after a crash. */
   id: string
   title: string
   text: string
   severity: Severity
 }
 
+/** The reasons for failure. `describe-push.ts` has a user-facing explanation of each. */
 export type PushFault =
   | 'unreachable'
   | 'no-answer'
@@ -31,11 +35,15 @@ export type PushFault =
   | 'not-needed'
   | 'not-operator'
 
-/** Why a message was not sent, or its receipt did not count. It never holds the server's own words, which may quote a secret. */
+/**
+ * Why a message wasn't sent, or why its acknowledgement was ignored. Never contains text from the server, which could
+ * quote a secret.
+ */
 export interface PushProblem {
   fault: PushFault
-  /** The HTTP status, if there was an answer. */
+  /** The HTTP status, if there was a response. */
   status?: number | undefined
+  /** Whether we will try again. */
   isRetried: boolean
 }
 
@@ -45,14 +53,14 @@ export class PushError extends Error {
   override readonly name = 'PushError'
   readonly fault: PushFault
   readonly status: number | undefined
-  /** How long the server asks to be left alone. */
+  /** The delay that the server asked for with `Retry-After`, or 0. */
   readonly retryAfterMs: number
 
-  constructor(fault: PushFault, answer?: { status: number; retryAfterMs: number }) {
+  constructor(fault: PushFault, response?: { status: number; retryAfterMs: number }) {
     super(fault)
     this.fault = fault
-    this.status = answer?.status
-    this.retryAfterMs = answer?.retryAfterMs ?? 0
+    this.status = response?.status
+    this.retryAfterMs = response?.retryAfterMs ?? 0
   }
 
   /** Whether the same request may succeed later. */
@@ -62,7 +70,8 @@ export class PushError extends Error {
 }
 
 /**
- * Pushover takes 250 characters in a title and 1024 in a text. ntfy takes 4096 bytes, which 1000 characters never exceed.
+ * Truncates a message so that both services accept it. Pushover allows 250 characters in the title and 1024 in the
+ * text. ntfy allows 4096 bytes, which 1000 characters never exceed.
  */
 export const fitToLimits = (message: PushMessage): PushMessage => ({
   ...message,

@@ -1,8 +1,10 @@
 /**
- * A client for the push service Pushover: https://pushover.net/api and https://pushover.net/api/receipts.
+ * A client for the Pushover push notification service. See https://pushover.net/api and
+ * https://pushover.net/api/receipts.
  *
- * A critical message is sent as an emergency, which rings every minute for 15 minutes unless it is acknowledged or
- * cancelled. Pushover answers it with a receipt, an id under which the acknowledgement can be polled.
+ * We send a critical message with emergency priority, so it rings every minute for 15 minutes unless it is acknowledged
+ * or cancelled. For such a message Pushover returns a receipt, which is an ID that we poll to learn whether the user
+ * has acknowledged it.
  */
 import { Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
@@ -12,26 +14,29 @@ import type { Secret } from '../../../../core/secret.ts'
 import { fitToLimits, PushError, type PushFault, type PushMessage } from './push.ts'
 import { faultOfStatus, type PushAnswer, sendRequest } from './request.ts'
 
-/** An emergency rings again and again until it is acknowledged, is cancelled or expires. */
+/** Messages with this priority keep ringing until they are acknowledged, are cancelled or expire. */
 const emergencyPriority = 2
 const priorities: Record<Severity, number> = { critical: emergencyPriority, warning: 1, info: 0 }
 
 const ringIntervalSeconds = 60
 export const ringForSeconds = 15 * 60
 
-/** Pushover asks for no more connections at once. */
+/** Pushover asks clients not to open more concurrent connections than this. */
 const maxConnections = 2
 
 const successSchema = z.object({ status: z.literal(1) })
 const queuedMessageSchema = successSchema.extend({ receipt: z.string().optional(), info: z.string().optional() })
 const receiptSchema = successSchema.extend({ acknowledged: z.number(), expired: z.number() })
-/** A refusal has a key for each parameter that is wrong. */
+/** The body of an error response, which has a key for each invalid parameter. */
 const refusalSchema = z.object({ token: z.string().optional(), user: z.string().optional() })
 
-/** For a user whose phones are all disabled, Pushover reports success and drops the message. Only `info` says so. */
+/**
+ * Matches a notice such as "no active devices". If all of a user's phones are disabled, Pushover reports success but
+ * drops the message, and only the response's `info` field says so.
+ */
 const noDevicePattern = /\bno (?:\w+ )?devices?\b/i
 
-/** One application. Every method throws `PushError`. */
+/** A client for one Pushover application. Every method throws `PushError` on failure. */
 export class Pushover {
   readonly #url: string
   readonly #token: Secret
@@ -44,7 +49,7 @@ export class Pushover {
     this.#agent = new Agent({ maxSockets: maxConnections })
   }
 
-  /** Only an emergency gets a receipt. */
+  /** Sends a message to a user. Only an emergency (critical) message gets a receipt. */
   async send(user: Secret, message: PushMessage): Promise<{ receipt?: string | undefined }> {
     const { id, title, text, severity } = fitToLimits(message)
     const priority = priorities[severity]
@@ -56,7 +61,7 @@ export class Pushover {
       form.set('tags', id)
     }
 
-    const { receipt, info = '' } = readAnswer(queuedMessageSchema, await this.#post('messages.json', form))
+    const { receipt, info = '' } = parseResponse(queuedMessageSchema, await this.#post('messages.json', form))
     if (noDevicePattern.test(info)) throw new PushError('bad-user')
     return { receipt }
   }
@@ -65,15 +70,18 @@ export class Pushover {
     const url = new URL(`${this.#url}/receipts/${encodeURIComponent(receipt)}.json`)
     url.searchParams.set('token', this.#token.reveal())
 
-    const answer = await sendRequest({ method: 'GET', url, agent: this.#agent })
-    const { acknowledged, expired } = readAnswer(receiptSchema, answer)
+    const response = await sendRequest({ method: 'GET', url, agent: this.#agent })
+    const { acknowledged, expired } = parseResponse(receiptSchema, response)
     if (acknowledged === 1) return 'acknowledged'
     return expired === 1 ? 'expired' : 'ringing'
   }
 
-  /** Cancels by the tag, which also stops a copy whose receipt was lost in a crash or a time-out. */
+  /**
+   * Cancels an emergency message. We cancel by tag (the message ID) rather than by receipt, because that also stops a
+   * copy whose receipt was lost in a crash or timeout.
+   */
   async stopRinging(messageId: string): Promise<void> {
-    readAnswer(successSchema, await this.#post(`receipts/cancel_by_tag/${messageId}.json`, new URLSearchParams()))
+    parseResponse(successSchema, await this.#post(`receipts/cancel_by_tag/${messageId}.json`, new URLSearchParams()))
   }
 
   #post(path: string, form: URLSearchParams): Promise<PushAnswer> {
@@ -88,9 +96,9 @@ export class Pushover {
   }
 }
 
-function readAnswer<T>(schema: z.ZodType<T>, answer: PushAnswer): T {
-  const { data } = schema.safeParse(answer.json)
-  if (answer.status !== 200 || data === undefined) throw new PushError(findFault(answer), answer)
+function parseResponse<T>(schema: z.ZodType<T>, response: PushAnswer): T {
+  const { data } = schema.safeParse(response.json)
+  if (response.status !== 200 || data === undefined) throw new PushError(findFault(response), response)
   return data
 }
 

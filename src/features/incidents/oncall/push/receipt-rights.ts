@@ -1,14 +1,16 @@
 /**
- * Pushover lets a person acknowledge an alert on their phone, which Quorum learns from the message's "receipt". That
- * bypasses the chat and its role check, so the role is checked here.
+ * Checks whether a user may acknowledge an incident from the Pushover app on their phone. We learn of such an
+ * acknowledgement by polling the message's "receipt", which bypasses the chat and its role check, so we check the role
+ * here instead.
  */
 import { isGroup } from '../../../../config/people-kinds.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Access, Identity } from '../../../../core/roles.ts'
 
 /**
- * Whether a person's receipt may acknowledge an incident. Like the button in their direct message, it needs the role operator
- * there or in a channel of the incident. Somebody without an account can answer in no other way, so their contact is enough.
+ * Returns whether the person's acknowledgement in Pushover should acknowledge the incident. As with the button in their
+ * direct message, they must be an operator either there or in one of the incident's channels. A person without a chat
+ * account is always allowed, because they have no other way to respond.
  */
 export function mayAcknowledgeByReceipt(
   person: string,
@@ -19,11 +21,14 @@ export function mayAcknowledgeByReceipt(
   if (accounts.length === 0) return true
 
   const operators = [...accounts, ...channels].flatMap((channel) => access.whoMay('operator', { cluster, channel }))
-  return operators.some((who) => accounts.some((account) => mayStandFor(who, account, access)))
+  return operators.some((who) => accounts.some((account) => mayIncludeAccount(who, account, access)))
 }
 
-/** Only the bot can ask a platform who is in a group, so a worker counts every account of that platform as a member. */
-function mayStandFor(who: string, account: Identity, access: Access): boolean {
+/**
+ * Returns whether a role holder (a person, account or group) may include `account`. Worker processes can't look up
+ * group members, as only the bot can, so we assume that a group includes every account on its platform.
+ */
+function mayIncludeAccount(who: string, account: Identity, access: Access): boolean {
   if (isGroup(who)) return who.split(':')[0] === account.split(':')[0]
   return access.accountsOf(who).includes(account)
 }

@@ -1,5 +1,6 @@
 /**
- * One HTTP request to a push server. It follows no redirect, since that would hand the credentials to another address.
+ * Makes the HTTP requests for the ntfy and Pushover clients, and converts failures to `PushError`. Redirects aren't
+ * followed, because that would send the credentials to another address.
  */
 import { once } from 'node:events'
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http'
@@ -11,7 +12,7 @@ interface PushRequest {
   url: URL
   headers?: Record<string, string>
   body?: string
-  /** PEM of a private authority, which is then trusted in place of those of the system. */
+  /** The PEM certificate of a private CA, to trust instead of the system's CAs. */
   ca?: string | undefined
   agent?: Agent
 }
@@ -19,24 +20,28 @@ interface PushRequest {
 export interface PushAnswer {
   status: number
   retryAfterMs: number
-  /** The body, if it is JSON. */
+  /** The parsed body, or `undefined` if it is too large or isn't JSON. */
   json: unknown
 }
 
 const timeoutMs = 10_000
-const maxAnswerBytes = 64 * 1024
+const maxResponseBytes = 64 * 1024
 
-/** The codes with which Node refuses a certificate. */
+/** Matches Node's error codes for a rejected TLS certificate, such as `CERT_HAS_EXPIRED`. */
 const certificateErrors = /CERT|SIGNATURE|ISSUER|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH|HOSTNAME_MISMATCH/
 
-/** @throws PushError if no answer arrives. Node's own error is dropped, because it may contain the URL. */
+/**
+ * Sends a request and returns the response, whatever its status.
+ * @throws PushError if there is no response. We drop Node's original error, because it may contain the secret URL.
+ */
 export async function sendRequest({ url, body, ...options }: PushRequest): Promise<PushAnswer> {
   const signal = AbortSignal.timeout(timeoutMs)
-  const start = url.protocol === 'https:' ? requestHttps : requestHttp
+  const createRequest = url.protocol === 'https:' ? requestHttps : requestHttp
 
   try {
-    const request = start(url, { ...options, signal, rejectUnauthorized: true })
-    // An error after the headers ends the reading of the body too, and is handled there.
+    const request = createRequest(url, { ...options, signal, rejectUnauthorized: true })
+    // Prevent an unhandled `error` event. An error after the headers also aborts reading the body, so it still reaches
+    // the `catch` below.
     request.on('error', () => {})
     request.end(body)
 
@@ -55,7 +60,7 @@ async function readJson(response: IncomingMessage): Promise<unknown> {
   let body = Buffer.alloc(0)
   for await (const chunk of response) {
     body = Buffer.concat([body, chunk])
-    if (body.length > maxAnswerBytes) return undefined
+    if (body.length > maxResponseBytes) return undefined
   }
 
   try {
@@ -65,7 +70,7 @@ async function readJson(response: IncomingMessage): Promise<unknown> {
   }
 }
 
-/** What the status says about an answer that is not the expected one. */
+/** Classifies an unexpected response by its HTTP status. */
 export function faultOfStatus(status: number): PushFault {
   if (status === 429) return 'rate-limited'
   if (status === 408 || status >= 500) return 'server-error'
