@@ -1,8 +1,9 @@
 /**
- * Removes guests from HA and from their affinity rules. Their power state does not change.
+ * The `ha remove` command, which removes guests from HA and from their affinity rules, without starting or stopping
+ * them. workers/ha/ha-config.ts writes the changes.
  *
- * If that leaves a rule of high availability (HA) with too few guests, the rule is deleted too. Quorum keeps an emptied
- * node affinity rule as a draft, so that its list of nodes is not lost. workers/ha/ha-config.ts writes the changes.
+ * A rule that is left with too few guests is deleted too. For a node affinity rule, Quorum keeps its own copy (a
+ * draft), so that the rule's list of nodes isn't lost.
  */
 import { z } from 'zod'
 import {
@@ -88,7 +89,7 @@ export default defineCommand({
     refuseWithoutQuorum(snapshot, cluster)
     const guests = findGuestsToRemove(snapshot, listTypedGuests(args), cluster)
 
-    // The rules change first, because Proxmox accepts no rule with a guest that HA does not manage.
+    // Update the rules first, because Proxmox doesn't allow a rule to contain a guest that HA doesn't manage.
     const ruleChanges = leaveRules(
       snapshot.rules ?? [],
       guests.map(({ sid }) => sid),
@@ -125,21 +126,25 @@ export default defineCommand({
   },
 })
 
-/** @throws UserError `ha-not-under` for the first guest that HA does not manage, or what `findManaged` throws */
+/**
+ * Looks up the HA guests that the user typed, without duplicates.
+ * @throws UserError for the first guest that can't be found or isn't under HA (`ha-not-under`)
+ */
 function findGuestsToRemove(snapshot: HaSnapshot, typedGuests: readonly string[], cluster: string): FoundHaGuest[] {
   const guests: FoundHaGuest[] = []
-  const refusals: UserError[] = []
+  const lookupErrors: UserError[] = []
   for (const typed of typedGuests) {
     try {
       guests.push(findManaged(snapshot, typed, cluster))
     } catch (error) {
       if (!(error instanceof UserError)) throw error
-      refusals.push(error)
+      lookupErrors.push(error)
     }
   }
 
-  const [refusal] = refusals
-  if (!refusal) return withoutRepeats(guests)
-  const isNoneManaged = guests.length === 0 && refusals.every(({ code }) => code === 'ha-not-under')
-  throw isNoneManaged ? refusal.withMetGoal() : refusal
+  const [firstError] = lookupErrors
+  if (!firstError) return withoutRepeats(guests)
+  // If none of the guests is under HA, the command counts as already done in a pasted block of commands.
+  const isNoneManaged = guests.length === 0 && lookupErrors.every(({ code }) => code === 'ha-not-under')
+  throw isNoneManaged ? firstError.withMetGoal() : firstError
 }

@@ -1,9 +1,9 @@
 /**
- * All affinity rules (before Proxmox VE 9: HA groups), drafts included, and their conflicts.
+ * The `ha rules` command, which lists all affinity rules (HA groups before Proxmox VE 9) and warns about conflicts and
+ * about rules that Proxmox ignores because it can't satisfy them.
  *
- * A node affinity rule says which nodes a guest prefers; a resource affinity rule keeps guests together or apart.
- * Proxmox ignores a rule that it cannot satisfy, so the card warns of those. A draft is a rule without guests, which
- * only Quorum stores because Proxmox does not accept it.
+ * A node affinity rule says which nodes a guest prefers, and a resource affinity rule keeps guests together or apart.
+ * The list also includes drafts: rules without guests, which Proxmox doesn't accept and only Quorum stores.
  */
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
@@ -63,7 +63,7 @@ export default defineCommand({
     const managed = snapshot.managed.map(({ sid }) => sid)
     const hasNativeGroups = snapshot.groups !== undefined
     const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: hasNativeGroups, hasNativeGroups })
-    const ignored = (snapshot.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
+    const ignoredRules = (snapshot.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
 
     const { nodeAffinities, resourceAffinities } = affinities
     const rules = [
@@ -72,6 +72,7 @@ export default defineCommand({
     ]
 
     const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
+    /** Builds the cell with a rule's guests. Scripts get the HA IDs (`text`), and the chat adds the names (`short`). */
     const guestsCell = (sids: readonly string[]): Cell => {
       if (sids.length === 0) return { text: common.none }
       return {
@@ -95,7 +96,7 @@ export default defineCommand({
     ]
 
     const warnings = [
-      ...ignored.map(({ rule, errors: ruleErrors }) =>
+      ...ignoredRules.map(({ rule, errors: ruleErrors }) =>
         translate('ignored', { rule, raw: Object.values(ruleErrors).flat().join('; ') }),
       ),
       ...conflicts.map((conflict) => describeConflict(conflict, strings)),
@@ -118,7 +119,7 @@ export default defineCommand({
 
     const otherColumns = [translate('does'), labels.guests]
     card.table = tableOf([ha.labels.rule, ...otherColumns], rows)
-    // Programs find a column by its heading, so only people see the word of older versions.
+    // Before Proxmox VE 9, label the first column "Group", but only in the chat. Scripts find columns by their heading.
     if (hasNativeGroups)
       card.abridged = { fields, table: { ...card.table, columns: [ha.labels.group, ...otherColumns] } }
     return answer(card)

@@ -1,12 +1,12 @@
 /**
- * Changes the HA settings of a guest that are given, and leaves the others.
+ * The `ha set` command, which changes the specified HA settings of a guest and keeps the others.
+ * workers/ha/ha-config.ts writes the changes.
  *
- * High availability (HA) puts a guest into the state `error` when it has given up starting or stopping it, and then
- * leaves it alone. The only way out is `state:disabled`, and after that `state:started`.
+ * It is also how a user clears the `error` state, which HA sets when it gives up starting or stopping a guest. The only
+ * way out is `state:disabled`, followed by `state:started`.
  *
- * Before Proxmox VE 9 a guest names its HA group, and failback (returning to a preferred node) is a setting of that
- * group. From 9 on a rule names its guests, and failback is a setting of each guest. workers/ha/ha-config.ts writes the
- * changes.
+ * Before Proxmox VE 9, the group is a setting of the guest, and failback (returning to a preferred node) is a setting
+ * of the group. From version 9, a rule lists its guests, and failback is a setting of each guest.
  */
 
 import { z } from 'zod'
@@ -122,14 +122,15 @@ export default defineCommand({
     const hasRules = snapshot.rules !== undefined
     const groups = listGroups(snapshot, drafts)
     if (args.failback !== undefined && !hasRules) {
-      const ownGroup = groups.find((group) => group.name === resource.group)
-      refuseOwnFailback(ownGroup, { failback: args.failback })
+      const currentGroup = groups.find((group) => group.name === resource.group)
+      refuseOwnFailback(currentGroup, { failback: args.failback })
     }
 
-    // In the state "error" HA accepts only "disabled".
+    // HA only accepts `disabled` for a guest in the `error` state.
     const hasError = isInError(snapshot, sid)
     if (hasError && args.state !== 'disabled') throw new UserError('ha-error-first', { name, guest: vmid })
 
+    // Compute the guest's new settings and rule membership. `group:none` takes it out of its group.
     const groupArgument = readGroupArgument(groups, args)
     const changesGroup = groupArgument !== undefined
     const rule = isNone(groupArgument) ? undefined : groupArgument
@@ -142,9 +143,16 @@ export default defineCommand({
       newSettings.failback = args.failback ?? failbackAfterJoining(resource, groups, newGroup)
     }
 
-    const chosenIds = args.failback === undefined ? [] : [sid]
-    const planned: HaChange[] = [{ what: 'resource', id: sid, was: oldSettings, to: newSettings }, ...ruleChanges]
-    const changes = withoutUnchanged(reconcileDrainHolds({ snapshot, groups }, planned, chosenIds))
+    // A node drain turns failback off temporarily and leaves a mark. If the user set `failback:` explicitly,
+    // `reconcileDrainHolds` removes that mark.
+    const idsWithExplicitFailback = args.failback === undefined ? [] : [sid]
+    const requestedChanges: HaChange[] = [
+      { what: 'resource', id: sid, was: oldSettings, to: newSettings },
+      ...ruleChanges,
+    ]
+    const changes = withoutUnchanged(
+      reconcileDrainHolds({ snapshot, groups }, requestedChanges, idsWithExplicitFailback),
+    )
     if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name }).withMetGoal()
     if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
@@ -168,6 +176,7 @@ export default defineCommand({
       running: translate('running', { guest: title }),
       ...plan,
     })
+    // Add warnings about the migrations that the changes will trigger, and about guests that couldn't fail over.
     return withFailoverCheck(context, jobPlan)
   },
 })
@@ -178,11 +187,11 @@ interface RequestedSettings {
   relocate?: number | undefined
   failback?: boolean | undefined
   comment?: string | undefined
-  /** A guest names its group only before Proxmox VE 9. */
+  /** Only used before Proxmox VE 9, where the group is a setting of the guest. */
   group?: string | undefined
 }
 
-/** Settings that are not given stay as they are; `none` removes a comment or a group. */
+/** Applies the requested settings to the current ones. The value `none` removes a comment or a group. */
 function changeSettings(current: ResourceSettings, requested: RequestedSettings): ResourceSettings {
   const { state, restart, relocate, failback, comment, group } = requested
   return {

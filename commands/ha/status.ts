@@ -1,12 +1,13 @@
 /**
- * The state of HA on one card. A node without quorum answers with outdated data, which the card points out.
+ * The `ha status` command, which shows the state of HA in one message: quorum, the manager, fencing, the nodes and a
+ * table of the guests. A node without quorum returns outdated data, and the message says so.
  *
- * High availability (HA) in Proxmox has one manager for the cluster (the CRM, or "master"), which decides where guests
- * run, and an agent on each node (the LRM), which starts and stops them. A node with HA guests that loses quorum, the
- * majority of votes, resets itself so that they can safely start elsewhere. This is called fencing.
+ * Proxmox's HA has one manager per cluster (the CRM, or "master"), which decides where guests run, and an agent on each
+ * node (the LRM), which starts and stops them. Fencing means that a node with HA guests resets itself when it loses
+ * quorum, so that its guests can safely start elsewhere.
  *
- * HA's own status lags: it lists the guests of a failed node as started for a minute or more. So such a guest is shown
- * as running only if its node confirms that.
+ * HA's status lags behind: it lists a failed node's guests as started for a minute or more. We therefore only show a
+ * started guest as running if its node confirms it.
  */
 
 import { z } from 'zod'
@@ -43,10 +44,10 @@ import { type Cell, tableOf } from '../../src/core/table.ts'
 import { warnOfLeftIgnored } from '../../src/features/power/left-ignored.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
 
-/** The tones of guest states that need no attention. */
-const calmTones: readonly (Tone | undefined)[] = ['good', 'off', 'busy']
+/** The tones (status colors) of the guest states that need no attention. */
+const harmlessTones: readonly (Tone | undefined)[] = ['good', 'off', 'busy']
 
-/** HA states that say what a node is doing, which is unknown while it is offline. */
+/** The HA states that describe activity on the guest's node. We can't trust them while that node is offline. */
 const nodeReportedStates = ['started', 'starting', 'stopping', 'request_stop', 'migrate', 'relocate']
 
 const managerTones = {
@@ -58,23 +59,24 @@ const managerTones = {
   unknown: 'unknown',
 } as const
 
+/** Everything that `readStatus` collects for the message. */
 interface HaStatus {
   snapshot: HaSnapshot
-  /** The entries of the HA status that stand for guests. */
+  /** The entries of the HA status that represent guests. */
   haGuests: HaEntry[]
   offlineNodes: string[]
-  /** These are off on purpose, and not among `offlineNodes`. */
+  /** Nodes that are deliberately switched off. They aren't included in `offlineNodes`. */
   spares: string[]
-  /** By VMID: each guest that HA lists as started, with the power state that its own node reports. */
+  /** The guests that HA lists as started or migrating, by VMID, with the power state that their own node reports. */
   liveGuests: Map<number, Guest>
   quorum: HaEntry | undefined
   master: HaEntry | undefined
   ha: HaVerdict
-  /** What is wrong beyond the states in the table. */
+  /** Problems to warn about in addition to the guest states in the table. */
   faults: HaFault[]
-  /** A guest may then wait for its disk while it is listed as running. */
+  /** During a storage outage, a guest that is listed as running may be stuck waiting for its disk. */
   hasStorageOutage: boolean
-  /** Their list of guests did not arrive in time. */
+  /** The nodes that didn't return their list of guests in time. */
   lateNodes: ReadonlySet<string>
 }
 
@@ -182,6 +184,7 @@ export default defineCommand({
       observe(proxmox.clusterOptions({ signal })),
     ])
     const status = await readStatus(proxmox, snapshot, spares, caller.language, signal)
+    // Also warn about guests that `cluster shutdown` set to `ignored` and that haven't been restored.
     status.faults.push(
       ...warnOfLeftIgnored(await services.power.readShutdown(cluster), status.haGuests, caller.language),
     )
@@ -209,7 +212,7 @@ export default defineCommand({
       if (snapshot.groups) card.abridged = { fields: card.fields ?? [], table: withGroupHeading(card.table, strings) }
     } else if (!hasSecondNode(snapshot.nodes)) {
       card.text = strings.ha.onlyNode
-      // Programs still get the fields, which tell a person nothing here.
+      // With a single node the fields mean nothing to a user, so hide them in the chat. Scripts still get them.
       if (status.faults.length === 0) card.abridged = { text: card.text, fields: [] }
     } else if (snapshot.managed.length === 0) {
       card.text = translate('empty', { nodes: snapshot.nodes.map(({ name }) => name).join(',') })
@@ -228,7 +231,7 @@ async function readStatus(
   const haGuests = snapshot.entries.filter(({ type }) => type === 'service')
   const offlineNodes = listAbsentNodes(snapshot.nodes).filter((name) => !spares.includes(name))
 
-  // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
+  // HA keeps listing a guest as started after its node has failed, so ask the nodes themselves.
   const startedVmids = new Set(
     haGuests.filter(({ state }) => state === 'started' || state === 'migrate').map(({ sid = '' }) => vmidOfSid(sid)),
   )
@@ -242,6 +245,7 @@ async function readStatus(
 
   const ha = judgeHaSnapshot(snapshot)
   const faults = listHaFaults(ha, language)
+  // Report a storage outage that affects guests now, or else one that would affect a failover.
   const storageFault = outage ?? findFailoverOutage({ ...snapshot, guests }, language)
   if (storageFault) faults.push({ summary: storageFault.summary, text: describeOutage(storageFault) })
 
@@ -262,12 +266,16 @@ async function readStatus(
   }
 }
 
-/** A manager on an offline node is rated `silent` only when its last update is old enough for Proxmox to doubt it too. */
+/**
+ * Returns the state of the HA manager. If its node is offline, we only report it as `silent` once its last update is
+ * old enough for Proxmox to consider it dead too.
+ */
 function rateManager({ ha, snapshot }: HaStatus): keyof typeof managerTones {
   const isOverdue = secondsSinceManagerUpdate(snapshot.entries) > silentAfterSeconds
   return ha.manager.verdict === 'offline' && isOverdue ? 'silent' : ha.manager.verdict
 }
 
+/** Returns the overall state, which sets the color of the message. */
 function rateStatus(status: HaStatus, texts: Texts): State {
   const { snapshot, haGuests, offlineNodes, quorum, ha, faults } = status
   const hasGuestInError = listGuestsWithGap(ha, 'error').length > 0
@@ -277,14 +285,16 @@ function rateStatus(status: HaStatus, texts: Texts): State {
     ([name]) => !status.spares.includes(name),
   )
   const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some(([, state]) => state !== 'online')
-  const hasGuestTrouble = haGuests.some((entry) => !calmTones.includes(describeGuestState(status, entry, texts).tone))
+  const hasGuestTrouble = haGuests.some(
+    (entry) => !harmlessTones.includes(describeGuestState(status, entry, texts).tone),
+  )
   if (hasNodeTrouble || hasGuestTrouble || faults.length > 0 || disarmedState(snapshot) !== undefined) return 'warning'
   if (snapshot.rules?.some(({ unknownKeys }) => unknownKeys.length > 0)) return 'warning'
 
   return snapshot.managed.length === 0 ? 'info' : 'ok'
 }
 
-/** Lists what is wrong, then how many guests are running. */
+/** Builds the summary for the title: first what is wrong, then how many guests are running. */
 function summarize(status: HaStatus, texts: Texts): string {
   const { snapshot, haGuests, offlineNodes, quorum, ha, faults } = status
   const { translate } = texts
@@ -301,18 +311,18 @@ function summarize(status: HaStatus, texts: Texts): string {
 
   const countGuests = (tone: Tone) =>
     haGuests.filter((entry) => describeGuestState(status, entry, texts).tone === tone).length
-  // HA has no state yet for a guest that it has not picked up.
+  // A `queued` guest has no HA state yet because HA hasn't picked it up, but it may already be running.
   const queuedSids = new Set(haGuests.filter(({ state }) => state === 'queued').map(({ sid }) => sid))
-  const workingQueued = snapshot.guests.filter(
+  const runningQueuedGuests = snapshot.guests.filter(
     (guest) => queuedSids.has(sidOf(guest)) && isWorking(guest) && !offlineNodes.includes(guest.node),
   )
-  // A VM runs during its live migration, and is busy only at the switch.
-  const workingMigrants = haGuests
+  // A VM keeps running during a live migration, so count it too. It is only `busy` during the final switchover.
+  const runningMigratingGuests = haGuests
     .filter(({ state }) => state === 'migrate')
     .flatMap(({ sid = '' }) => status.liveGuests.get(vmidOfSid(sid)) ?? [])
     .filter((guest) => ['works', 'busy'].includes(judgeGuest(guest)))
   const counts = {
-    running: countGuests('good') + workingQueued.length + workingMigrants.length,
+    running: countGuests('good') + runningQueuedGuests.length + runningMigratingGuests.length,
     unknownCount: countGuests('unknown'),
     count: Math.max(haGuests.length, snapshot.managed.length),
   }
@@ -348,16 +358,19 @@ function describeFencing({ snapshot, haGuests, master }: HaStatus, { strings, tr
   const armedTexts: Record<string, Template<'mode'>> = strings.ha.armed
   const text = armedTexts[isManagerDead ? 'standbyDead' : armedState] ?? strings.common.unknown
 
-  // Proxmox reports the mode whenever HA is disarmed, and only those texts show it.
+  // Only the texts for a disarmed HA show the mode, and Proxmox always reports a mode in that case.
   const mode = fencing?.resourceMode ?? strings.common.unknown
   return { name: translate('fencing'), value: interpolate(text, { mode }) }
 }
 
-/** Programs read the LRM's state as Proxmox stores it, and people as its web interface shows it. */
+/**
+ * Builds the field that lists the nodes. Scripts get each LRM's raw state (`value`), and the chat shows it the way the
+ * Proxmox web interface does (`short`).
+ */
 function describeNodes(status: HaStatus, texts: Texts): Field {
   const { nodes, manager } = status.snapshot
-  const listNodes = (nameLrmState: (node: string) => string | undefined): string =>
-    nodes.map((node) => describeNode(status, node, nameLrmState(node.name), texts)).join('\n')
+  const listNodes = (formatLrmState: (node: string) => string | undefined): string =>
+    nodes.map((node) => describeNode(status, node, formatLrmState(node.name), texts)).join('\n')
 
   const getStoredState = (node: string): string | undefined => manager?.lrms[node]?.state
   const getShownState = (node: string): string | undefined => {
@@ -365,7 +378,7 @@ function describeNodes(status: HaStatus, texts: Texts): Field {
     if (state === 'lost_agent_lock') return texts.translate('lrmLostLock')
     if (state !== 'wait_for_agent_lock') return state
 
-    // An LRM takes its lock only when it has work. Proxmox's own status line says whether it has any.
+    // An LRM only acquires its lock when it has work to do, so it may just be idle. Proxmox's status text says which.
     const entry = status.snapshot.entries.find((candidate) => candidate.type === 'lrm' && candidate.node === node)
     return texts.translate(entry?.status.includes('(idle') ? 'lrmIdle' : 'lrmWaiting')
   }
@@ -373,6 +386,7 @@ function describeNodes(status: HaStatus, texts: Texts): Field {
   return { name: texts.strings.ha.labels.nodes, value: listNodes(getStoredState), short: listNodes(getShownState) }
 }
 
+/** Formats one node with its LRM's state in parentheses, such as `pve1: online (active)`. */
 function describeNode(
   { snapshot: { manager }, ha, spares }: HaStatus,
   { name, status }: HaSnapshot['nodes'][number],
@@ -386,7 +400,6 @@ function describeNode(
 
   const state = haState === undefined ? strings.nodeStates[status] : translateState(strings.ha.nodes, haState)
 
-  // The LRM (local resource manager) is the HA service on each node.
   const verdict = ha.lrms.get(name)?.verdict
   if (verdict === 'dead') return `${name}: ${state} (${translate('lrmDead')})`
   if (verdict === 'unknown') return `${name}: ${state} (${strings.common.unknown})`
@@ -420,19 +433,27 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
   return tableOf(columns, rows, [guestColumn, labels.status])
 }
 
-/** The name of a rule suggests that it prefers some nodes, so people are told if it avoids them. */
+/**
+ * Builds the cell with the name of a guest's rule. Users assume that a rule prefers its nodes, so the chat points out
+ * if it avoids them.
+ */
 function describeAffinity(affinity: NodeAffinity | undefined, strings: Strings): string | Cell {
   if (!affinity?.avoidsNodes) return affinity?.name ?? ''
   return { text: affinity.name, short: `${affinity.name} (${describeNodeEffect(affinity, strings)})` }
 }
 
 /**
- * Before Proxmox VE 9 people see the heading "Group". Programs find a column by its heading, so they keep the other.
+ * Renames the rule column to "Group", for the chat before Proxmox VE 9. Scripts find columns by their heading, so their
+ * table keeps the original one.
  */
 function withGroupHeading(table: Table, { ha: { labels } }: Strings): Table {
   return { ...table, columns: table.columns.map((heading) => (heading === labels.prefers ? labels.group : heading)) }
 }
 
+/**
+ * Builds the cell with a guest's state. This is HA's state, unless the guest's node is offline or doesn't confirm that
+ * a `started` guest is running.
+ */
 function describeGuestState(
   { offlineNodes, liveGuests, lateNodes }: HaStatus,
   entry: HaEntry,
@@ -459,7 +480,7 @@ function describeGuestState(
   return { text: stateText === undefined ? state : interpolate(stateText, { guest: vmid }), tone: haTone(state) }
 }
 
-/** A state without a translation is shown as Proxmox names it. */
+/** Translates a state, or returns Proxmox's own name for it if there is no translation. */
 function translateState(translations: Record<string, Template<never>>, state: string): string {
   return translations[state] ?? state
 }

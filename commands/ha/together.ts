@@ -1,7 +1,8 @@
 /**
- * Keeps guests on one node: if one of them migrates, all do.
+ * The `ha together` command, which keeps guests on the same node: if one of them migrates, they all do.
  *
- * This is a positive resource affinity rule of Proxmox VE 9. workers/ha/ha-config.ts saves it.
+ * It creates a positive resource affinity rule, which needs Proxmox VE 9. `haRuleCommand` does the planning, and
+ * workers/ha/ha-config.ts saves the rule.
  */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
 import { defineTexts } from '../../src/core/language.ts'

@@ -1,9 +1,9 @@
 /**
- * Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA.
+ * The `ha unrule` command, which deletes an affinity rule or, before Proxmox VE 9, an HA group. Its guests stay in HA.
  *
- * A node affinity rule, which says where guests prefer to run, is deleted as by `ha group delete`. Any other rule keeps
- * guests together or apart, and is deleted here. workers/ha/ha-config.ts does both; a draft is deleted at once, without
- * a job.
+ * A node affinity rule, which says where guests prefer to run, is handled exactly like `ha group delete`. The code here
+ * only plans the deletion of rules that keep guests together or apart. workers/ha/ha-config.ts deletes both kinds. A
+ * draft (a rule without guests, stored only in Quorum) is deleted immediately, without a job.
  */
 
 import { z } from 'zod'

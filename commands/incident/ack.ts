@@ -1,3 +1,7 @@
+/**
+ * The `incident ack` command, with which a user says that they are working on an incident. The incident sends no more
+ * alerts until the chosen time has passed, and running the command again extends that time.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -9,7 +13,6 @@ import { ackShortcut } from '../../src/features/power/answers/countdown-words.ts
 
 const hoursByChoice = { '15m': 0.25, '1h': 1, '4h': 4, '8h': 8, '24h': 24 }
 
-/** Acknowledges an incident: no alerts are sent for it until the given time has passed. Doing it again extends the time. */
 export default defineCommand({
   aliases: { es: ['reconocer'] },
   role: 'operator',

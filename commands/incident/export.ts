@@ -1,3 +1,7 @@
+/**
+ * The `incident export` command, which exports an incident as a Markdown or JSON file. The export includes the
+ * timeline, the time to acknowledge (`mtta`) and the time to resolve (`mttr`).
+ */
 import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -14,7 +18,6 @@ import { incidentTitle } from '../../src/features/incidents/cards/incident-title
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 
-/** Exports an incident as text, with its timeline, time to acknowledge and time to resolve. */
 export default defineCommand({
   aliases: { es: ['exportar'] },
   role: 'viewer',
@@ -58,21 +61,21 @@ export default defineCommand({
   },
 })
 
-/** One JSON document, with one line for each entry of the timeline. */
+/** Returns the lines of a single JSON document, formatted with one line per timeline entry. */
 function asJson(incident: Incident, context: RenderContext): string[] {
-  const { timeline, version: _, alerts: __, alertedAt: ___, ...about } = incident
+  const { timeline, version: _, alerts: __, alertedAt: ___, ...details } = incident
 
-  // `troubles` and `alone` are former names that scripts may still read.
+  // Keep the old property names `troubles` and `alone` (for a guest without HA), since scripts may still read them.
   const affected = incident.affected.map((guest) => (guest.haState === undefined ? { ...guest, alone: true } : guest))
   const summary = {
-    ...about,
+    ...details,
     affected,
     troubles: incident.problems,
     title: timestampsAsText(incidentTitle(incident, context)),
     ...measureResponseTimes(incident),
   }
 
-  // The summary loses its closing brace, so that the timeline becomes its last member.
+  // Cut off the summary's closing brace, so that we can append the timeline as its last property.
   const firstLine = `${JSON.stringify(summary).slice(0, -1)},"timeline":[`
   const entryLines = timeline.map(({ at, event, act, told }, index) => {
     const separator = index < timeline.length - 1 ? ',' : ''
@@ -84,22 +87,23 @@ function asJson(incident: Incident, context: RenderContext): string[] {
 function asMarkdown(incident: Incident, context: RenderContext): string[] {
   const { fields, severities, states, timeline } = context.strings.incidents
   const { mtta, mttr } = measureResponseTimes(incident)
-  const formatTimestampPart = (at: string) => formatTime(Date.parse(at), context, 'second')
+  const formatTimestamp = (at: string) => formatTime(Date.parse(at), context, 'second')
 
   const lines = [
     `# ${incident.id}: ${escapeMarkdown(incidentTitle(incident, context))}`,
     listItem(fields.cluster, incident.cluster),
     listItem(fields.severity, severities[incident.severity]),
     listItem(fields.state, states[incident.state]),
-    listItem(fields.since, formatTimestampPart(incident.openedAt)),
+    listItem(fields.since, formatTimestamp(incident.openedAt)),
   ]
   if (mtta !== undefined) lines.push(listItem(fields.mtta, formatDuration(mtta)))
   if (mttr !== undefined) lines.push(listItem(fields.mttr, formatDuration(mttr)))
 
   lines.push(tableRow([timeline.time, timeline.event]), '| --- | --- |')
   for (const entry of incident.timeline) {
-    lines.push(tableRow([formatTimestampPart(entry.at), entryText(entry, incident, context)]))
+    lines.push(tableRow([formatTimestamp(entry.at), entryText(entry, incident, context)]))
   }
+  // `left` is the number of entries that were dropped from a very long timeline.
   if (incident.left) lines.push(interpolate(timeline.omitted, { count: incident.left }))
 
   return lines
@@ -111,7 +115,7 @@ const tableRow = (cells: string[]): string => `| ${cells.map(escapeMarkdown).joi
 
 const maxCellLength = 500
 
-/** Makes a text fit for one cell of a Markdown table: one line, without markup, and not too long. */
+/** Makes text safe for a Markdown table cell: joins it into one line, escapes markup and truncates it. */
 const escapeMarkdown = (text: string): string =>
   timestampsAsText(text)
     .replace(/\s+/g, ' ')

@@ -1,3 +1,7 @@
+/**
+ * The `incident list` command, which lists the open incidents that the user may see. With `all:true` it includes the
+ * resolved ones.
+ */
 import { z } from 'zod'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { commandButton, type Tone } from '../../src/core/message.ts'
@@ -10,7 +14,6 @@ import { incidentTitle } from '../../src/features/incidents/cards/incident-title
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 
-/** Lists the open incidents; with `all`, also the resolved ones. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -58,7 +61,7 @@ export default defineCommand({
   async plan(context) {
     const { args, caller, translate, services } = context
     const newest = await visibleIncidents(context)
-    // An incident may stay open for longer than it is among the newest.
+    // Query the open incidents separately, because an old one may still be open without being among the newest.
     const listed = args.all ? newest : await visibleIncidents(context, { live: true })
     const incidents = listed.slice(0, args.most)
 
@@ -89,11 +92,11 @@ export default defineCommand({
 
 const shortIdLength = 'i-4f2a'.length
 
-/** The beginning of the id, if commands find this incident and no other by it. */
+/** Shortens an ID like `i-4f2a9c` to `i-4f2a`, if commands would find this incident and no other by that prefix. */
 function shortId({ id }: Incident, searched: readonly Incident[]): string {
-  const beginning = id.slice(0, shortIdLength)
-  const matches = searched.filter((other) => other.id.startsWith(beginning))
-  return matches.length === 1 && matches[0]?.id === id ? beginning : id
+  const prefix = id.slice(0, shortIdLength)
+  const matches = searched.filter((other) => other.id.startsWith(prefix))
+  return matches.length === 1 && matches[0]?.id === id ? prefix : id
 }
 
 function chooseTone(incident: Incident): Tone {

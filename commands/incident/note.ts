@@ -1,3 +1,4 @@
+/** The `incident note` command, which adds a note to the timeline of an open or resolved incident. */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
@@ -6,7 +7,6 @@ import { createRenderContext } from '../../src/features/incidents/cards/incident
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
-/** Adds a note to the timeline of an incident, open or resolved. */
 export default defineCommand({
   aliases: { es: ['nota'] },
   role: 'operator',

@@ -1,8 +1,9 @@
 /**
- * Resolves an incident. Its problems send no more alerts; a new problem opens another incident.
+ * The `incident resolve` command, which closes an incident by hand. Its problems then send no more alerts, but a new
+ * problem opens a new incident.
  *
- * An incident normally resolves itself when its problems are over. Resolving it by hand while something is still broken
- * silences a real problem, so that needs a confirmation.
+ * An incident normally resolves automatically when its problems are over. Resolving it while something is still broken
+ * would silence a real problem, so in that case we ask for a confirmation.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'

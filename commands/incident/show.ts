@@ -1,3 +1,7 @@
+/**
+ * The `incident show` command, which shows an incident with its timeline. Unlike the original alert message, this one
+ * has no buttons and isn't updated later.
+ */
 import { z } from 'zod'
 import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -14,7 +18,6 @@ import {
 } from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 
-/** Shows an incident with its timeline. This card has no buttons and is not updated; the alert card is. */
 export default defineCommand({
   aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
@@ -52,14 +55,16 @@ export default defineCommand({
     const times = timeCells(timesMs, caller, 'second')
     const rows: (string | Cell)[][] = incident.timeline.map((entry, i) => {
       const text = entryText(entry, incident, renderContext)
+      // If the entry is a notification (`told`), the chat shows a plain version of its text.
       return [times[i]!, entry.told ? { text, short: plainNotificationText(entry.told, renderContext) } : text]
     })
+    // `left` is the number of entries that were dropped from a very long timeline.
     if (incident.left) rows.push(['', interpolate(omitted, { count: incident.left })])
 
-    // People read these in the card's colour and its timeline.
+    // These fields are only for scripts. Chat users can see the same facts in the message's color and timeline.
     const { fields: labels, severities } = renderContext.strings.incidents
     const { mtta } = measureResponseTimes(incident)
-    const facts = [
+    const scriptFields = [
       { name: labels.severity, value: severities[incident.severity] },
       { name: labels.since, value: timestampMarkup(Date.parse(incident.openedAt), caller, 'second') },
       ...optionalField(labels.mtta, mtta !== undefined && formatDuration(mtta)),
@@ -67,7 +72,7 @@ export default defineCommand({
 
     return answer({
       ...card,
-      fields: [...(card.fields ?? []), ...facts.map(forPrograms)],
+      fields: [...(card.fields ?? []), ...scriptFields.map(forPrograms)],
       table: tableOf([time, event], rows),
     })
   },

@@ -1,3 +1,7 @@
+/**
+ * The `incident take` command, which lets a user take over an incident that a colleague has acknowledged. The timeline
+ * records both of them.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
@@ -7,7 +11,6 @@ import { createRenderContext } from '../../src/features/incidents/cards/incident
 import { incidentTitle } from '../../src/features/incidents/cards/incident-title.ts'
 import { changeIncident, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
-/** Replaces a colleague's acknowledgement with one's own. The timeline names both people. */
 export default defineCommand({
   aliases: { en: ['takeover'], es: ['asumir', 'tomar'] },
   role: 'operator',

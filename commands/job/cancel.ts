@@ -1,9 +1,9 @@
 /**
- * Removes a job from the queue, or keeps a running one from making further changes.
+ * The `job cancel` command, which removes a job from the queue or stops a running job from making further changes.
  *
- * A job may start several Proxmox tasks, each identified by a UPID. For a job that has begun, this command only asks
- * for the cancellation, so its answer claims no stop. The worker process stops the task or follows it to its end, and
- * the job's own card shows the result.
+ * For a job that has already started, we can only request the cancellation, so the reply doesn't claim that the job has
+ * stopped. The worker process either stops the current Proxmox task or waits for it to finish, and the job's own chat
+ * message shows the result.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
@@ -67,7 +67,8 @@ export default defineCommand({
     const { common } = services.strings[caller.language]
     const title = translate('title', { title: job.title })
     const stoppableUpids = services.catalogue.worker(job.worker)?.unstoppable ? [] : job.upids
-    // A UPID is `UPID:node:pid:pstart:starttime:type:id:user:`.
+    // Extract the node and type from each Proxmox task ID, whose format is
+    // `UPID:node:pid:pstart:starttime:type:id:user:`.
     const tasks = stoppableUpids.map((upid) => ({
       upid,
       node: upid.split(':')[1] ?? '',
@@ -87,6 +88,7 @@ export default defineCommand({
         if (result === 'left-queue')
           return { state: 'ok', title, text: translate(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
 
+        // The job has started. `finishing` means that its current step can't be stopped.
         const text = `${common.cancelling[result]} ${translate('seeCard')}`
         if (result !== 'finishing') return { state: 'ok', title, text, job: job.id }
         return { state: 'warning', title: translate('unstoppableTitle', { title: job.title }), text, job: job.id }

@@ -1,3 +1,7 @@
+/**
+ * The `job list` command, which lists the jobs of the channel's cluster, or of all clusters that the user may see. The
+ * next few scheduled jobs come first, followed by the other jobs, newest first.
+ */
 import { z } from 'zod'
 import { jobTones, timeCells } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -9,10 +13,9 @@ import { arg } from '../../src/core/values/args.ts'
 import { listScheduledJobs, visibleJobs } from '../../src/orders/job.ts'
 
 const maxJobs = 20
-/** Scheduled jobs stand above the others, and must leave room for them. */
+/** How many scheduled jobs to show above the other jobs. The limit leaves room for those. */
 const maxScheduledAbove = 5
 
-/** Lists the jobs of the channel's cluster, or of all clusters that the caller may see. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -89,15 +92,16 @@ export default defineCommand({
     const { labels, jobStates, common } = services.strings[caller.language]
     const lookup = { services, caller, channel }
     const filter = { live: args.live, limit: maxJobs }
+    // Load the regular and the scheduled jobs. An empty `cluster` means all clusters.
     const listed = args.scheduled ? [] : await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
-    const others = await visibleJobs(lookup, listed)
+    const regularJobs = await visibleJobs(lookup, listed)
 
     const allScheduled = args.live && !args.scheduled ? [] : await listScheduledJobs(services.jobs)
     const inCluster = allScheduled.filter((job) => cluster === '' || job.cluster === cluster)
     const scheduled = await visibleJobs(lookup, inCluster)
-    const soonest = scheduled.slice(0, args.scheduled ? maxJobs : maxScheduledAbove)
+    const nextScheduled = scheduled.slice(0, args.scheduled ? maxJobs : maxScheduledAbove)
 
-    const shownJobs = [...soonest, ...others]
+    const shownJobs = [...nextScheduled, ...regularJobs]
     if (shownJobs.length === 0) {
       const title = translate('title', { count: 0 })
       if (args.scheduled) return answer({ title, text: translate('noneScheduled') })
@@ -109,7 +113,7 @@ export default defineCommand({
       caller,
     )
     const rows = shownJobs.map((job, index) => {
-      const { id, title, state, cluster: place, position, locks } = job
+      const { id, title, state, cluster: jobCluster, position, locks } = job
       const progress = state === 'running' ? job.progress : undefined
       const details = [
         job.isScheduled ? translate('scheduledFor', { time: timestampMarkup(job.dueAtMs!, caller) }) : jobStates[state],
@@ -117,6 +121,7 @@ export default defineCommand({
         progress?.percent !== undefined && `${progress.percent} %`,
         position !== undefined && translate('place', { position }),
       ].filter(Boolean)
+      // If the job is waiting for a lock, show which job holds it.
       const lockOwner = locks.find(({ owner }) => owner !== undefined && owner !== id)?.owner
       const stateCell: Cell = { text: details.join(', '), tone: jobTones[state] }
       if (lockOwner !== undefined) {
@@ -129,27 +134,27 @@ export default defineCommand({
         stateCell,
         services.access.nameOf(job.requester),
         times[index]!,
-        place,
+        jobCluster,
       ]
     })
 
-    const liveCount = others.filter(({ endedAt }) => endedAt === undefined).length
+    const liveCount = regularJobs.filter(({ endedAt }) => endedAt === undefined).length
     const failedCount = shownJobs.filter(({ state }) => state === 'failed').length
-    const verdicts: string[] = []
-    if (scheduled.length > 0) verdicts.push(translate('scheduled', { count: scheduled.length }))
-    if (liveCount > 0) verdicts.push(translate('live', { count: liveCount }))
-    if (failedCount > 0) verdicts.push(translate('failed', { count: failedCount }))
+    const summaryParts: string[] = []
+    if (scheduled.length > 0) summaryParts.push(translate('scheduled', { count: scheduled.length }))
+    if (liveCount > 0) summaryParts.push(translate('live', { count: liveCount }))
+    if (failedCount > 0) summaryParts.push(translate('failed', { count: failedCount }))
 
     const card: Answer = {
-      title: `${translate('title', { count: scheduled.length + others.length })}: ${verdicts.join(', ') || translate('noneFailed')}`,
+      title: `${translate('title', { count: scheduled.length + regularJobs.length })}: ${summaryParts.join(', ') || translate('noneFailed')}`,
       table: tableOf(
         [common.job, translate('what'), labels.status, translate('who'), translate('when'), labels.cluster],
         rows,
         [translate('what'), labels.status, translate('when')],
       ),
     }
-    if (soonest.length < scheduled.length) {
-      card.text = translate('moreScheduled', { shown: soonest.length, count: scheduled.length })
+    if (nextScheduled.length < scheduled.length) {
+      card.text = translate('moreScheduled', { shown: nextScheduled.length, count: scheduled.length })
       if (!args.scheduled) card.text += ` ${translate('seeScheduled')}`
     }
     return answer(card)

@@ -1,3 +1,4 @@
+/** The `job log` command, which shows the Proxmox task log of a job. Without an ID, it uses the newest job. */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'

@@ -1,3 +1,7 @@
+/**
+ * The `job retry` command, which runs a failed or cancelled job again. The new job shows its progress in the chat
+ * message of the original job.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -5,7 +9,6 @@ import { shortJobId } from '../../src/core/job-id.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findJob, requireJobOperator } from '../../src/orders/job.ts'
 
-/** Runs a failed or cancelled job again and shows its progress on the same card. */
 export default defineCommand({
   aliases: { es: ['reintentar'] },
   role: 'operator',
@@ -68,6 +71,7 @@ export default defineCommand({
       fields: [{ name: services.strings[caller.language].common.job, value: job.id, short: shortJobId(job.id) }],
       explain: { shell: [], clicks: [] },
       async act() {
+        // `retry` returns `undefined` unless the job failed or was cancelled.
         const newJob = await services.jobs.retry(job.id, caller.identity)
         if (!newJob && job.state === 'warning')
           throw userError('ended-with-warning', { job: job.id }).withCode('not-ended')

@@ -1,3 +1,7 @@
+/**
+ * The `job show` command, which shows a job's state and progress, the locks that it holds or waits for, and its error.
+ * Unlike the job's own chat message, this one isn't updated while the job runs.
+ */
 import { z } from 'zod'
 import { asDetail, jobTones } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -13,7 +17,8 @@ import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
 import { toMessageError } from '../../src/syntax/error-message.ts'
 import { repairHint, toRefusedLine } from '../../src/syntax/repair-hint.ts'
 
-const states: Record<JobView['state'], State> = {
+/** Maps a job's state to the state of the message, which sets its color. */
+const messageStateByJobState: Record<JobView['state'], State> = {
   queued: 'queued',
   'waiting-for-lock': 'queued',
   running: 'running',
@@ -24,7 +29,6 @@ const states: Record<JobView['state'], State> = {
   cancelled: 'warning',
 }
 
-/** Shows the state of a job, the locks it waits for, and its error. */
 export default defineCommand({
   aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
@@ -81,12 +85,13 @@ export default defineCommand({
     const strings = services.strings[caller.language]
     const job = await findJob({ services, caller, channel }, args.job)
 
+    // Lock names start with the cluster's name and a separator, which we leave out.
     const lockName = (name: string) => name.slice(job.cluster.length + 1)
     const waits = job.locks.flatMap(({ owner, name }) =>
       owner === undefined || owner === job.id ? [] : translate('waitsFor', { owner, lock: lockName(name) }),
     )
     const heldLocks = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
-    // The duration of a scheduled job counts from its due time, unless the job ended before that time.
+    // Measure a scheduled job's duration from its due time, unless it finished before then.
     const { createdAt, dueAtMs = createdAt, endedAt = 0 } = job
     const beganAtMs = endedAt < dueAtMs ? createdAt : dueAtMs
     const stateText = job.isScheduled ? translate('scheduled') : strings.jobStates[job.state]
@@ -115,8 +120,7 @@ export default defineCommand({
       )
     }
 
-    // This card is not updated while the job runs; the job's own card is.
-    const card: Answer = { title: `${job.title}: ${stateText}`, state: states[job.state], fields }
+    const card: Answer = { title: `${job.title}: ${stateText}`, state: messageStateByJobState[job.state], fields }
     if (job.progress && job.endedAt === undefined) card.progress = job.progress
     if (job.dueAtMs !== undefined && job.endedAt === undefined) {
       card.actions = [commandButton(`job cancel ${job.id}`, strings.actions.cancel)]
@@ -124,16 +128,17 @@ export default defineCommand({
     if (job.error) card.error = await describeError(job.error)
     return answer(card)
 
+    /** Formats the job's stored error in the user's language, and adapts its hint to the original command. */
     async function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
       const order = await services.work.find(job.id)
-      const refused = order && toRefusedLine({ ...order, line: order.path }, services.catalogue)
+      const failedCommand = order && toRefusedLine({ ...order, line: order.path }, services.catalogue)
       const workerErrors = services.catalogue.worker(job.worker)?.text[caller.language].errors
       const error = toMessageError(strings, workerErrors, UserError.unchecked(code, values, { raw }), {
         job: job.id,
         command: '',
         line: order?.path ?? '',
       })
-      return repairHint(error, refused, services.catalogue).error
+      return repairHint(error, failedCommand, services.catalogue).error
     }
   },
 })

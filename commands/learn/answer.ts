@@ -1,6 +1,6 @@
 /**
- * Answers the multiple-choice question of a lesson in the course. A lesson has a guided part and a graded challenge,
- * each with its own question. The question of a challenge allows only one try.
+ * The `learn answer` command, with which a student answers a lesson's multiple-choice question. A lesson has a guided
+ * part and a graded challenge, each with its own question. The challenge's question allows only one try.
  */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
@@ -46,7 +46,8 @@ export default defineCommand({
     const { args, services } = context
     const student = requireStudent(services)
 
-    // The buttons of guided questions name only their lesson, and must never use up the one try of a challenge.
+    // Default to the guided question if a lesson is specified. The buttons of guided questions only pass the lesson,
+    // and must never use up the challenge's single try.
     const defaultPart = args.lesson === undefined ? student.progress().part : 'guided'
     if (defaultPart === 'exam') throw new UserError('no-question')
 

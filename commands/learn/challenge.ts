@@ -1,3 +1,7 @@
+/**
+ * The `learn challenge` command, which opens the graded challenge of a lesson that the student has passed. The
+ * challenge replaces the student's simulated cluster.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -1,8 +1,8 @@
 /**
- * Deletes an HA group, after a confirmation if it has guests.
+ * The `ha group delete` command, which deletes an HA group. It asks for a confirmation if the group has guests.
  *
- * The group says on which nodes high availability (HA) prefers to run its guests. On Proxmox VE 9 it is a node affinity
- * rule. workers/ha/ha-config.ts deletes it.
+ * A group lists the nodes on which HA prefers to run its guests. On Proxmox VE 9 it is a node affinity rule.
+ * workers/ha/ha-config.ts deletes it.
  */
 import { z } from 'zod'
 import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'

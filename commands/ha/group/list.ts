@@ -1,3 +1,7 @@
+/**
+ * The `ha group list` command, which lists the HA groups with their nodes and guests. It uses the columns of Proxmox's
+ * own group list on every version, including Proxmox VE 9, where the groups are node affinity rules.
+ */
 import { z } from 'zod'
 import { type DrainHold, describeDrainHolds, listDrainHolds } from '../../../src/cluster/ha/drain/drain-holds.ts'
 import { describeGroupNodes, type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
@@ -12,10 +16,12 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { isRoleAtLeast } from '../../../src/core/roles.ts'
 import { type Cell, tableOf } from '../../../src/core/table.ts'
 
-/** Slack and Discord show ten buttons. A form can show a group's nodes only if its button names the group. */
+/**
+ * How many groups get a "Change" button, given that Slack and Discord only show ten buttons. Each group needs its own,
+ * because the form can only show a group's current nodes if the button specifies the group.
+ */
 const maxGroupButtons = 8
 
-/** Lists the HA groups with the columns of Proxmox's own list, on every version. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -61,14 +67,14 @@ export default defineCommand({
 
     const card: Answer = { title }
     if (isRoleAtLeast(caller.role, 'operator')) {
-      const changes = groups
+      const changeButtons = groups
         .slice(0, maxGroupButtons)
         .map(({ name }) => formButton(`ha group set name:${name}`, translate('change', { name })))
-      const additions = rowButtons(
+      const addButtons = rowButtons(
         groups.map(({ name }) => ({ line: `ha add group:${name}`, label: translate('addTo', { name }) })),
         { line: 'ha add', label: translate('add') },
       )
-      card.actions = [...changes, ...additions, formButton('ha group create', translate('create'))]
+      card.actions = [...changeButtons, ...addButtons, formButton('ha group create', translate('create'))]
     }
     if (groups.length === 0) {
       return answer({ ...card, text: translate('none', { nodes: snapshot.nodes.map(({ name }) => name).join(',') }) })
@@ -85,6 +91,7 @@ export default defineCommand({
     ]
 
     const { labels } = strings.ha
+    // Find where `node drain` has temporarily turned failback off, ignoring nodes that are no longer in the cluster.
     const holds = listDrainHolds(snapshot).filter(({ node }) => snapshot.nodes.some(({ name }) => name === node))
     const rows = groups.map((group) => [
       group.name,
@@ -103,7 +110,10 @@ export default defineCommand({
   },
 })
 
-/** Programs read the setting as Proxmox has it. People also see which drain has made it. */
+/**
+ * Builds the `nofailback` cell. Scripts get the plain setting, and the chat also mentions any drained node that caused
+ * it.
+ */
 function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonly DrainHold[]): string | Cell {
   const setting = describeNofailback(facts, group)
   const ids = new Set([group.name, ...group.sids])
@@ -113,7 +123,10 @@ function buildNofailbackCell(facts: GroupFacts, group: NodeGroup, holds: readonl
   return { text: setting, short: interpolate(facts.strings.ha.drains.cell, { setting, nodes: [...nodes].join(', ') }) }
 }
 
-/** On Proxmox VE 9 each guest has its own setting. Where they differ, those without failback are named. */
+/**
+ * Returns "yes" or "no" for the `nofailback` column. On Proxmox VE 9 each guest has its own setting, so if they differ,
+ * this lists the guests without failback instead.
+ */
 function describeNofailback({ snapshot, strings }: GroupFacts, { sids, nofailback }: NodeGroup): string {
   if (!snapshot.rules || sids.length === 0) return nofailback ? strings.common.yes : strings.common.no
 
