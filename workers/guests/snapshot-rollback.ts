@@ -1,9 +1,9 @@
 /**
- * Rolls a guest back to a snapshot, and optionally starts it.
+ * The worker for `vm rollback`, which rolls a guest back to a snapshot and can start it afterwards.
  *
- * A second rollback would discard what the guest has written since the first. So after a crash the job waits for the
- * same task, and then makes the final check: that the guest's state derives from the snapshot, and that it works if it
- * should run.
+ * A second rollback would discard whatever the guest has written since the first, so after a crash the job waits for
+ * the task that it already started. The last step verifies that the guest's state is based on the snapshot, and that
+ * the guest is working if it should be running.
  */
 import { z } from 'zod'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
@@ -24,7 +24,10 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
-/** The task ends before the guest has started, and its configuration can stay locked for 30 s. */
+/**
+ * How long to wait for the guest to start. The rollback task finishes before that, and the guest's configuration can
+ * stay locked for 30 s.
+ */
 const startTimeoutMs = 60_000
 
 export default defineWorker({
@@ -52,15 +55,15 @@ export default defineWorker({
     await runTask(context, 'rollback', { guest, type: taskType(guest, 'rollback'), send })
 
     return runStep('check', async () => {
-      const target = await readGuestSnapshot(proxmox, guest, snapshot)
-      if (!target?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
+      const targetSnapshot = await readGuestSnapshot(proxmox, guest, snapshot)
+      if (!targetSnapshot?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
 
-      const findStartEnd = async () =>
+      const hasStartedOrFailed = async () =>
         (await proxmox.guestState(guest)).status !== 'stopped' || readStartError(proxmox, guest, job.ordered.at)
-      if (start) await pollUntil(findStartEnd, { intervalMs: 1000, timeoutMs: startTimeoutMs })
+      if (start) await pollUntil(hasStartedOrFailed, { intervalMs: 1000, timeoutMs: startTimeoutMs })
 
-      // A snapshot with memory starts the VM by itself.
-      const warnings = start || target.hasMemory ? await warnUnlessWorking(context, [payload]) : []
+      // Rolling back to a snapshot that includes memory starts the VM automatically.
+      const warnings = start || targetSnapshot.hasMemory ? await warnUnlessWorking(context, [payload]) : []
 
       const { status } = await proxmox.guestState(guest)
       return {

@@ -1,11 +1,12 @@
 /**
- * Inserts or ejects the disc in a CD-ROM drive of a VM, and adds the drive if it is missing.
+ * The worker for `vm cdrom`, which inserts or ejects a disc in a VM's CD-ROM drive, and adds the drive if it's missing.
  *
- * A key such as `ide2` can also hold a hard disk, which the request would replace. So the job refuses unless the drive
- * still holds what the plan showed. A running VM gets a new drive or boot order only with its next start.
+ * A configuration key such as `ide2` can also hold a hard disk, which our request would replace. So the job fails
+ * unless the drive still holds what the user was shown. A running VM only picks up a new drive or boot order on its
+ * next start.
  *
- * The VM's node is looked up for each request, since the VM may migrate. After a crash nothing is sent if the drive and
- * the boot order are as wanted.
+ * We look up the VM's node before each request, because the VM may migrate. After a crash, nothing is sent if the drive
+ * and the boot order are already correct.
  */
 import { z } from 'zod'
 import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
@@ -22,11 +23,11 @@ export default defineWorker({
   payload: z.object({
     vmid: z.int().min(100),
     name: z.string(),
-    /** `ide2`. */
+    /** The drive's configuration key, such as `ide2`. */
     drive: z.string(),
-    /** The volume that the plan showed, or `none`. Absent: the drive does not exist yet. */
+    /** The volume that was in the drive when the job was planned, or `none`. Omitted if the drive didn't exist. */
     was: z.string().optional(),
-    /** The volume to insert, or `none`. */
+    /** The volume to insert, or `none` to eject the disc. */
     to: z.string(),
     addsToBootOrder: z.boolean().optional(),
   }),
@@ -90,7 +91,7 @@ export default defineWorker({
       const guest = await findSameGuest(proxmox, { vmid, name, kind: 'qemu' }, job.cluster)
       return { guest, config: await proxmox.guestConfig(guest) }
     }
-    const isAsWanted = (config: GuestConfig): boolean => {
+    const hasRequestedConfig = (config: GuestConfig): boolean => {
       const lacksBootEntry = addsToBootOrder && isMissingFromBootOrder(config, drive, newDisc)
       return discIn(config, drive) === newDisc && !lacksBootEntry
     }
@@ -98,7 +99,7 @@ export default defineWorker({
     await applyOnce('change', {
       call: 'PUT /nodes/{node}/qemu/{vmid}/config',
       id: String(vmid),
-      isDone: async () => isAsWanted((await readVm()).config),
+      isDone: async () => hasRequestedConfig((await readVm()).config),
       send: async () => {
         const { guest, config } = await readVm()
         const currentDisc = discIn(config, drive)
@@ -115,7 +116,7 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const { guest, config } = await readVm()
-      if (!isAsWanted(config)) {
+      if (!hasRequestedConfig(config)) {
         throw new UserError('not-there-after', { what: `${name} (${vmid}) ${drive}: ${describeDisc(newDisc)}` })
       }
 

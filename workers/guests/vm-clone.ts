@@ -1,9 +1,9 @@
 /**
- * Clones a guest or a template. The clone stays stopped.
+ * The worker for `vm clone`, which clones a guest or a template. The clone isn't started.
  *
- * Proxmox lists a clone task under the VMID of the source, so two clones of one template look alike. After a crash,
- * `cloneGuest` therefore also checks that a task creates the VMID that this job has chosen, and only then waits for it.
- * If Redis has lost the steps, `hasCreatedGuest` recognizes the clone by the job's id in its description.
+ * Proxmox lists a clone task under the VMID of the source, so two clones of the same template look alike. After a
+ * crash, `cloneGuest` therefore only waits for a task if it creates the VMID that this job chose. If Redis has lost the
+ * job's progress, `hasCreatedGuest` recognizes the clone by the job ID in its description.
  */
 import { ClonePayload, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeLeftGuests } from '../../src/cluster/guests/create/left-guests.ts'
@@ -19,7 +19,7 @@ export default defineWorker({
   permissions: clonePermissions,
   locks(payload) {
     const locks = listNamingLocks(payload)
-    // Proxmox locks a container while it clones it, and refuses a second clone meanwhile.
+    // Proxmox locks a container while cloning it, so a second clone of the same source would fail in the meantime.
     if (payload.kind === 'lxc') locks.push(`clone:${payload.source}`)
     return locks
   },

@@ -1,11 +1,11 @@
 /**
- * Arms or disarms HA (high availability) in the whole cluster. While it is disarmed, failed nodes are not fenced
- * (forced to reset) and their guests are not recovered.
+ * The worker for `ha arm` and `ha disarm`, which turn high availability (HA) on or off for the whole cluster. While HA
+ * is disarmed, failed nodes aren't fenced (forced to reset) and their guests aren't recovered.
  *
- * Proxmox answers OK before anything has happened, so the job waits until the HA status shows the new state. If that
- * takes too long, it ends with a warning.
+ * Proxmox responds with OK before anything has happened, so the job waits until the HA status shows the new state. If
+ * that takes too long, it ends with a warning.
  *
- * After a crash the request is not sent again if the status shows that HA has taken it, and the wait starts over.
+ * After a crash, the request isn't sent again if the status shows that HA has received it. The wait starts over.
  */
 
 import { z } from 'zod'
@@ -18,16 +18,22 @@ import { defineWorker } from '../../src/core/worker.ts'
 import { withoutReturned } from '../../src/features/power/left-ignored.ts'
 import { buildStateChange, readHaStates } from '../../src/features/power/shutdown/ha-states.ts'
 
-/** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
-const doneTimeoutMs = 180_000
-/** The iteration of the step `ask` that returns guests to HA. The change of a resource uses its VMID. */
+/**
+ * How long to wait for the new state. Disarming has to wait for every node's HA service, and for any guest that is
+ * being fenced, recovered or moved.
+ */
+const stateTimeoutMs = 180_000
+/** The iteration of the `ask` step that stores the result of `returnToHa`. Each guest's own change uses its VMID. */
 const returnIteration = 2
 
 export default defineWorker({
   payload: z.discriminatedUnion('to', [
     z.object({
       to: z.literal('armed'),
-      /** The resources that a cluster shutdown has left `ignored`. They are set to `started` first. */
+      /**
+       * The HA IDs (such as `vm:100`) of guests that `cluster shutdown` left `ignored`. They are set to `started`
+       * first.
+       */
       sids: z.array(z.string()).optional(),
     }),
     z.object({ to: z.literal('disarmed'), mode: z.enum(['freeze', 'ignore']) }),
@@ -63,30 +69,37 @@ export default defineWorker({
     },
   },
   async run({ payload, proxmox, job, power, applyOnce, runStep, pollUntil, translate, expectChanges }) {
-    /** Returns how many are `started` afterwards. One that somebody has removed, or set to another state, stays as it is. */
+    /**
+     * Sets the `ignored` guests to `started`, and returns how many of `sids` are in that state afterwards. A guest that
+     * someone has removed from HA or set to another state is left alone.
+     */
     async function returnToHa(sids: readonly string[]): Promise<number> {
       const shutdownJob = (await power.readShutdown(job.cluster))?.shown.job
-      const before = await readHaStates(proxmox)
-      for (const sid of sids.filter((sid) => before.get(sid) === 'ignored')) {
+      const statesBefore = await readHaStates(proxmox)
+      for (const sid of sids.filter((sid) => statesBefore.get(sid) === 'ignored')) {
         const effect = buildStateChange({ proxmox, job }, { sid, from: 'ignored', to: 'started' })
         await applyOnce('ask', effect, vmidOfSid(sid))
       }
 
-      const after = await readHaStates(proxmox)
-      const returned = sids.filter((sid) => after.get(sid) === 'started')
-      // A shutdown that has begun meanwhile needs its whole record.
+      const statesAfter = await readHaStates(proxmox)
+      const returnedSids = sids.filter((sid) => statesAfter.get(sid) === 'started')
+      // Remove these guests from the record that `cluster start` works from, unless a new shutdown has begun in the
+      // meantime and needs its full record.
       const record = await power.readShutdown(job.cluster)
       if (record && record.shown.job === shutdownJob)
-        await power.saveShutdown(job.cluster, withoutReturned(record, returned))
-      return returned.length
+        await power.saveShutdown(job.cluster, withoutReturned(record, returnedSids))
+      return returnedSids.length
     }
 
-    async function isAsWanted(): Promise<boolean> {
+    async function hasRequestedState(): Promise<boolean> {
       const arming = await readArming(proxmox)
       return payload.to === 'armed' ? isArmed(arming) : isDisarmedWith(payload.mode, arming)
     }
 
-    /** HA drops requests for a guest until its node has resumed work. The guests of a node that is rebooting stay frozen. */
+    /**
+     * Waits up to 30 s for HA to unfreeze the guests, because it drops requests for a guest until its node has resumed
+     * work. A timeout isn't an error, since the guests of a rebooting node stay frozen.
+     */
     async function waitUntilThawed(): Promise<void> {
       const areThawed = async (): Promise<true | undefined> =>
         (await proxmox.haStatus()).every(({ crmState }) => crmState !== 'freeze' && crmState !== 'request_stop') ||
@@ -97,16 +110,17 @@ export default defineWorker({
     const sids = payload.to === 'armed' ? payload.sids : undefined
     const count = sids ? await runStep('ask', () => returnToHa(sids), returnIteration) : 0
     const fields = optionalField(translate('returned'), count > 0 && translate('starts', { count }))
+    // The state is `unknown` on Proxmox versions that can't disarm HA, so there is nothing left to do there.
     const isAlwaysArmed = sids !== undefined && (await readArming(proxmox)).state === 'unknown'
     if (isAlwaysArmed) return { verified: known(count), values: { now: translate('armed') }, fields }
 
-    // HA stays disarmed on purpose after this job, until somebody arms it.
-    await expectChanges([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }], { forMs: doneTimeoutMs })
+    // Don't alert on the change, even after the job ends. HA is meant to stay disarmed until someone arms it.
+    await expectChanges([{ kinds: ['ha.disarmed', 'ha.armed'], remains: true }], { forMs: stateTimeoutMs })
     await applyOnce('ask', payload.to === 'armed' ? armEffect(proxmox) : disarmEffect(proxmox, payload.mode))
 
     return runStep('done', async () => {
-      const checkDone = async () => (await isAsWanted()) || undefined
-      const verified = await observe(pollUntil(checkDone, { intervalMs: 1000, timeoutMs: doneTimeoutMs }))
+      const checkDone = async () => (await hasRequestedState()) || undefined
+      const verified = await observe(pollUntil(checkDone, { intervalMs: 1000, timeoutMs: stateTimeoutMs }))
       if (!verified.isKnown) return { verified }
       if (verified.value && payload.to === 'armed') await waitUntilThawed()
       if (verified.value) return { verified, values: { now: translate(payload.to) }, fields }

@@ -1,11 +1,14 @@
 /**
- * Moves a guest that HA (Proxmox's high-availability manager) controls to another node.
+ * The worker for `ha migrate` and `ha relocate`, which move an HA-managed guest to another node.
  *
- * The API call only queues a request, and HA may drop it without an error. HA may also move the guest straight back, if
- * its affinity rule prefers another node (failback). So the job watches the HA status until the move begins and until
- * the guest has settled. If the guest is not on the target then, its migration tasks tell a failure from a failback.
+ * The API call only queues a request, which HA may drop without reporting an error. HA may also move the guest straight
+ * back if its affinity rule prefers another node ("failback"). So the job has three steps:
+ * 1. `ask` sends the request.
+ * 2. `taken` watches the HA status until the move begins.
+ * 3. `moved` waits until the guest has settled. If it isn't on the target then, its migration tasks show whether the
+ *    move failed or HA moved it away again.
  *
- * After a crash the request is not sent again if the guest is on the target or on its way there. An unfinished wait
+ * After a crash, the request isn't sent again if the guest is on the target or on its way there. An unfinished wait
  * starts over.
  */
 import { z } from 'zod'
@@ -21,21 +24,24 @@ import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 import { readStartError } from '../../src/proxmox/tasks/task-error.ts'
 
-/** HA reads requests every ten seconds. A dropped request can be noticed only by this timeout. */
+/**
+ * How long to wait for the move to begin. HA reads requests every 10 s, and only this timeout reveals a dropped one.
+ */
 const beginTimeoutMs = 60_000
-/** A busy VM with much memory can take hours to migrate. */
+/** How long to wait for the move to finish. A busy VM with a lot of memory can take hours to migrate. */
 const endTimeoutMs = 6 * 3600_000
 
 export default defineWorker({
   payload: z.object({
+    /** The guest's HA ID, such as `vm:100`. */
     sid: z.string(),
     name: z.string(),
     how: z.enum(['migrate', 'relocate']),
     from: z.string(),
     target: z.string(),
-    /** Guests that HA moves with it. */
+    /** The HA IDs of other guests that HA will move along with this one. */
     along: z.array(z.string()).default([]),
-    /** HA may migrate it away from the target at once, because of its affinity rule or group. */
+    /** Set if HA may immediately move the guest away from the target, because of its affinity rule or HA group. */
     failsBack: z.boolean().optional(),
   }),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
@@ -121,6 +127,7 @@ export default defineWorker({
     await applyOnce('ask', {
       call: `POST /cluster/ha/resources/${sid}/${how}`,
       id: sid,
+      // `heading` is the node that the guest is moving to, or its current node if it isn't moving.
       isDone: async () => (await readHaPlace(proxmox, sid))?.heading === target,
       send: async () => {
         const { comigrated, blocking } = await proxmox.moveHaResource(sid, how, target)
@@ -141,38 +148,41 @@ export default defineWorker({
     })
 
     return runStep('moved', async () => {
-      const findEnd = async () => {
+      const findSettledLocation = async () => {
         const location = await readLocation()
         return location?.settled || location?.state === 'error' ? location : undefined
       }
-      const waitForEnd = () => pollUntil(findEnd, { intervalMs: 1000, timeoutMs: endTimeoutMs })
+      const waitUntilSettled = () => pollUntil(findSettledLocation, { intervalMs: 1000, timeoutMs: endTimeoutMs })
 
-      let end = await waitForEnd()
-      // HA leaves a stopped guest where it is.
-      if (end?.node === target && end.state === 'started' && failsBack) {
+      let finalLocation = await waitUntilSettled()
+      // If we expect a failback, wait for that second move too. HA doesn't fail back a stopped guest.
+      if (finalLocation?.node === target && finalLocation.state === 'started' && failsBack) {
         const isLeaving = async () => ((await readLocation())?.heading === target ? undefined : true)
-        if (await pollUntil(isLeaving, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) end = await waitForEnd()
+        if (await pollUntil(isLeaving, { intervalMs: 1000, timeoutMs: beginTimeoutMs }))
+          finalLocation = await waitUntilSettled()
       }
-      if (!end) throw userError('still-moving', values)
+      if (!finalLocation) throw userError('still-moving', values)
 
-      const { node } = end
-      const hasArrived = node === target && end.state !== 'error'
+      const { node } = finalLocation
+      const hasArrived = node === target && finalLocation.state !== 'error'
       const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)
       const raw = findTaskError(migrations.at(-1))
-      if (end.state === 'error') {
+      if (finalLocation.state === 'error') {
         const startError = await readStartError(proxmox, { node, vmid: guest }, job.ordered.at)
         throw userError('in-error', values, { raw: startError ?? raw })
       }
 
+      // A successful migration from the source means that the guest did reach the target, even if it has since left.
       const hasLeftSource = migrations.some(
         (task) => task.node === from && task.exit !== undefined && !findTaskError(task),
       )
       const reachedTarget = node === target || hasLeftSource
       if (!reachedTarget) throw userError('move-failed', { ...values, node }, { raw })
 
-      // HA reports `started` for every guest that has a process, even if it does not work.
-      const startedGuests = end.state === 'started' ? [{ name, vmid: guest }] : []
+      // Check the guest itself, because HA reports `started` for any guest that has a process, even a broken one.
+      const startedGuests = finalLocation.state === 'started' ? [{ name, vmid: guest }] : []
       const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
+      // HA moved the guest away from the target again, so explain why if we can.
       if (node !== target) {
         const snapshot = await bestEffort(readHa(proxmox, signal), 'it only adds the reason')
         const moveBack = snapshot && predictMoveBack(snapshot, [sid, ...along], target)
@@ -181,7 +191,7 @@ export default defineWorker({
       }
 
       return {
-        verified: known(end),
+        verified: known(finalLocation),
         values: { ...values, title: titleOfSid(sid, name), node },
         fields: [{ name: translate('wasOn'), value: from }],
         warnings,
@@ -196,7 +206,10 @@ export default defineWorker({
 
 type Task = Awaited<ReturnType<ProxmoxWriterPort['clusterTasks']>>[number]
 
-/** The guest's migration tasks since the order, oldest first. Each ran on the node that the guest left. */
+/**
+ * Returns the guest's migration tasks that started at or after `since` (in seconds), oldest first. Each task's `node`
+ * is the node that the guest was leaving.
+ */
 async function readMigrations(proxmox: ProxmoxWriterPort, guest: number, since: number): Promise<Task[]> {
   const tasks = await proxmox.clusterTasks()
   return tasks

@@ -1,8 +1,10 @@
 /**
- * Sets the shutdown policy: what HA (high availability) does with the guests of a node that shuts down or reboots.
+ * The worker for `ha policy`. It sets the shutdown policy, which decides what HA does with a node's guests when the
+ * node shuts down or reboots.
  *
- * The policy is a datacenter option, and is `conditional` when it is not set. The job refuses if it is no longer what
- * the plan showed. After a crash the option is read again, and is not written if it has the wanted value.
+ * The policy is a datacenter option that defaults to `conditional`. The job fails if the current policy is no longer
+ * the one that the user was shown (`was`). After a crash, it reads the option again and skips the write if the value is
+ * already correct.
  */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'

@@ -1,8 +1,9 @@
 /**
- * Renews the certificate of a node's web interface and API by ACME, the protocol of Let's Encrypt.
+ * The worker for `node renew-certificate`. It renews the certificate of a node's web interface and API through ACME,
+ * the protocol used by Let's Encrypt.
  *
- * The proof of success is an expiry date that differs from the one in the plan. After a crash the job waits for the
- * same `acmerenew` task, so no second certificate is ordered.
+ * The renewal is verified by checking that the expiry date has changed since the job was planned. After a crash, the
+ * job waits for the same `acmerenew` task, so it doesn't order a second certificate.
  */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
@@ -13,7 +14,7 @@ import type { Proxmox } from '../../src/proxmox/port.ts'
 
 const proxyCertificate = 'pveproxy-ssl.pem'
 
-/** When the uploaded or ACME certificate of a node expires, in seconds, if it has one. */
+/** Returns when the node's uploaded or ACME certificate expires, in Unix seconds, or `undefined` if it has none. */
 export const readProxyCertificateEnd = async (proxmox: Proxmox, node: string): Promise<number | undefined> =>
   (await proxmox.certificateDates(node)).find(({ filename }) => filename === proxyCertificate)?.expiresAtSeconds
 

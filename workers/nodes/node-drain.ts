@@ -1,13 +1,13 @@
 /**
- * The job of `node drain`: migrates all guests off a node, one by one. A guest that cannot move does not stop the
- * others.
+ * The worker for `node drain`, which migrates all guests off a node, one at a time. If a guest can't be moved, we
+ * continue with the others.
  *
- * HA (high availability) would move a guest straight back to a node that it prefers, which is called failback. So the
- * job first disables failback for such guests, and leaves a note in the HA comment by which `node undrain` finds them.
- * It also stores which guests were on the node.
+ * HA would move a guest straight back if it prefers this node, which is called failback. So the job first disables
+ * failback for those guests, and leaves a note in the HA comment so that `node undrain` can re-enable it. It also
+ * records which guests were on the node.
  *
- * After a crash, failback settings that are off already are left alone, and a migration that has begun is awaited.
- * Repeating the step `mark` replaces the stored guests instead of listing them twice.
+ * After a crash, failback settings that are already off are left alone, and we wait for a migration that has already
+ * begun. If the `mark` step is repeated, it replaces the recorded guests instead of listing them twice.
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
@@ -29,7 +29,7 @@ export default defineWorker({
   payload: z.object({
     node: z.string(),
     moves: z.array(moveSchema),
-    /** For guests that HA would migrate back at once. */
+    /** The failback settings to disable, because HA would otherwise move guests straight back. */
     failbacks: z.array(failbackPlace),
   }),
   permissions: [
@@ -77,7 +77,7 @@ export default defineWorker({
     const { proxmox, job, drains, runStep, applyOnce, translate, expectChanges } = context
     const { node, moves, failbacks } = context.payload
 
-    // This comes first, so that no new guest arrives meanwhile and a drain that ends halfway can be reversed.
+    // Mark the node as drained first, so that no new guests are placed on it and a partial drain can be reversed.
     await runStep('mark', async () => {
       const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
       const seenAtSeconds = await proxmox.nodeTime(node)
@@ -88,13 +88,13 @@ export default defineWorker({
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
     for (const [i, failback] of failbacks.entries()) {
-      const disable = {
+      const disableFailback = {
         call: `PUT /cluster/ha/${failback.what}s/${failback.id}`,
         id: failback.id,
         isDone: () => isFailbackHeld(proxmox, failback, node),
         send: () => holdFailback(proxmox, failback, node),
       }
-      await applyOnce('failbacks', disable, i + 1)
+      await applyOnce('failbacks', disableFailback, i + 1)
     }
 
     const movesFromNode = moves.map((move) => ({ ...move, source: node }))
@@ -102,8 +102,8 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const remainingGuests = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
-      const leftSids = remainingGuests.map(sidOf)
-      const moved = moves.filter(({ sid }) => !leftSids.includes(sid))
+      const remainingSids = remainingGuests.map(sidOf)
+      const moved = moves.filter(({ sid }) => !remainingSids.includes(sid))
       const warnings = remainingGuests.map((guest) => {
         const sid = sidOf(guest)
         return translate('left', { name: guest.name, sid, why: failures.get(sid) ?? translate('still') })
@@ -111,15 +111,17 @@ export default defineWorker({
       warnings.push(...guestWarnings)
 
       return {
-        verified: known(leftSids),
+        verified: known(remainingSids),
         values: { node, moved: moved.length, left: remainingGuests.length },
         warnings,
       }
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate, strings, results }) {
-    const areDrained = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
-    const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('failbackLeft', { id, node }))
+    const areMarkedByDrain = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
+    const lines = failbacks
+      .filter((_, i) => areMarkedByDrain[i])
+      .map(({ id }) => translate('failbackLeft', { id, node }))
     return results.has('mark') ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },
 })

@@ -1,11 +1,11 @@
 /**
- * The job of `node network`: changes one network interface on several nodes, one node at a time.
+ * The worker for `node network`, which changes one network interface on several nodes.
  *
- * Proxmox first saves a network change as pending, and applies it with a reload that cannot be undone. A wrong change
- * can cut a node off, so the next node is touched only when the previous one is back in the cluster.
+ * Proxmox first saves a network change as pending, and then applies it with a reload that can't be undone. A bad change
+ * can cut a node off, so we change one node at a time and only continue once it is back in the cluster.
  *
- * Each node has its own iteration of the steps. For example, if the process dies while pve2 reloads, the next one
- * passes through the steps of pve1 without a request, finds the reload task of pve2, and waits for it.
+ * Progress is stored separately for each node. For example, if the process crashes while pve2 is reloading, the next
+ * attempt replays pve1's steps without sending anything, finds pve2's reload task and waits for it.
  */
 import { z } from 'zod'
 import { readNodeState } from '../../src/cluster/hosts/node-state.ts'
@@ -29,9 +29,10 @@ import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 
 const rejoinTimeoutMs = 180_000
 
+/** The change to make on one node. */
 interface NodeChange {
   node: string
-  /** The description of the interface when the job was planned. */
+  /** The interface's settings when the job was planned, as formatted by `describeInterface`. */
   plannedFrom: string
   settings: InterfaceChange
   remove: boolean
@@ -39,7 +40,7 @@ interface NodeChange {
 
 export default defineWorker({
   payload: z.object({
-    /** `was` describes the interface as it was when the job was planned. */
+    /** The nodes to change, in order. `was` describes the node's interface when the job was planned. */
     nodes: z.array(z.object({ node: z.string(), was: z.string() })).min(1),
     remove: z.boolean(),
     change: interfaceChange,
@@ -107,7 +108,7 @@ export default defineWorker({
       beginRound({ n: iteration, of: nodes.length })
       const nodeChange: NodeChange = { node, plannedFrom, settings, remove }
       const checkNode = async () => {
-        // A guest may have been connected to the bridge, or moved here, since the plan.
+        // Check again that the bridge is unused, because a guest may have been attached to it or moved here since.
         if (remove && settings.type === 'bridge') {
           const guestBridges = await readGuestBridges(proxmox, (guest) => guest.node === node)
           refuseUsedBridge(guestBridges, { node, iface }, job.language)
@@ -125,6 +126,7 @@ export default defineWorker({
       await applyOnce('note', request, iteration)
 
       const pendingDiff = await runStep('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
+      // Skip the reload if there is nothing to apply on this node.
       if (pendingDiff === '') continue
       await addCardFields([{ name: translate('diff', { node }), value: pendingDiff }])
 
@@ -135,7 +137,7 @@ export default defineWorker({
         iteration,
       )
 
-      // One timeout covers the reload and the rejoin, because a node without network cannot report its task's end.
+      // Use one timeout for the reload and the rejoin, since a node without a network can't report its task's result.
       const waitUntilBack = async () => {
         const check = () => checkBackInCluster(proxmox, { node, upid, votesBefore: stateBefore.votes })
         const isBack = await pollUntil(check, { intervalMs: 2000, timeoutMs: rejoinTimeoutMs })
@@ -149,6 +151,7 @@ export default defineWorker({
 
     return { verified: known(settings), values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
   },
+  /** Describes what a failed job left on each node that it reached (a pending or saved change), and how to undo it. */
   async leftovers({ payload: { nodes, change }, proxmox, job, results, translate }) {
     const begunNodes = nodes.filter((_, index) => results.has('before', index + 1))
     const lines = begunNodes.map(async ({ node, was }, index) => {
@@ -156,7 +159,7 @@ export default defineWorker({
       if (!network.isKnown) return [translate('unread', { node, reason: describeReason(network.reason, job.language) })]
       if (network.value.hasPendingChanges) return [translate('pending', { node })]
 
-      // Proxmox saves the file before it reloads, so the change stays also if the reload fails.
+      // Proxmox saves the file before reloading, so the change persists even if the reload fails.
       const isSaved = results.has('show', index + 1) && describeInterface(network.value.current) !== was
       if (!isSaved) return []
 
@@ -182,12 +185,12 @@ async function isConfigured(proxmox: ProxmoxWriterPort, nodeChange: NodeChange):
   return nodeChange.remove ? current === undefined : isChangeApplied(current, nodeChange.settings)
 }
 
-/** Proxmox keeps a change of the network pending until it is applied. */
+/** Saves the change as pending. It only takes effect when the node's network is reloaded. */
 async function writePendingChange(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<void> {
   const { node, plannedFrom, settings, remove } = nodeChange
   const { iface } = settings
 
-  // Proxmox would apply the pending changes of other people together with this one.
+  // Fail if the interface has changed or someone else has pending changes, which Proxmox would apply along with ours.
   const { current, hasPendingChanges } = await readInterface(proxmox, nodeChange)
   if (hasPendingChanges || describeInterface(current) !== plannedFrom) {
     throw new UserError('network-changed', { iface, node, was: plannedFrom })
@@ -200,7 +203,9 @@ async function writePendingChange(proxmox: ProxmoxWriterPort, nodeChange: NodeCh
   return proxmox.createInterface(node, { iface, ...params })
 }
 
-/** Returns true once the reload has ended and the cluster has as many votes as before. */
+/**
+ * Returns `true` once the reload has finished and the cluster has all its votes back, or `undefined` to keep polling.
+ */
 async function checkBackInCluster(
   proxmox: ProxmoxWriterPort,
   { node, upid, votesBefore }: { node: string; upid: string; votesBefore: number },

@@ -1,14 +1,17 @@
 /**
- * The job of `node shutdown` and `node reboot`.
+ * The worker for `node shutdown` and `node reboot`.
  *
- * Proxmox starts no task for these, and the node stops answering. So another member, if there is one, shows the result:
- * the node is offline, or back with a later boot time. A shutdown then asks the node's BMC (management controller), if
- * it has one, and waits until HA has recovered its guests elsewhere. During a reboot, Ceph's flag `noout` keeps Ceph
- * from rebuilding the data of the node's disks. The events that the job predicts alert nobody.
+ * Proxmox starts no task for these commands, and the node stops responding. So we ask another cluster member, if there
+ * is one, whether the node is offline or is back with a later boot time. The job runs in these phases:
+ * 1. Predict the cluster events that the outage will cause, so that they don't raise alerts.
+ * 2. For a reboot, set Ceph's `noout` flag if needed, so that Ceph doesn't rebuild the data on the node's disks.
+ * 3. Send the command, and wait for the node to go down.
+ * 4. For a shutdown, confirm it with the node's BMC (management controller) if it has one, and wait for HA to recover
+ *    the guests on other nodes. For a reboot, wait for the node to return, and clear `noout`.
  *
- * After a crash the job must not reboot the node a second time. It stores the time before the command. A node that is
- * down counts as done, and one that has booted since then completes a reboot and fails a shutdown. If the command may
- * have been sent, the job first waits up to five minutes for the node to go down.
+ * After a crash, the job must not reboot the node a second time, so it stores the time before sending the command. If
+ * the node is down, we treat the command as sent. If it has booted since that time, a reboot is complete and a shutdown
+ * fails. If the command may have been sent, we first wait up to five minutes for the node to go down.
  */
 import { z } from 'zod'
 import { reducesCopies } from '../../src/cluster/ceph/loss.ts'
@@ -45,25 +48,33 @@ import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker, type RunContext, type WorkerStrings } from '../../src/core/worker.ts'
 import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
 
-/** These results share the label of an earlier step. Running jobs have stored the numbers, so they must not change. */
+/**
+ * The iteration numbers for results that reuse another step's name. Running jobs have stored them, so don't change
+ * them.
+ */
 const iterations = { startTime: 2, powerOff: 2 }
 
-/** Guests have time to shut down, and with the policy `migrate` all of them migrate first. */
+/** How long to wait for the node to go down. Its guests shut down first, or migrate under HA's `migrate` policy. */
 const downTimeoutMs = 3600_000
-/** A node that stays away sends an alert at the limit of a boot. The job waits on, so that people can power it on. */
+/**
+ * How long to wait for the node to return. An alert goes out after `bootLimitMs`, and we keep waiting so that a user
+ * has time to power the node on.
+ */
 const returnTimeoutMs = 2 * bootLimitMs
-/** After a crash the command is not repeated while guests are still shutting down. */
+/**
+ * After a crash, how long to wait for the node to go down before resending the command. Guests may still be stopping.
+ */
 const appearTimeoutMs = 300_000
-/** HA may take this much longer than predicted. */
-const slackSeconds = 60
-/** Corosync is among the last services that a node stops. */
+/** How much longer than predicted HA may take to recover the guests. */
+const recoverySlackSeconds = 60
+/** How long the node may keep responding after it has left the cluster. Corosync is among the last services to stop. */
 const silentTimeoutMs = 120_000
 
 export default defineWorker({
   payload: z.object({
     node: z.string(),
     action: z.enum(['shutdown', 'reboot']),
-    /** There is no other node to ask. */
+    /** Set if there is no other node that could report this node's state. */
     lone: z.boolean(),
   }),
   permissions: [
@@ -146,7 +157,8 @@ export default defineWorker({
     const { node, action } = payload
 
     const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
-    // After a crash this shows whether the node has rebooted. If Redis has lost it, the signed time of the order counts.
+    // Store the time before the command, so that after a crash we can tell whether the node has rebooted since. If
+    // Redis has lost that step, use the signed time of the user's request instead.
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
     const startTime = await runStep('predict', readStartTime, iterations.startTime)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
@@ -159,7 +171,7 @@ export default defineWorker({
       return { ...state, hasRebooted, isDown: hasRebooted || !isAlive(state.liveness) }
     }
 
-    const waitFor = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, timeoutMs: number) => {
+    const waitForState = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, timeoutMs: number) => {
       const checkState = async () => {
         const state = await readState()
         return isReached(state) ? state : undefined
@@ -168,34 +180,37 @@ export default defineWorker({
     }
 
     const nooutOwner = action === 'reboot' && prediction.stopsOsds ? await setNoout(context) : 'nobody'
+    // Both calls suppress alerts for the predicted events. `expectOutage` keeps doing so for a while after the job
+    // fails, because a command that has been sent can't be taken back.
     const expectOutage = (forMs: number) => expectChanges(prediction.changes, { forMs, afterFailureMs: bootLimitMs })
-    const expectWhileRunning = (forMs: number) => expectChanges(prediction.changes, { forMs })
-    await expectWhileRunning(downTimeoutMs)
+    const expectUntilJobEnds = (forMs: number) => expectChanges(prediction.changes, { forMs })
+    await expectUntilJobEnds(downTimeoutMs)
 
-    let isSent = job.mayHaveActed
+    let mayBeSent = job.mayHaveActed
     const delivery = await applyOnce('act', {
       call: `POST /nodes/${node}/status`,
       id: `${action} ${node}`,
       async isDone() {
-        // A node that an earlier attempt has told to go down fails some reads until it is off.
-        const awaitedState = isSent
-          ? await waitFor(({ isDown, seenBy }) => isDown || seenBy !== undefined, downTimeoutMs)
+        // If an earlier attempt told the node to go down, some requests fail until it is off. Wait until it is down or
+        // a cluster member responds.
+        const awaitedState = mayBeSent
+          ? await waitForState(({ isDown, seenBy }) => isDown || seenBy !== undefined, downTimeoutMs)
           : undefined
         const state = awaitedState ?? (await readState())
 
-        // It may be starting again already, or only this process cannot reach it.
-        const isUncertain = lacksApi(state) || (state.seenBy === undefined && !isSent)
+        // Don't guess if the node may already be booting again, or if perhaps only this process can't reach it.
+        const isUncertain = lacksApi(state) || (state.seenBy === undefined && !mayBeSent)
         if (isUncertain) throw new Unavailable('node-unreachable', { service: `Proxmox ${job.cluster}` })
         return state.isDown
       },
       async send() {
-        // A job that is resumed, or is a part of another, was planned long before this moment.
+        // Check Ceph again, because a resumed job or a child job may have been planned long ago.
         if (prediction.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
 
-        isSent = true
+        mayBeSent = true
         await expectOutage(downTimeoutMs)
         await sendPowerCommand(context, command, () => proxmox.hostPower(node, action)).catch(async (error) => {
-          if (!mayHaveArrived(error)) await expectWhileRunning(downTimeoutMs)
+          if (!mayHaveArrived(error)) await expectUntilJobEnds(downTimeoutMs)
           throw error
         })
       },
@@ -204,7 +219,7 @@ export default defineWorker({
 
     await expectOutage(downTimeoutMs)
     const { seenBy } = await runStep('down', async () => {
-      const state = await waitFor(({ isDown }) => isDown, downTimeoutMs)
+      const state = await waitForState(({ isDown }) => isDown, downTimeoutMs)
       if (!state) throw userError('still-up', { node })
       return { seenBy: state.seenBy }
     })
@@ -227,11 +242,12 @@ export default defineWorker({
         }
       }
 
-      const gotNoCommand = delivery !== 'made' && !isSent
+      // If the node was already offline, we never told it to shut down, so it may still be running guests.
+      const gotNoCommand = delivery !== 'made' && !mayBeSent
       if (gotNoCommand && power !== 'powered-off') warnings.push(translate('checkConsole', { node }))
 
-      const silence = seenBy === undefined ? 'offAlone' : 'left'
-      const now = translate(power === 'powered-off' ? 'off' : silence)
+      const offlineTextKey = seenBy === undefined ? 'offAlone' : 'left'
+      const now = translate(power === 'powered-off' ? 'off' : offlineTextKey)
       const needsPerson = (await context.powerDevices.listUnwakeableNodes(job.cluster, [node])).includes(node)
       const powerOnHint = needsPerson
         ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
@@ -240,8 +256,8 @@ export default defineWorker({
     }
 
     await expectOutage(bootLimitMs)
-    const back = await runStep('back', async () => {
-      const state = await waitFor(
+    const rebootOutcome = await runStep('back', async () => {
+      const state = await waitForState(
         ({ online, quorate, hasRebooted }) => online && quorate && hasRebooted,
         returnTimeoutMs,
       )
@@ -253,12 +269,14 @@ export default defineWorker({
       return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
     })
 
-    await expectWhileRunning(bootLimitMs)
+    await expectUntilJobEnds(bootLimitMs)
     const ceph = await releaseNoout(context, nooutOwner)
-    // The plan's fields, such as the votes without this node, describe the time while it was down.
-    return { verified: known(back), ...back, ...ceph, summary: { fields: ceph.fields } }
+    // Set `summary` to hide the plan's fields, such as the votes without this node. They only applied during the
+    // outage.
+    return { verified: known(rebootOutcome), ...rebootOutcome, ...ceph, summary: { fields: ceph.fields } }
   },
   cleanUp: cleanUpNoout,
+  /** Assumes that the command was already sent if the node is down, or has booted since the user's request. */
   async hasActed({ payload, job, proxmox }) {
     const { uptime, liveness } = await readNodeState(proxmox, payload.node, { isAlone: payload.lone })
     if (uptime === undefined) return !isAlive(liveness)
@@ -273,7 +291,7 @@ export default defineWorker({
   },
 })
 
-/** The events and recoveries that the job expects, so that they send no alerts. */
+/** Predicts what taking the node down will cause, such as cluster events, HA recoveries and stopped Ceph OSDs. */
 async function predictImpact(
   proxmox: ProxmoxWriterPort,
   { node, action }: { node: string; action: 'shutdown' | 'reboot' },
@@ -288,19 +306,23 @@ async function predictImpact(
   const recovering = impact.predictions.filter(({ outcome }) => outcome === 'moves')
   return {
     changes: expectNodeLoss(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
+    // Whether we lose all access to the cluster while this node is down.
     isOnlyWayIn: isOnlyWay,
     needsCephCheck: cephLoss.verdict !== 'no-ceph' && hasSecondNode(snapshot.status.members),
     stopsOsds: reducesCopies(cephLoss),
     recovering: isOnlyWay || !staysOff ? [] : recovering.map(({ sid, name }) => ({ sid, name })),
-    recoveryMs: (impact.down.to + slackSeconds) * 1000,
+    recoveryMs: (impact.down.to + recoverySlackSeconds) * 1000,
   }
 }
 
 type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'powerDevices' | 'pollUntil'>
 
-/** A node that has left the cluster may have lost only its cluster network, so the node and its BMC are asked. */
+/**
+ * Waits until the node stops responding and its BMC, if any, reports it off. Returns `has-power` if it stays on.
+ * Leaving the cluster doesn't prove that a node is off, since it may only have lost its cluster network.
+ */
 async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {
-  // From this request the client learns which endpoint belongs to the node.
+  // This request lets the client find out which API endpoint belongs to the node.
   await context.proxmox.otherStatuses([node], { wait: 'probe' })
 
   const checkSilence = async () => {
@@ -314,11 +336,14 @@ async function waitUntilOff(context: WaitContext, node: string): Promise<Livenes
 interface RecoveringGuest {
   sid: string
   name: string
-  /** Why its state is unknown. */
+  /** Why the guest's state couldn't be read, if it couldn't. */
   unread?: Reason
 }
 
-/** Returns the guests that were not seen working on another node in time. HA's state `started` comes too early. */
+/**
+ * Waits for the guests to be working on other nodes, and returns those that aren't by the timeout. We check the guests
+ * themselves, because HA reports `started` too early.
+ */
 async function waitForRecovery(
   { proxmox, pollUntil }: WaitContext,
   node: string,

@@ -1,12 +1,12 @@
 /**
- * The job of `node rescue`: moves guests from a dead node to another one, for cases that HA does not recover.
+ * The worker for `node rescue`, which moves guests from a dead node to another node when HA won't recover them.
  *
- * A guest belongs to the node in whose folder of the shared /etc/pve its configuration file lies. Proxmox has no API to
- * move that file, so the job posts the shell lines for a person to run, and waits. Then it checks which guests can
- * start on the target. It starts none, because Proxmox no longer knows which were running.
+ * A guest belongs to the node whose folder in the shared `/etc/pve` contains its configuration file. Proxmox has no API
+ * for moving that file, so the job posts shell commands for a user to run, and waits. It then checks which guests can
+ * start on the target. It doesn't start any, because Proxmox no longer knows which ones were running.
  *
- * The job sends no change itself. After a crash it shows the lines in the same message again, and counts the guests
- * that have arrived meanwhile.
+ * The job makes no changes itself. After a crash, it shows the commands again in the same message, and includes the
+ * guests that have arrived in the meantime.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -29,7 +29,7 @@ import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'
 
 const maxButtonCount = 4
-/** The HA manager has a round every 10 s, unless HA is disarmed. */
+/** How long to wait for HA to release the guests. Its manager runs every 10 s, unless HA is disarmed. */
 const haRoundsTimeoutMs = 30_000
 
 export default defineWorker({
@@ -94,13 +94,15 @@ export default defineWorker({
     const { payload, proxmox, powerDevices, runStep, pollUntil, translate, signal, userError } = context
     const { node, target, guests } = payload
 
-    // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
+    // When HA is told to ignore a guest, its manager keeps tracking it until the next round. Wait for that, or the
+    // guest would stay frozen in the manager's state.
     const hasHaReleasedGuests = async (): Promise<true | undefined> => {
       const { services } = await proxmox.managerStatus({ avoid: [node] })
       return guests.every((guest) => !(sidOf(guest) in services)) || undefined
     }
     const unreadNodes = await runStep('check', async () => {
       await pollUntil(hasHaReleasedGuests, { intervalMs: 1000, timeoutMs: haRoundsTimeoutMs })
+      // Throws if the node's BMC reports that it's on, and returns the node if its BMC couldn't be read.
       return refuseIfPowered(powerDevices, [node])
     })
 
@@ -113,11 +115,11 @@ export default defineWorker({
       return undefined
     }
     const arrived = await runStep('wait', async () => {
-      const lines = guests.map((guest) => moveConfigLine(guest, node, target))
+      const shellCommands = guests.map((guest) => moveConfigLine(guest, node, target))
       await askToPaste(
         context,
         target,
-        lines,
+        shellCommands,
         () => pollUntil(haveAllMoved, pastePolling),
         warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
@@ -139,19 +141,25 @@ export default defineWorker({
         const name = config.name ?? config.hostname ?? String(guest.vmid)
         const title = guestTitle({ ...guest, name })
         const blockers = findStartBlockers({ ...guest, node }, config, facts, [target])
-        const keys = blockers
+        const blockingKeys = blockers
           .filter(({ code }) => code !== 'ha-template')
           .map(({ values }) => values.key)
           .join(', ')
 
-        if (keys !== '') {
+        // Each guest is either unable to start on the target, a template (the only other blocker), or ready to start.
+        if (blockingKeys !== '') {
           card.warnings.push(
-            translate('blocked', { guest: title, target, keys, line: moveConfigLine(guest, target, node) }),
+            translate('blocked', {
+              guest: title,
+              target,
+              keys: blockingKeys,
+              line: moveConfigLine(guest, target, node),
+            }),
           )
         } else if (blockers.length > 0) {
           card.fields.push({ name: title, value: translate('template') })
         } else {
-          const { text, line } = chooseStart(guest, ignoredSids)
+          const { text, line } = chooseStartCommand(guest, ignoredSids)
           card.fields.push({ name: title, value: translate(text, { line }) })
           if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, translate('start', { name })))
         }
@@ -166,6 +174,7 @@ export default defineWorker({
       }
     })
   },
+  /** After a failure or cancellation, lists the guests that were moved anyway and how to start them. */
   async leftovers({ payload: { node, guests }, proxmox, translate }) {
     const listed = (await proxmox.resources({ avoid: [node] })).guests
     const current = listed.filter((guest) => guests.some(({ vmid }) => vmid === guest.vmid))
@@ -177,7 +186,7 @@ export default defineWorker({
       const movedLine = translate('moved', { guest: guestTitle(guest), target: guest.node })
       if (guest.template) return movedLine
 
-      const { text, line } = chooseStart(guest, ignoredSids)
+      const { text, line } = chooseStartCommand(guest, ignoredSids)
       return `${movedLine} ${translate(text, { line })}`
     })
   },
@@ -187,7 +196,8 @@ async function readIgnoredSids(proxmox: ProxmoxPort): Promise<string[]> {
   return (await proxmox.haResources()).filter(({ state }) => state === 'ignored').map(({ sid }) => sid)
 }
 
-function chooseStart(
+/** Returns the command that starts the guest, and the key of its text. A guest that HA ignores is handed back to HA. */
+function chooseStartCommand(
   guest: { vmid: number; kind: 'qemu' | 'lxc' },
   ignoredSids: readonly string[],
 ): { text: 'ready' | 'readyForHa'; line: string } {

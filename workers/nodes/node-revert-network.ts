@@ -1,8 +1,8 @@
 /**
- * Discards the pending network changes of a node, which Proxmox has saved but not applied. The active network stays as
- * it is.
+ * The worker for `node revert-network`. It discards a node's pending network changes, which Proxmox has saved but not
+ * yet applied. The active network configuration isn't affected.
  *
- * After a crash the request is sent only if the node still has pending changes.
+ * After a crash, the request is only sent if the node still has pending changes.
  */
 import { z } from 'zod'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'

@@ -1,11 +1,12 @@
 /**
- * The job of `node set`: sets a node's Wake-on-LAN address, and chooses its package repositories.
+ * The worker for `node set`, which sets a node's Wake-on-LAN address and selects its package repositories.
  *
- * Proxmox's enterprise repositories need a subscription. The job enables the replacement first and disables them
- * afterwards. A `handle` is Proxmox's name for a standard repository, such as `no-subscription`.
+ * Proxmox's enterprise repositories need a subscription. To switch away from them, the job first enables the
+ * replacement and then disables the enterprise ones. A "handle" is Proxmox's name for a standard repository, such as
+ * `no-subscription`.
  *
- * Each setting is a step of its own, so after a crash only those that the node does not show yet are sent. The last
- * step reads all of them again.
+ * Each setting is applied separately, so after a crash we only send those that the node doesn't have yet. The last step
+ * verifies them all.
  */
 import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'
@@ -14,17 +15,19 @@ import { defineWorker } from '../../src/core/worker.ts'
 
 const NodeChange = z.object({
   node: z.string(),
-  /** The handles that take the place of Ceph's enterprise repositories. */
+  /** The handles of the repositories that replace Ceph's enterprise repositories. */
   cephRepositories: z.array(z.string()).optional(),
-  /** Enterprise repositories, by their file and their position in it. */
+  /** The enterprise repositories to disable, each identified by its file and its position in that file. */
   disable: z.array(z.object({ path: z.string(), index: z.number() })),
 })
 
 export default defineWorker({
   payload: NodeChange.extend({
+    /** The MAC address for Wake-on-LAN. */
     wakeonlan: z.string().optional(),
+    /** The handle of the repository to enable. */
     repository: z.string().optional(),
-    /** Further nodes that get the same repository. */
+    /** Other nodes that get the same repository. */
     others: z.array(NodeChange).optional(),
   }),
   permissions: [
@@ -71,6 +74,7 @@ export default defineWorker({
     const { node, wakeonlan, repository, others = [] } = payload
     const changes = [payload, ...others]
 
+    // Collect each setting's check as we go, so that the last step can run them all again.
     const checks: { node: string; what: string; isDone(): Promise<boolean> }[] = []
 
     if (wakeonlan) {
@@ -94,8 +98,8 @@ export default defineWorker({
       await applyOnce('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
 
-    const entries = changes.flatMap(({ node, disable }) => disable.map((entry) => ({ node, ...entry })))
-    for (const [i, { node, path, index }] of entries.entries()) {
+    const repositoriesToDisable = changes.flatMap(({ node, disable }) => disable.map((entry) => ({ node, ...entry })))
+    for (const [i, { node, path, index }] of repositoriesToDisable.entries()) {
       const isDone = async () =>
         !(await proxmox.enterpriseRepositories(node)).some((entry) => entry.path === path && entry.index === index)
       const send = () => proxmox.disableRepository(node, path, index)

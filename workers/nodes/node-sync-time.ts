@@ -1,8 +1,8 @@
 /**
- * Restarts chrony, the service that sets a node's clock from time servers.
+ * The worker for `node sync-time`. It restarts chrony, the service that syncs a node's clock with time servers.
  *
- * It is unknown when chrony will reach a server, so the job checks only that the service runs. After a crash it waits
- * for the same restart task.
+ * We can't know when chrony will reach a server, so the job only checks that the service is running. After a crash, it
+ * waits for the same restart task.
  */
 import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'

@@ -1,12 +1,13 @@
 /**
- * The job of `node undrain`: reverses `node drain`, which has moved all guests off a node.
+ * The worker for `node undrain`, which reverses `node drain` (moving all guests off a node) after maintenance.
  *
- * The drain has disabled failback, by which HA (high availability) returns a guest to the node that it prefers, and has
- * left a note in the HA comment. This job enables failback where that note is, and itself migrates the guests that HA
- * would not bring back.
+ * The drain disabled failback, the HA feature that returns a guest to its preferred node, and left a note in the HA
+ * comment. This job re-enables failback wherever it finds that note, and migrates back the guests that HA wouldn't
+ * return on its own.
  *
- * After a crash, settings that are restored are left alone, and a migration that has begun is awaited. The record of
- * the drain is deleted only in the last step, so a job that fails earlier can be ordered again.
+ * After a crash, settings that are already restored are left alone, and we wait for a migration that has already begun.
+ * The record of the drain is only deleted in the last step, so the user can repeat the command if the job fails
+ * earlier.
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
@@ -90,7 +91,7 @@ export default defineWorker({
 
     for (const [i, failback] of failbacks.entries()) {
       const { what, id } = failback
-      const enable = {
+      const enableFailback = {
         call: `PUT /cluster/ha/${what}s/${id}`,
         id,
         isDone: () => isFailbackReleased(proxmox, failback, node),
@@ -99,7 +100,7 @@ export default defineWorker({
           await releaseFailback(proxmox, failback, node)
         },
       }
-      await applyOnce('restore', enable, i + 1)
+      await applyOnce('restore', enableFailback, i + 1)
     }
 
     const { failures, warnings: guestWarnings } = await moveGuests(context, moves)
@@ -134,7 +135,7 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate }) {
-    const areDrained = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
-    return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('left', { id }))
+    const areMarkedByDrain = await Promise.all(failbacks.map((failback) => isMarkedByDrain(proxmox, failback, node)))
+    return failbacks.filter((_, i) => areMarkedByDrain[i]).map(({ id }) => translate('left', { id }))
   },
 })

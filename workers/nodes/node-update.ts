@@ -1,14 +1,14 @@
 /**
- * The job of `node update`: installs package updates on one node after the other, and fails at the first unexpected
- * result.
+ * The worker for `node update`, which installs package updates on one node after another and stops at the first
+ * unexpected result.
  *
- * `NodeUpdate` does the work on a node. Where it drains (moves the guests off), reboots and undrains, it runs those
- * workers as child jobs. This job locks no guests, since that would block all of them for hours: each drain is planned
- * right before it runs.
+ * `NodeUpdate` does the work on each node. To drain (move the guests off), reboot and undrain a node, it runs those
+ * workers as child jobs. This job doesn't lock any guests, since that would block them all for hours. Instead, each
+ * drain is planned right before it runs.
  *
- * The whole update of a node is one iteration of the step `verify`. After a crash, finished nodes return their stored
- * result, and the interrupted node continues from the steps inside it. After a failure, a new job reads from the
- * cluster what is left to do.
+ * The whole update of a node is stored as one iteration of the `verify` step. After a crash, finished nodes return
+ * their stored result, and the interrupted node resumes from its own inner steps. After a failure, a new job works out
+ * from the cluster what is left to do.
  */
 import { cleanUpNoout, listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
@@ -49,7 +49,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
   async run(context) {
     const { payload, addCardFields, translate } = context
 
-    // All nodes are read first, so that a broken repository does not leave the cluster with mixed versions.
+    // Check all nodes before updating any, so that a broken repository doesn't leave the cluster with mixed versions.
     const pending: NodeWork[] = []
     for (const [i, node] of payload.nodes.entries()) {
       const work = await findWork(context, node, i + 1)
@@ -60,7 +60,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     }
 
     const results: NodeResult[] = []
-    // This field replaces the plan's list of steps, because each node has its own line on the card by now.
+    // Show overall progress in the field that listed the planned steps, since each node now has its own line.
     const showProgress = (): Promise<void> => {
       const value =
         pending.length === 0
@@ -78,12 +78,14 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     return { ...summarize(context, results), verified: known({ pending, results }) }
   },
   cleanUp: cleanUpNoout,
+  /** Lists what a failed update left behind: offline or drained nodes, stopped guests and Ceph's `noout` flag. */
   async leftovers({ payload, job, proxmox, results, translate }) {
+    // The node that was told to reboot and hasn't been seen since, if any.
     const rebootingNode = findOpenCommand(results)?.node
     const { nodes, guests } = await withCurrentGuests(proxmox)
       .resources()
       .catch((error: unknown) => {
-        // A single node answers nothing while it reboots, and the card must still say so.
+        // If the only node is rebooting, nothing responds, but we still need to report that it is rebooting.
         if (rebootingNode === undefined) throw error
         return { nodes: [], guests: [] }
       })
@@ -96,7 +98,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
     if (rebootingNode !== undefined)
       nodeLines.unshift(await describePresence(proxmox, rebootingNode, results, job.language))
 
-    // `mark` is the first step of a drain, and `check` is the step that ends an undrain.
+    // A node is still drained if its drain began (the `mark` step) and its undrain didn't finish (the `check` step).
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
       results.child(partNumber(payload.nodes, node, phase)).has(step)
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
@@ -113,6 +115,7 @@ const update: Worker<typeof updatePayload, typeof updateTexts.en> = defineWorker
 
 export default update
 
+/** Updates one node, and shows the result on that node's line of the chat message. */
 async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeResult> {
   try {
     const nodeUpdate = new NodeUpdate(context, { update, drain, power, undrain }, work)
@@ -127,6 +130,7 @@ async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeR
   }
 }
 
+/** Builds the final result, with a table of the guests' downtimes. Unknown ones come first, then the longest. */
 function summarize(
   { translate }: UpdateContext,
   results: readonly NodeResult[],
