@@ -1,9 +1,9 @@
 /**
- * The check of `doctor` for ambiguous entries in quorum.yaml.
+ * Finds ambiguous entries in `quorum.yaml` for `doctor`, Quorum's self-test.
  *
- * Hosts, power devices and probes are configured by the name of a node or guest, and may leave out the cluster. If two
- * clusters both have a node pve1, such an entry does not say which machine it means. The check names these entries and
- * prints the corrected line for each candidate.
+ * Hosts, power devices and probes are configured by node name or guest ID, and the cluster is optional. If two clusters
+ * both have a node called pve1, an entry for `pve1` could mean either machine. We report each such entry and suggest a
+ * corrected line for every cluster that it could belong to.
  */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { type Ambiguity, equalsIgnoringCase, writeEntryLine } from '../../cluster/nodes/ownership.ts'
@@ -18,10 +18,14 @@ type Entry = Pick<Ambiguity, 'section' | 'name'>
 
 interface ClusterNames {
   cluster: string
-  /** Its nodes and guests. */
+  /** The cluster's node names and guest IDs (such as `vm:100`), or the reason why they couldn't be read. */
   names: Observed<string[]>
 }
 
+/**
+ * Returns a result for each entry that is, or may be, ambiguous. Each cluster's `read` is its read-only API client, or
+ * `undefined` if there is none.
+ */
 export async function entryChecks(
   configured: ConfiguredEntries | undefined,
   clusters: readonly { name: string; read: Proxmox | undefined }[],
@@ -31,10 +35,10 @@ export async function entryChecks(
   const entries = configured ? listEntriesWithoutCluster(configured) : []
   if (clusters.length < 2 || entries.length === 0) return []
 
-  const readings = await Promise.all(
+  const namesByCluster = await Promise.all(
     clusters.map(async ({ name, read }) => ({ cluster: name, names: await readNames(read, signal) })),
   )
-  return entries.flatMap((entry) => checkEntry(entry, readings, translate))
+  return entries.flatMap((entry) => checkEntry(entry, namesByCluster, translate))
 }
 
 function listEntriesWithoutCluster({ hosts, power, probes }: ConfiguredEntries): Entry[] {
@@ -51,17 +55,25 @@ async function readNames(proxmox: Proxmox | undefined, signal: AbortSignal): Pro
   return mapObserved(resources, ({ nodes, guests }) => [...nodes.map(({ name }) => name), ...guests.map(sidOf)])
 }
 
-function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: DoctorTexts): CheckResult[] {
+/**
+ * Reports a failure if several clusters have the entry's name, and `unknown` if that depends on a cluster that we
+ * couldn't read. Returns no result if at most one cluster could match.
+ */
+function checkEntry(entry: Entry, namesByCluster: readonly ClusterNames[], translate: DoctorTexts): CheckResult[] {
   const hasName = ({ names }: ClusterNames) =>
     names.isKnown && names.value.some((name) => equalsIgnoringCase(name, entry.name))
-  const matchingClusters = readings.filter(hasName).map(({ cluster }) => cluster)
-  const unreadClusters = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
+  const matchingClusters = namesByCluster.filter(hasName).map(({ cluster }) => cluster)
+  const unreadClusters = namesByCluster.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
   const candidates = [...matchingClusters, ...unreadClusters]
   if (candidates.length < 2) return []
 
-  const what = `${entry.section}: ${entry.name}`
-  const next = [translate('entryFix'), ...candidates.map((cluster) => `# ${writeEntryLine(entry, cluster)}`)]
+  const checkName = `${entry.section}: ${entry.name}`
+  const nextSteps = [translate('entryFix'), ...candidates.map((cluster) => `# ${writeEntryLine(entry, cluster)}`)]
   if (matchingClusters.length > 1)
-    return [result('fail', what, translate('entryAmbiguous', { clusters: matchingClusters.join(', ') }), ...next)]
-  return [result('unknown', what, translate('entryUnknown', { clusters: unreadClusters.join(', ') }), ...next)]
+    return [
+      result('fail', checkName, translate('entryAmbiguous', { clusters: matchingClusters.join(', ') }), ...nextSteps),
+    ]
+  return [
+    result('unknown', checkName, translate('entryUnknown', { clusters: unreadClusters.join(', ') }), ...nextSteps),
+  ]
 }

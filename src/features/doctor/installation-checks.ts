@@ -1,9 +1,10 @@
 /**
- * The checks of `doctor`, Quorum's self-test, for this machine: the configuration, the data folder, the signing key,
- * the certificate files and where alerts go.
+ * Checks the local installation for `doctor`, Quorum's self-test: the configuration, the data folder, the signing key,
+ * the certificate files and where alerts are sent. The caller collects the facts, and this file turns them into results
+ * with suggested fixes.
  *
- * The key signs Quorum's records in Redis. It comes from `QUORUM_KEY` or from a file, and all processes that share a
- * Redis need the same one. So a key file is a warning when Redis is on another machine.
+ * The key signs Quorum's records in Redis, and comes from `QUORUM_KEY` or from a file. All processes that share a Redis
+ * server need the same key, so we warn about a local key file if Redis is on another machine.
  */
 import type { Fault } from '../../config/faults.ts'
 import type { locateKey } from '../../config/key.ts'
@@ -13,22 +14,23 @@ import { type CertificateProblem, checkCertificateFile } from './certificate-che
 import { type OncallFacts, oncallChecks } from './oncall-checks.ts'
 import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
-/** Facts about this machine. */
 export interface InstallationFacts {
-  /** Path of the configuration file. */
+  /** The path of the configuration file, or `undefined` if the settings come from the environment. */
   file: string | undefined
+  /** The number of configured clusters. */
   clusters: number
-  /** The clusters that have no channel on a connected platform. */
+  /** The clusters that have no alert channel on a connected chat platform. */
   clustersWithoutChannel: readonly string[]
-  /** `why`: the reason if the directory is not writable. */
+  /** The data folder. `why` is the reason why it isn't writable, or `undefined` if it is. */
   data: { dir: string; why?: string | undefined }
+  /** Where the signing key is: `given` in `QUORUM_KEY`, in a `file`, or `none` if it hasn't been created yet. */
   key: ReturnType<typeof locateKey>
   certificateProblems: readonly CertificateProblem[]
-  /** Absent in the lab, which alerts nobody. */
+  /** The alerting settings. Undefined in the lab (the demo with a simulated cluster), which doesn't alert anyone. */
   oncall?: OncallFacts | undefined
 }
 
-/** One row for each error of the configuration. These texts are in English only, like those at start-up. */
+/** Returns a failed result for each configuration error. As at startup, the error messages are only in English. */
 export function faultChecks(faults: readonly Fault[], translate: DoctorTexts): CheckResult[] {
   return faults.map(({ line, path, says, hint }) => {
     const linePrefix = line > 0 ? `${line}: ` : ''
@@ -68,23 +70,24 @@ function checkDataFolder({ dir, why }: InstallationFacts['data'], translate: Doc
 }
 
 function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: DoctorTexts): CheckResult {
-  const what = translate('key')
-  if (key.kind === 'given') return result('pass', what, translate('keyGiven'))
+  const checkName = translate('key')
+  if (key.kind === 'given') return result('pass', checkName, translate('keyGiven'))
 
   const { file } = key
   const hasKeyFile = key.kind === 'file'
   if (hasKeyFile && isOpenToOthers(key.mode)) {
-    return result('fail', what, translate('keyOpen', { file, mode: key.mode }), shellLine`chmod 600 ${file}`)
+    return result('fail', checkName, translate('keyOpen', { file, mode: key.mode }), shellLine`chmod 600 ${file}`)
   }
 
   const message = translate(hasKeyFile ? 'keyFile' : 'keyNone', { file })
-  if (isRedisLocal) return result(hasKeyFile ? 'pass' : 'warn', what, message)
+  if (isRedisLocal) return result(hasKeyFile ? 'pass' : 'warn', checkName, message)
 
-  // Other machines may use the same Redis, and all of them need the same key.
+  // Other machines may share this Redis server, so suggest setting the same key on all of them.
   const printKey = hasKeyFile ? shellLine`cat ${file}` : 'openssl rand -hex 32'
-  return result('warn', what, `${message}. ${translate('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
+  return result('warn', checkName, `${message}. ${translate('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
 }
 
+/** Returns whether a file mode such as `644` gives any permission to the group or to other users. */
 const isOpenToOthers = (octalMode: string): boolean => (Number.parseInt(octalMode, 8) & 0o077) !== 0
 
 function checkAlertChannels(clustersWithoutChannel: readonly string[], translate: DoctorTexts): CheckResult {
@@ -94,7 +97,10 @@ function checkAlertChannels(clustersWithoutChannel: readonly string[], translate
   return result('warn', translate('alertChannel'), message, translate('alertChannelFix'))
 }
 
-/** Whether the key opens what Redis holds. `unknown`: Redis or the configuration cannot be read, which other checks report. */
+/**
+ * Reports whether the signing key matches the data stored in Redis. Returns no result for `unknown`, which means that
+ * Redis or the configuration couldn't be read, because other checks report that.
+ */
 export function keyFitChecks(fit: KeyFit | 'unknown' | Error, translate: DoctorTexts): CheckResult[] {
   if (fit instanceof Error)
     return [result('unknown', translate('storedData'), translate('unknown', { why: summarizeError(fit) }))]

@@ -1,6 +1,9 @@
 /**
- * Finds out whether Quorum or its Redis runs on a node of a cluster that it watches, by `runsQuorumOn` and
- * by IP addresses. If that node fails, Quorum fails with it and cannot report the failure.
+ * Checks whether Quorum or its Redis server runs on one of the clusters that it monitors. If so, a failure of that node
+ * also takes Quorum down, and it can't report the failure. Part of `doctor`, Quorum's self-test.
+ *
+ * We use two sources: the `runsQuorumOn` setting, in which the admin specifies the node or guest that hosts Quorum, and
+ * a comparison of IP addresses with those of the nodes. The comparison can't detect that Quorum runs inside a guest.
  */
 
 import { guestTitle } from '../../cluster/guests/guest.ts'
@@ -8,10 +11,10 @@ import type { BotLocation } from '../../cluster/hosts/own-place.ts'
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
-/** IP addresses of one machine, IPv6 in lower case. */
+/** A list of IP addresses, with IPv6 addresses in lower case. */
 export type Addresses = readonly string[]
 
-/** How to find out where something runs. */
+/** Looks up the IP addresses of this machine (`own`) and of other hosts (`resolve`). */
 export interface Network {
   own(): Addresses
   resolve(host: string): Promise<Addresses>
@@ -19,16 +22,16 @@ export interface Network {
 
 export interface Locations {
   redis: { at: RedisAddress | undefined }
-  /** Absent in the lab, where the simulated cluster always runs on this machine. */
+  /** Undefined in the lab (the demo), where the simulated cluster always runs on this machine. */
   network?: Network | undefined
 }
 
 export interface ClusterAddresses {
   cluster: string
   nodes: Addresses
-  /** Its members could not be read, so only the addresses of its endpoints are known. */
+  /** Set if the cluster's members couldn't be read, so `nodes` only has the addresses of its API endpoints. */
   isPartial?: boolean
-  /** Where `runsQuorumOn` puts Quorum in this cluster. */
+  /** Where Quorum runs in this cluster, according to the `runsQuorumOn` setting. */
   stated?: BotLocation
 }
 
@@ -38,7 +41,10 @@ async function resolveRedisAddresses({ redis: { at }, network }: Locations): Pro
   return (await Promise.all(hosts.map((host) => network.resolve(host)))).flat()
 }
 
-/** Whether Redis runs on this machine: through a socket, or at a local address. */
+/**
+ * Returns whether Redis runs on this machine, which means that it uses a Unix socket or has only local addresses. Also
+ * returns `true` if no Redis address is set or we can't look up addresses (`network` is undefined).
+ */
 export async function isRedisLocal(locations: Locations): Promise<boolean> {
   const { redis, network } = locations
   if (!redis.at || redis.at.kind === 'unix' || !network) return true
@@ -46,57 +52,78 @@ export async function isRedisLocal(locations: Locations): Promise<boolean> {
   return addresses.length > 0 && addresses.every((address) => network.own().includes(address))
 }
 
+/**
+ * Returns the IP addresses of the machine that runs Redis, or of its sentinels. The list is empty if they are unknown.
+ */
 export async function resolveRedisMachine(locations: Locations): Promise<Addresses> {
   if (!locations.network) return []
   return (await isRedisLocal(locations)) ? locations.network.own() : resolveRedisAddresses(locations)
 }
 
+/** Reports where Quorum runs, and also where Redis runs if that is a different machine. */
 export async function locationChecks(
   locations: Locations,
-  sites: readonly ClusterAddresses[],
+  clusters: readonly ClusterAddresses[],
   translate: DoctorTexts,
 ): Promise<CheckResult[]> {
-  const stated = sites.flatMap((site) => checkStatedPlace(site, translate))
-  if (!locations.network || sites.length === 0) return stated
+  const resultsFromSetting = clusters.flatMap((cluster) => checkConfiguredLocation(cluster, translate))
+  if (!locations.network || clusters.length === 0) return resultsFromSetting
 
-  const byAddress = checkLocation(translate('locationBot'), locations.network.own(), sites, translate)
-  if (byAddress.verdict === 'pass') byAddress.found = translate('locationUnstated')
-  const botChecks = stated.length > 0 && byAddress.verdict !== 'warn' ? stated : [byAddress]
+  const resultFromAddress = checkLocation(translate('locationBot'), locations.network.own(), clusters, translate)
+  // Quorum could still run in a guest, so use the text that points the admin to `runsQuorumOn`.
+  if (resultFromAddress.verdict === 'pass') resultFromAddress.found = translate('locationUnstated')
+  // Prefer the `runsQuorumOn` setting, unless the addresses show that Quorum runs directly on a node.
+  const botChecks =
+    resultsFromSetting.length > 0 && resultFromAddress.verdict !== 'warn' ? resultsFromSetting : [resultFromAddress]
   if (await isRedisLocal(locations)) return botChecks
   return [
     ...botChecks,
-    checkLocation(translate('locationRedis'), await resolveRedisAddresses(locations), sites, translate),
+    checkLocation(translate('locationRedis'), await resolveRedisAddresses(locations), clusters, translate),
   ]
 }
 
-function checkStatedPlace({ cluster, stated: own }: ClusterAddresses, translate: DoctorTexts): CheckResult[] {
-  if (!own || own.kind === 'not-found') return []
+/**
+ * Reports the node or guest that `runsQuorumOn` specifies. Returns no result if Quorum isn't located in this cluster.
+ */
+function checkConfiguredLocation(
+  { cluster, stated: location }: ClusterAddresses,
+  translate: DoctorTexts,
+): CheckResult[] {
+  if (!location || location.kind === 'not-found') return []
 
-  const what = translate('locationBot')
-  if (own.kind === 'unknown')
-    return [result('unknown', what, translate('locationUnseen', { stated: own.stated, cluster }))]
+  const checkName = translate('locationBot')
+  if (location.kind === 'unknown')
+    return [result('unknown', checkName, translate('locationUnseen', { stated: location.stated, cluster }))]
 
-  const place = own.kind === 'guest' ? `${guestTitle(own.guest)}, ${own.node}` : own.node
+  const place = location.kind === 'guest' ? `${guestTitle(location.guest)}, ${location.node}` : location.node
   const found = translate('locationStated', { place, cluster })
-  // The owner has chosen this place. Whether anybody notices its failure is for the check of the heartbeat to say.
-  return [result('pass', what, found)]
+  // Don't warn, since the admin chose this location. The heartbeat check reports whether an outage would be noticed.
+  return [result('pass', checkName, found)]
 }
 
-/** Warns if Quorum or Redis has the address of a node of a watched cluster. */
+/**
+ * Warns if one of the addresses belongs to a node of a monitored cluster. If none does, but some addresses couldn't be
+ * determined, the result is `unknown`.
+ */
 function checkLocation(
-  what: string,
+  checkName: string,
   addresses: Addresses,
-  sites: readonly ClusterAddresses[],
+  clusters: readonly ClusterAddresses[],
   translate: DoctorTexts,
 ): CheckResult {
-  const sitesWithNodes = sites.filter(({ nodes }) => nodes.length > 0)
-  for (const { cluster, nodes } of sitesWithNodes) {
+  const clustersWithNodes = clusters.filter(({ nodes }) => nodes.length > 0)
+  for (const { cluster, nodes } of clustersWithNodes) {
     const address = addresses.find((candidate) => nodes.includes(candidate))
     if (address === undefined) continue
-    return result('warn', what, translate('locationWarn', { address, cluster }), translate('locationMove', { cluster }))
+    return result(
+      'warn',
+      checkName,
+      translate('locationWarn', { address, cluster }),
+      translate('locationMove', { cluster }),
+    )
   }
 
-  const lacksNodes = sitesWithNodes.length < sites.length || sites.some(({ isPartial }) => isPartial)
-  if (lacksNodes || addresses.length === 0) return result('unknown', what, translate('locationUnknown'))
-  return result('pass', what, translate('locationPass'))
+  const areNodesMissing = clustersWithNodes.length < clusters.length || clusters.some(({ isPartial }) => isPartial)
+  if (areNodesMissing || addresses.length === 0) return result('unknown', checkName, translate('locationUnknown'))
+  return result('pass', checkName, translate('locationPass'))
 }

@@ -1,4 +1,7 @@
-/** Words a background loop that fails, hangs or works again, for its card in the chat and for `doctor`. */
+/**
+ * Formats the messages about a background loop (recurring work such as watching a cluster) that keeps failing, hangs or
+ * has recovered, for example "Quorum is not watching main". Used for chat alerts and by `doctor`, Quorum's self-test.
+ */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { describeLoopWork, formatLoopId, type LoopId } from '../../engine/loops/list.ts'
 import type { BrokenLoop } from '../../engine/loops/process-reports.ts'
@@ -30,7 +33,8 @@ export function describeBrokenLoop(loop: BrokenLoop, language: Language): { titl
   const { name, cluster = '', state, role, host } = loop
   const strings = texts[language]
 
-  // The bot's part of this loop waits for the workers, so the process that reports it need not be the one at fault.
+  // Don't blame a process for the watcher loop. The bot's part of it waits for the workers, so the process that reports
+  // the problem may not be the one that causes it.
   if (name === 'watcher') return { title: interpolate(strings.notWatching, { cluster }), advice: strings.unwatched }
 
   const title = interpolate(strings.broken, { work: describeLoopWork(loop, language) })

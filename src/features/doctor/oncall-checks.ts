@@ -1,20 +1,28 @@
 /**
- * The checks of `doctor` that an alert would reach somebody: the people in the on-call rotation have a contact, a pager
- * or push notification can wake them, and an external monitor gets a heartbeat, so that it notices when Quorum itself
- * is down.
+ * Checks that an alert would actually reach someone. Part of `doctor`, Quorum's self-test.
+ *
+ * There are three checks: everyone in the on-call rotation can be contacted, a pager or push notification can wake
+ * them, and Quorum sends a heartbeat to an external monitor, which notices when Quorum itself is down.
  */
 import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
-/** Settings for alerts. */
+/** A summary of the alerting configuration. */
 export interface OncallFacts {
-  /** People of the rotation. `hasAccount`: on a connected platform. `hasPush`: an ntfy or Pushover contact. */
+  /**
+   * The people in the on-call rotation. `hasAccount` means an account on a connected chat platform, and `hasPush` means
+   * an ntfy or Pushover contact.
+   */
   people: readonly { name: string; hasAccount: boolean; hasPush: boolean }[]
-  /** `unseen`: this process does not have the secret for incoming calls of the pager. */
+  /**
+   * How the pager service is connected. `one-way` means that it receives incidents, and `both-ways` that it also sends
+   * acknowledgements back. `unseen` means that we can't tell which, because only the bot process has the webhook
+   * secret.
+   */
   pager: 'none' | 'unseen' | 'one-way' | 'both-ways'
   hasHeartbeat: boolean
 }
 
-/** Checks that somebody would be alerted about incidents, and about a failure of the bot itself. */
+/** Checks that someone would be alerted about incidents, and about a failure of Quorum itself. */
 export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, translate: DoctorTexts): CheckResult[] => [
   checkRotation(people, translate),
   pager === 'none' ? checkPush(people, translate) : checkPager(pager, translate),
@@ -30,25 +38,34 @@ export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, trans
 
 const toNameValues = (people: OncallFacts['people']) => ({ names: people.map(({ name }) => name).join(', ') })
 
+/** Warns if the rotation is empty, and fails if one of its members can't be reached by chat or push notification. */
 function checkRotation(people: OncallFacts['people'], translate: DoctorTexts): CheckResult {
-  const what = translate('oncall')
-  const [first, ...others] = people.filter(({ hasAccount, hasPush }) => !hasAccount && !hasPush)
+  const checkName = translate('oncall')
+  const [firstUnreachable, ...otherUnreachable] = people.filter(({ hasAccount, hasPush }) => !hasAccount && !hasPush)
   if (people.length === 0) {
-    return result('warn', what, translate('oncallNobody'), '# /pve oncall rotation ana luis')
+    return result('warn', checkName, translate('oncallNobody'), '# /pve oncall rotation ana luis')
   }
-  if (!first) return result('pass', what, translate('oncallPass', toNameValues(people)))
-  const next = `# people: [{ name: ${first.name}, ids: ["slack:U1"] }]`
-  return result('fail', what, translate('oncallLost', toNameValues([first, ...others])), next)
+  if (!firstUnreachable) return result('pass', checkName, translate('oncallPass', toNameValues(people)))
+  const nextStep = `# people: [{ name: ${firstUnreachable.name}, ids: ["slack:U1"] }]`
+  return result(
+    'fail',
+    checkName,
+    translate('oncallLost', toNameValues([firstUnreachable, ...otherUnreachable])),
+    nextStep,
+  )
 }
 
-/** Without a pager, only a push notification rings on a phone that silences the chat at night. */
+/**
+ * Warns unless everyone in the rotation can receive push notifications. Without a pager, they are the only way to ring
+ * a phone that mutes the chat at night.
+ */
 function checkPush(people: OncallFacts['people'], translate: DoctorTexts): CheckResult {
   const withoutPush = people.filter(({ hasPush }) => !hasPush)
   if (people.length > 0 && withoutPush.length === 0) return result('pass', 'Pager', translate('pushPass'))
 
   const message = people.length === 0 ? translate('pagerNone') : translate('pushLacking', toNameValues(withoutPush))
-  const next = `# people: [{ name: ${withoutPush[0]?.name ?? 'ana'}, ntfy: { url: … } }], ${translate('oncallPage')}`
-  return result('warn', 'Pager', message, next)
+  const nextStep = `# people: [{ name: ${withoutPush[0]?.name ?? 'ana'}, ntfy: { url: … } }], ${translate('oncallPage')}`
+  return result('warn', 'Pager', message, nextStep)
 }
 
 function checkPager(pager: Exclude<OncallFacts['pager'], 'none'>, translate: DoctorTexts): CheckResult {

@@ -1,27 +1,35 @@
-/** The interface of `doctor`, Quorum's self-test of its installation and clusters, and the order of its verdicts. */
+/**
+ * The interface of `doctor`, Quorum's self-test of its installation and clusters, and helpers for sorting and
+ * summarizing its results. Used by the `doctor` chat command and by `quorum doctor` in a terminal.
+ */
 
 import type { Verdict } from '../../cluster/nodes/node-check.ts'
 import type { Language } from '../../core/language.ts'
 
-/** One result, with texts in the caller's language. */
+/** The result of one check. Its texts are already translated into the caller's language. */
 export interface DoctorCheck {
   area: 'installation' | 'redis' | 'chat' | 'cluster' | 'command'
   cluster?: string
+  /** The name of what was checked, such as "Data directory". */
   what: string
   verdict: Verdict
+  /** What the check found, such as "/var/lib/quorum is writable". */
   found: string
-  /** Why the check of a command has no result. Unlike `found`, these read the same for all commands with that cause. */
+  /**
+   * Why we couldn't check a command. Unlike `found`, the text is the same for all commands with the same cause, so
+   * duplicates can be merged.
+   */
   causes?: readonly string[]
-  /** Commands to paste, in order. A line that starts with `#` describes a manual step. */
+  /** The next steps: shell commands to paste, in order. A line that starts with `#` describes a manual step. */
   next: readonly string[]
 }
 
 export interface Doctor {
-  /** Runs all checks. Failed checks are results too, so it never rejects. `clusters`: default all. */
-  examine(ask: { language: Language; clusters?: readonly string[]; signal: AbortSignal }): Promise<DoctorCheck[]>
+  /** Runs all checks, on all clusters unless `clusters` is set. Never rejects: failures are returned as results. */
+  examine(options: { language: Language; clusters?: readonly string[]; signal: AbortSignal }): Promise<DoctorCheck[]>
 }
 
-/** The worst result, for the title and the exit code. */
+/** Returns the worst verdict among the checks, which determines the report's title and the exit code. */
 export const findOverallVerdict = (checks: readonly DoctorCheck[]): Verdict =>
   (['fail', 'warn', 'unknown'] as const).find((verdict) => checks.some((check) => check.verdict === verdict)) ?? 'pass'
 
@@ -30,6 +38,6 @@ const worstFirst: readonly Verdict[] = ['fail', 'warn', 'unknown', 'pass']
 export const problemsFirst = (checks: readonly DoctorCheck[]): DoctorCheck[] =>
   checks.toSorted((a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict))
 
-/** Why these checks have no result, each cause once. */
+/** Joins the reasons why these checks are inconclusive into one string, without duplicates. */
 export const joinCauses = (checks: readonly DoctorCheck[]): string =>
   [...new Set(checks.flatMap(({ causes, found }) => causes ?? [found]))].join('; ')

@@ -1,6 +1,6 @@
 /**
- * The checks of `doctor` for the bots and workers themselves: background loops that fail or hang, and secrets that a
- * process has and should not. Only a problem gets a row.
+ * Checks Quorum's own bot and worker processes for `doctor`, its self-test. Reports background loops that fail or hang,
+ * and secrets that a process receives although only another process needs them. Healthy processes produce no results.
  */
 import type { UnneededSecret } from '../../config/unneeded-secrets.ts'
 import type { Language } from '../../core/language.ts'
@@ -11,7 +11,12 @@ import { type CheckResult, createTranslator, type DoctorTexts, result, summarize
 
 export type SecretsOfProcess = Pick<ProcessReport, 'role' | 'unneededSecrets'>
 
-/** @param misplaced what the environment files would give to processes that need not be running */
+/**
+ * Returns a result for each broken loop, and one for each process role (bot or worker) that has unneeded secrets.
+ *
+ * @param reports The status reports of the running processes, or the error that occurred when reading them.
+ * @param misplaced The unneeded secrets that the environment files would give to each role, even if it isn't running.
+ */
 export function processChecks(
   reports: readonly ProcessReport[] | Error,
   misplaced: readonly SecretsOfProcess[],
@@ -42,7 +47,8 @@ function checkSecrets(processes: readonly SecretsOfProcess[], translate: DoctorT
       .flatMap(({ unneededSecrets }) => unneededSecrets)
     if (secrets.length === 0) return []
 
-    const moves = [...new Set(secrets.map(({ belongsIn }) => belongsIn))].map((file) =>
+    // Suggest one step for each environment file that some of the secrets should move to.
+    const moveSteps = [...new Set(secrets.map(({ belongsIn }) => belongsIn))].map((file) =>
       translate('secretsMove', { file, names: joinNames(secrets.filter(({ belongsIn }) => belongsIn === file)) }),
     )
     return [
@@ -50,7 +56,7 @@ function checkSecrets(processes: readonly SecretsOfProcess[], translate: DoctorT
         'warn',
         translate('secrets', { role }),
         translate('secretsUnneeded', { names: joinNames(secrets) }),
-        ...moves,
+        ...moveSteps,
       ),
     ]
   })

@@ -1,9 +1,10 @@
 /**
- * The checks of `doctor`, Quorum's self-test, for Redis: its version, persistence, eviction policy, and who can reach
- * it.
+ * Checks the Redis server for `doctor`, Quorum's self-test: its version, persistence, eviction policy and access
+ * protection.
  *
- * Redis is Quorum's database and not a cache. It holds the job queue and the record of what each job has already sent
- * to Proxmox, so settings that suit a cache can lose jobs. Each bad result comes with a next step.
+ * Quorum uses Redis as its database, not as a cache. It holds the job queue and the record of what each job has already
+ * sent to Proxmox, so settings that are fine for a cache can lose jobs. Every problem is reported with a suggested next
+ * step, such as a `redis-cli` command.
  */
 
 import type { RedisAddress } from '../../config/redis-url.ts'
@@ -13,8 +14,11 @@ import { findNewerServerSource, isTooOld, minRedisVersion } from '../../engine/s
 import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
 /**
- * @param isLocal whether Redis runs on this machine
- * @param inspect reads its `INFO` and its configuration
+ * Runs all Redis checks. If the server can't be reached, returns that failure along with the access check, which only
+ * needs the address.
+ *
+ * @param isLocal Whether Redis runs on this machine.
+ * @param inspect Fetches the server's `INFO` output and configuration.
  */
 export async function redisChecks(
   address: RedisAddress | undefined,
@@ -32,7 +36,7 @@ export async function redisChecks(
       checkPersistence(address, { info, config }, translate),
       checkEviction(address, info, translate),
     ]
-    // Quorum notices a restart of Redis by its run id.
+    // Quorum detects a Redis restart by a change of `run_id`, so warn if the server doesn't report one.
     if (!info.run_id)
       checks.push(result('warn', translate('restarts'), translate('restartsUnseen'), translate('restartsFix')))
     return [...checks, access]
@@ -48,7 +52,10 @@ function describeUnreachable(address: RedisAddress, error: unknown, translate: D
   return result('fail', 'Redis', translate('redisGone', { where: formatAddress(address), why }), ...nextSteps)
 }
 
-/** The whole chain cures both an unknown authority and a certificate with another host's name. */
+/**
+ * Returns the steps for saving and trusting the server's certificate chain. Trusting the whole chain fixes both an
+ * unknown certificate authority and a certificate that was issued for another host name.
+ */
 function adviseOnCertificate(address: RedisAddress, translate: DoctorTexts): string[] {
   const server = address.kind === 'tcp' ? formatAddress(address) : 'HOST:PORT'
   const showChain = shellLine`openssl s_client -showcerts -connect ${server}`
@@ -75,55 +82,65 @@ function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate:
   return result('pass', 'Redis', translate('redisPass', values))
 }
 
-/** Without the append-only file (AOF), a crash of Redis loses everything since its last snapshot. */
+/**
+ * Checks that the append-only file (AOF) is enabled, writable and synced to disk. Without it, a Redis crash loses
+ * everything since the last snapshot.
+ */
 function checkPersistence(
   address: RedisAddress,
   { info, config }: Pick<RedisInfo, 'info' | 'config'>,
   translate: DoctorTexts,
 ): CheckResult {
-  const what = translate('aof')
+  const checkName = translate('aof')
   if (info.aof_enabled !== '1')
-    return result('fail', what, translate('aofOff'), buildConfigSetCommand(address, 'appendonly', 'yes'))
+    return result('fail', checkName, translate('aofOff'), buildConfigSetCommand(address, 'appendonly', 'yes'))
 
   const status = info.aof_last_write_status ?? 'ok'
-  if (status !== 'ok') return result('fail', what, translate('aofBroken', { status }), translate('aofDisk'))
+  if (status !== 'ok') return result('fail', checkName, translate('aofBroken', { status }), translate('aofDisk'))
 
   switch (config.appendfsync) {
     case 'always':
-      return result('pass', what, translate('aofAlways'))
+      return result('pass', checkName, translate('aofAlways'))
     case 'everysec':
-      return result('pass', what, translate('aofEverysec'))
+      return result('pass', checkName, translate('aofEverysec'))
     case 'no':
-      return result('warn', what, translate('aofNever'), buildConfigSetCommand(address, 'appendfsync', 'everysec'))
+      return result('warn', checkName, translate('aofNever'), buildConfigSetCommand(address, 'appendfsync', 'everysec'))
     default:
-      return result('unknown', what, translate('aofUnseen'), `${redisCli(address)} config get appendfsync`)
+      return result('unknown', checkName, translate('aofUnseen'), `${redisCli(address)} config get appendfsync`)
   }
 }
 
-/** With any policy but `noeviction`, a full Redis deletes keys, which may be those of running jobs. */
+/**
+ * Fails unless the policy is `noeviction`. Other policies delete keys when memory is full, possibly of running jobs.
+ */
 function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate: DoctorTexts): CheckResult {
-  const what = translate('eviction')
+  const checkName = translate('eviction')
   const policy = info.maxmemory_policy
   if (policy === undefined) {
-    return result('unknown', what, translate('evictionUnknown'), `${redisCli(address)} config get maxmemory-policy`)
+    return result(
+      'unknown',
+      checkName,
+      translate('evictionUnknown'),
+      `${redisCli(address)} config get maxmemory-policy`,
+    )
   }
-  if (policy === 'noeviction') return result('pass', what, 'maxmemory-policy noeviction')
+  if (policy === 'noeviction') return result('pass', checkName, 'maxmemory-policy noeviction')
   return result(
     'fail',
-    what,
+    checkName,
     translate('evictionFail', { policy }),
     buildConfigSetCommand(address, 'maxmemory-policy', 'noeviction'),
   )
 }
 
-/** A Redis on another machine needs both TLS and a password. */
+/** Warns if Redis is on another machine and the connection doesn't use both TLS and a password. */
 function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, translate: DoctorTexts): CheckResult {
-  const what = translate('redisAccess')
-  if (address.kind === 'unix') return result('pass', what, translate('accessUnix', { path: address.path }))
+  const checkName = translate('redisAccess')
+  if (address.kind === 'unix') return result('pass', checkName, translate('accessUnix', { path: address.path }))
 
   const where = formatAddress(address)
-  if (isLocal) return result('pass', what, translate('accessLocal', { where }))
-  if (address.tls && address.password) return result('pass', what, translate('accessPass', { where }))
+  if (isLocal) return result('pass', checkName, translate('accessLocal', { where }))
+  if (address.tls && address.password) return result('pass', checkName, translate('accessPass', { where }))
 
   const missing: string[] = []
   if (!address.tls) missing.push('TLS')
@@ -133,10 +150,10 @@ function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, t
   if (!address.password) nextSteps.push(`${redisCli(address)} acl setuser quorum on '>PASSWORD' '~*' '&*' '+@all'`)
   if (!address.tls) nextSteps.push(translate('accessTls'))
 
-  return result('warn', what, translate('accessWarn', { where, lacks: missing.join(', ') }), ...nextSteps)
+  return result('warn', checkName, translate('accessWarn', { where, lacks: missing.join(', ') }), ...nextSteps)
 }
 
-/** The address without user and password. */
+/** Formats the address for display, without the user name and password. */
 function formatAddress(address: RedisAddress): string {
   if (address.kind === 'unix') return address.path
   if (address.kind === 'tcp') return `${address.host}:${address.port}`
@@ -145,7 +162,10 @@ function formatAddress(address: RedisAddress): string {
   return `${address.master} (${sentinels.join(', ')})`
 }
 
-/** A `redis-cli` command for this server. The URL may contain a password, so the command uses the variable. */
+/**
+ * Returns the start of a `redis-cli` command for this server. For TCP it refers to `$REDIS_URL`, because the URL itself
+ * may contain a password.
+ */
 function redisCli(address: RedisAddress): string {
   if (address.kind === 'unix') return shellLine`redis-cli -s ${address.path}`
   if (address.kind === 'tcp') return 'redis-cli -u "$REDIS_URL"'

@@ -1,6 +1,13 @@
 /**
- * Formats the results of `quorum doctor` for a terminal. There is a check for every command in every cluster, far more
- * than a screen holds, so the summary shows the worst problems with their next steps and counts the rest.
+ * Formats the results of `quorum doctor`, Quorum's self-test, for a terminal.
+ *
+ * Every command is checked on every cluster, which yields far more results than fit on a screen. So the summary lists
+ * the worst problems with their next steps, and only counts the rest:
+ *
+ *     ✗ Redis: persistence: appendonly no: a restart of Redis loses jobs, approvals and cards
+ *         redis-cli -u "$REDIS_URL" config set appendonly yes && …
+ *
+ *     Problems: 1. Warnings: 0. Not checked: 0. Passed: 212.
  */
 
 import type { Verdict } from '../../cluster/nodes/node-check.ts'
@@ -10,33 +17,44 @@ import { createTranslator, type DoctorTexts } from './say.ts'
 
 export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
 
-/** A terminal of 24 rows also has to hold the typed line, the summary and the next prompt. */
+/**
+ * The screen rows available for problems. The rest of a 24-row terminal holds the command, the counts and the prompt.
+ */
 const maxProblemRows = 18
+/** The most `pveum` commands that we show for a group of commands. Beyond that, we suggest `quorum setup` instead. */
 const maxGrantLines = 3
 
 export const nameOf = ({ cluster, what }: DoctorCheck): string => (cluster ? `${cluster} / ${what}` : what)
 
-/** The worst results with their next steps, as many as fit on one screen, and then the counts. */
+/** Returns the worst results with their next steps, as many as fit on one screen, followed by the counts. */
 export function summaryLines(checks: readonly DoctorCheck[], language: Language, columnCount: number): string[] {
   const causeLines = explainUnknownCommands(checks, createTranslator(language))
   const problems = problemLines(checks, language, columnCount, maxProblemRows - countRows(causeLines, columnCount))
   return [...problems, ...causeLines, '', ...countLines(checks, language)]
 }
 
+/** Returns how many screen rows the lines occupy when they wrap at `columnCount`. */
 const countRows = (lines: readonly string[], columnCount: number): number =>
   lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
 
-/** One line for the commands without a result, which the counts would otherwise leave unexplained. */
+/** Returns one line that explains why some commands couldn't be checked, or nothing if all of them were checked. */
 function explainUnknownCommands(checks: readonly DoctorCheck[], translate: DoctorTexts): string[] {
   const commands = checks.filter(({ area, verdict }) => area === 'command' && verdict === 'unknown')
-  return commands.length === 0 ? [] : [`${marks.unknown} ${nameGroup(commands, translate)}: ${joinCauses(commands)}`]
+  return commands.length === 0
+    ? []
+    : [`${marks.unknown} ${formatGroupName(commands, translate)}: ${joinCauses(commands)}`]
 }
 
-function nameGroup(commands: readonly DoctorCheck[], translate: DoctorTexts): string {
+/** Returns a label for several commands, such as "vm start and 12 more". */
+function formatGroupName(commands: readonly DoctorCheck[], translate: DoctorTexts): string {
   const first = commands[0]!.what
   return commands.length === 1 ? first : translate('commandGroup', { first, count: commands.length - 1 })
 }
 
+/**
+ * Lists the problems with their next steps, worst first. Once `maxRows` is reached, ends with "… and 3 more". The first
+ * problem is always listed, however long it is.
+ */
 export function problemLines(
   checks: readonly DoctorCheck[],
   language: Language,
@@ -51,6 +69,7 @@ export function problemLines(
   ])
   const lines: string[] = []
   for (const [index, check] of problems.entries()) {
+    // Skip steps that an earlier problem has already suggested.
     const steps = check.next.map((step) => `    ${step}`).filter((line) => !lines.includes(line))
     const entry = [`${marks[check.verdict]} ${nameOf(check)}: ${check.found}`, ...steps]
     if (index > 0 && countRows([...lines, ...entry], columnCount) > maxRows) {
@@ -69,7 +88,10 @@ export function countLines(checks: readonly DoctorCheck[], language: Language): 
   return [translate('counts', counts), translate('showAll')]
 }
 
-/** One missing privilege fails dozens of commands, so each cluster gets one result for all of them. */
+/**
+ * Merges the command checks with this verdict into one result per cluster, because a single missing privilege can fail
+ * dozens of commands. The result shows the first reason, and the `pveum` commands that grant the privileges.
+ */
 function groupCommands(checks: readonly DoctorCheck[], verdict: Verdict, translate: DoctorTexts): DoctorCheck[] {
   const commands = checks.filter((check) => check.area === 'command' && check.verdict === verdict)
   const clusters = new Set(commands.map(({ cluster }) => cluster))
@@ -80,7 +102,7 @@ function groupCommands(checks: readonly DoctorCheck[], verdict: Verdict, transla
     const [reason = '', ...otherReasons] = new Set(group.flatMap(({ found }) => found.split('; ')))
     return {
       ...first,
-      what: nameGroup(group, translate),
+      what: formatGroupName(group, translate),
       found: otherReasons.length === 0 ? reason : `${reason}; …`,
       next: grants.length <= maxGrantLines ? grants : [translate('updateRole')],
     }

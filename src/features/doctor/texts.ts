@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts of `doctor`, Quorum's self-test. `{name}` is a placeholder, and a text that starts with
+ * `#` is a manual step that is printed among the suggested shell commands.
+ */
 import { defineTexts } from '../../core/language.ts'
 
 const en = {

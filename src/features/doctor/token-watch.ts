@@ -1,13 +1,14 @@
 /**
- * Tests Quorum's own Proxmox API tokens, and tells the channels once when one stops working and once when it works
- * again.
+ * Tests Quorum's own Proxmox API tokens, `read` (for reading) and `act` (for changes). Posts one chat message when a
+ * token stops working, and one when it works again.
  *
- * Without this test, a broken token `act` could go unnoticed until somebody orders a change, which may be the shutdown
- * in a power cut. A token may be limited to some guests or commands on purpose, so only a few privileges count here;
- * `doctor` lists the rest.
+ * Without this test, a broken `act` token could go unnoticed until the next change, which might be the emergency
+ * shutdown during a power cut. An admin may have limited a token to some guests or commands on purpose, so we only
+ * require a few essential privileges. `doctor`, Quorum's self-test, reports the rest.
  *
- * A message goes into the outbox before the new state is stored, under a key made from the old state's change count.
- * After a crash in between, the same change is found again and yields the same key, so it is posted once.
+ * A crash doesn't cause a lost or duplicate message. We queue the message in the outbox before we store the new state,
+ * under a key derived from the old state's `changeCount`. If we crash in between, the next test finds the same change
+ * and uses the same key.
  */
 import { getPrivilegeCoverage, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
 import { describeTokenFault, type TokenFault } from '../../cluster/access/token-faults.ts'
@@ -28,11 +29,15 @@ export interface TokenWatch {
   services: Pick<DispatchServices, 'health' | 'outbox' | 'hash' | 'catalogue' | 'power' | 'incidents'>
   clients: Record<WatchedToken, Proxmox>
   channels: readonly Pick<Channel, 'target' | 'language'>[]
-  /** Passes the time before a change is tested again. While pmxcfs restarts, a node refuses good tokens for some seconds. */
+  /**
+   * Waits before a changed result is tested again. While pmxcfs (Proxmox's cluster file system) restarts, a node
+   * rejects valid tokens for a few seconds.
+   */
   wait(): Promise<void>
 }
 
 type WatchedToken = TokenFault['kind']
+/** The result of testing a token. `unknown` means that the request failed with an error other than HTTP 401. */
 type Verdict = TokenFault | 'works' | 'unknown'
 
 const en = {
@@ -52,7 +57,10 @@ const essentialPermissions: Record<WatchedToken, readonly Permission[]> = {
   act: [readPermissions.guests, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
 }
 
-/** Costs one request for each token that works. A cluster that does not answer changes nothing. */
+/**
+ * Tests both tokens, and records and announces any change that a second test confirms. Makes one request per token if
+ * nothing has changed. If the cluster doesn't respond, the stored state is kept.
+ */
 export async function checkTokens(watch: TokenWatch): Promise<'changed' | 'unchanged'> {
   let result: 'changed' | 'unchanged' = 'unchanged'
   for (const kind of ['act', 'read'] as const) {
@@ -70,6 +78,7 @@ export async function checkTokens(watch: TokenWatch): Promise<'changed' | 'uncha
   return result
 }
 
+/** Returns a string that is equal for equivalent verdicts, ignoring details such as the suggested commands. */
 const toComparisonKey = (verdict: Verdict): string =>
   typeof verdict === 'string' ? verdict : `${verdict.token} ${verdict.lacks?.privileges.join() ?? 'refused'}`
 
@@ -85,7 +94,10 @@ async function testToken(kind: WatchedToken, watch: TokenWatch): Promise<Verdict
   }
 }
 
-/** With a UPS rule, the acting token must be able to shut down every guest and node. */
+/**
+ * Returns the required privileges that the token is missing. Normally it's enough to have a privilege on some guests,
+ * but if an automatic UPS shutdown is configured, `act` must be able to shut down every guest and node.
+ */
 function findMissing(
   kind: WatchedToken,
   permissions: TokenRights['permissions'],
@@ -96,16 +108,18 @@ function findMissing(
   if (mustShutDown) requiredPermissions.push(...(services.catalogue.worker('cluster-shutdown')?.permissions ?? []))
 
   return requiredPermissions.flatMap((permission) => {
+    // Skip permissions that no token can have, and those that only exist in newer versions of Proxmox.
     if ('rootOnly' in permission || permission.since !== undefined) return []
 
     const privileges = permission.privileges.filter((privilege) => {
-      const reach = getPrivilegeCoverage(permissions, permission.path, privilege)
-      return mustShutDown ? reach !== 'everywhere' : reach === 'nowhere'
+      const coverage = getPrivilegeCoverage(permissions, permission.path, privilege)
+      return mustShutDown ? coverage !== 'everywhere' : coverage === 'nowhere'
     })
     return privileges.length > 0 ? { path: permission.path, privileges } : []
   })
 }
 
+/** Adds the `pveum` commands that grant the missing privileges. A token that was rejected outright doesn't get any. */
 async function addGrantLines(fault: TokenFault, watch: TokenWatch): Promise<TokenFault> {
   const { kind, lacks } = fault
   if (!lacks) return fault
@@ -114,37 +128,45 @@ async function addGrantLines(fault: TokenFault, watch: TokenWatch): Promise<Toke
   const [rights, { major }] = await Promise.all([readTokenRights(client, () => undefined), client.version()])
   if ('trouble' in rights) throw new Error(rights.raw)
 
-  const all = listAllPrivileges(watch.services.catalogue, kind, major)
+  const allPrivileges = listAllPrivileges(watch.services.catalogue, kind, major)
   const lines = findMissing(kind, rights.permissions, watch).flatMap((missing) =>
-    grantLines(rights, missing, kind, all),
+    grantLines(rights, missing, kind, allPrivileges),
   )
   return { ...fault, lacks: { ...lacks, grantLines: [...new Set(lines)] } }
 }
 
-/** Posts the change, unless an incident reports it or the channels already know of a fault, and then stores it. */
+/**
+ * Announces the token's new state in the channels, and then stores it. A fault isn't posted if an incident reports it
+ * or an earlier fault has already been posted. A recovery is only posted if the fault was.
+ */
 async function recordChange(kind: WatchedToken, verdict: TokenFault | 'works', watch: TokenWatch): Promise<void> {
   const { cluster, services, channels } = watch
-  const before = await services.health.tokens(cluster)
-  const wasPosted = before.faults.some((fault) => fault.kind === kind && fault.isPosted)
+  const previousState = await services.health.tokens(cluster)
+  const wasPosted = previousState.faults.some((fault) => fault.kind === kind && fault.isPosted)
   const isPosted = verdict !== 'works' && (wasPosted || !(await isReportedByIncident(verdict, watch)))
 
+  // `isPosted` means that the channels have been told the token is broken, so they only get a message when it flips.
   for (const { target, language } of isPosted === wasPosted ? [] : channels) {
-    const key = `token-${services.hash([cluster, target, kind, before.changeCount])}`
+    const key = `token-${services.hash([cluster, target, kind, previousState.changeCount])}`
     const message = buildTokenCard(verdict, { kind, cluster }, language)
     await services.outbox.put({ key, target, language, cluster, message, order: CardStage.final })
   }
 
-  const faults = before.faults.filter((fault) => fault.kind !== kind)
+  const faults = previousState.faults.filter((fault) => fault.kind !== kind)
   if (verdict !== 'works') faults.push({ ...verdict, isPosted })
-  await services.health.saveTokens(cluster, { faults, changeCount: before.changeCount + 1 })
+  await services.health.saveTokens(cluster, { faults, changeCount: previousState.changeCount + 1 })
 }
 
-/** The watcher opens an incident when its token cannot read the cluster at all, unless it has one for silent nodes already. */
+/**
+ * Returns whether the cluster watcher reports this fault as an incident, which it does when the `read` token can't read
+ * the cluster at all. The exception is when it already has an open incident for nodes that don't respond.
+ */
 async function isReportedByIncident({ kind, lacks }: TokenFault, { services, cluster }: TokenWatch): Promise<boolean> {
-  const blindsWatcher = kind === 'read' && (!lacks || lacks.privileges.includes('Sys.Audit'))
-  if (!blindsWatcher) return false
+  const preventsWatching = kind === 'read' && (!lacks || lacks.privileges.includes('Sys.Audit'))
+  if (!preventsWatching) return false
 
   const incidents = await services.incidents.list({ cluster, live: true, limit: 50 })
+  // `unseen` means that the watcher can't read the cluster. The event has no `cause` if the nodes just don't respond.
   const outage = incidents.find((incident) => hasProblem(incident, 'unseen'))
   return !outage || newestEvent(outage, 'cluster.unseen')?.cause !== undefined
 }

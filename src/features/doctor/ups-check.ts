@@ -1,6 +1,7 @@
 /**
- * The check of `doctor` for a cluster's uninterruptible power supply (UPS). The "rule" is the configured automatic
- * shutdown of the cluster when the battery's remaining runtime gets short.
+ * Checks a cluster's uninterruptible power supply (UPS) for `doctor`, Quorum's self-test. It fails if the UPS can't be
+ * read, and warns if the UPS is on battery, the battery is low, or there is another risk, such as a battery that
+ * wouldn't last through a shutdown.
  */
 import type { Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
@@ -12,10 +13,16 @@ import { type CheckResult, createTranslator, result } from './say.ts'
 
 export interface UpsFacts {
   reading: UpsReading
+  /**
+   * The setting that shuts the cluster down when the battery's remaining runtime gets short. Undefined if it is off.
+   */
   rule: UpsRule | undefined
 }
 
-/** Checks that the UPS can be read from this machine, and that the rule fits it and the cluster. A cluster without one has no check. */
+/**
+ * Checks that the UPS can be read from this machine, and that the shutdown rule suits both the UPS and the cluster.
+ * Returns no result if the cluster has no UPS.
+ */
 export async function upsChecks(
   { reading, rule, record, proxmox }: UpsFacts & ShutdownSources,
   language: Language,

@@ -1,8 +1,9 @@
 /**
- * The arguments that all commands share which plan a drill, and their conversion into a checked plan.
+ * The arguments shared by `drill plan`, `drill run` and `drill schedule`, and their conversion into a plan with safety
+ * checks. A drill makes a node fail on purpose to test whether HA recovers its guests.
  *
- * Guests outside HA simply go down, so each must be named in `accept:`. For example, `pve1 kind:power accept:db` cuts
- * the power of pve1 and accepts that `db` is down meanwhile.
+ * Guests that HA doesn't manage simply go down, so the user must list each of them in `accept:`. For example,
+ * `pve1 kind:power accept:db` cuts the power of pve1 and accepts that `db` is down in the meantime.
  */
 
 import { readPlacementAhead } from '../../cluster/guests/prediction.ts'
@@ -16,7 +17,7 @@ import { arg } from '../../core/values/args.ts'
 import type { DrillOrder } from './order.ts'
 import { findOtherNode, planDrill, readDrillFacts } from './predict.ts'
 
-/** A question with more guests that stay down would not be read, so Quorum proposes no longer `accept:`. */
+/** The most guests that Quorum suggests for `accept:`. Users would confirm a longer list without reading it. */
 export const maxGuestsToAccept = 5
 
 export const drillArguments = {
@@ -44,11 +45,11 @@ export const drillArgumentTexts = defineTexts({
   },
 })
 
-/** `kind:storage` needs the argument `storage`; the other kinds do not take it. */
+/** Returns which form fields depend on the kind: `storage` is required for `kind:storage`, and hidden otherwise. */
 export const requiredArguments = ({ kind }: Readonly<Record<string, string>>) =>
   kind === 'storage' ? { required: ['storage'] as const, hidden: [] } : { required: [], hidden: ['storage'] as const }
 
-interface TypedDrill {
+interface DrillArguments {
   node: string
   kind: DrillKind
   storage?: string | undefined
@@ -57,14 +58,17 @@ interface TypedDrill {
 }
 
 /**
- * Reads the cluster and plans the drill that a person has typed. The order has the node and the storage as the cluster
- * spells them. `otherNode` does not fail in the drill.
+ * Reads the cluster and plans the drill that the user typed. The returned `order` (the validated request) spells the
+ * node and storage names as the cluster does. `otherNode` is an online node that the drill leaves alone, if there is
+ * one.
+ *
  * @throws UserError `unknown-node`, `node-offline`, `no-storage`, `no-storage-near`, `storage-of-kind`
  */
 export async function planTypedDrill(
-  { kind, storage, accept = '', expect, ...typed }: TypedDrill,
+  { kind, storage, accept = '', expect, ...typed }: DrillArguments,
   { proxmox, services, cluster, signal }: Omit<PlanContext<unknown, CommandStrings>, 'args' | 'translate'>,
 ) {
+  // Prefetch the data that the prediction needs while we look up the node.
   readPlacementAhead(proxmox, signal)
   const { nodes } = await proxmox.resources({ signal })
   const node = findNode(nodes, typed.node, cluster).name
