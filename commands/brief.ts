@@ -1,8 +1,9 @@
 /**
- * Shows, sets or ends the daily health report of this channel.
+ * The `brief` command, which manages the daily health report (the "brief") for the current chat channel. `brief 08:00`
+ * schedules it, `brief off` stops it, and `brief` alone shows the schedule.
  *
- * The schedule is stored by Quorum, one for each cluster and channel, with the language and time zone of the person who
- * set it. Proxmox is not involved, so the change is made at once and needs no job.
+ * Quorum stores one schedule per cluster and channel, along with the language and time zone of the user who set it.
+ * Proxmox isn't involved, so the change is made immediately instead of in a background job.
  */
 import { z } from 'zod'
 import { type Answer, answer, defineCommand, planAction } from '../src/core/command.ts'
@@ -75,6 +76,7 @@ export default defineCommand({
     const currentBrief = (await health.briefs()).find((brief) => brief.cluster === cluster && brief.target === channel)
     if (at === undefined) return answer(currentBrief ? describeBrief(currentBrief) : noBriefCard)
 
+    // `explain` normally lists the equivalent shell commands and clicks in Proxmox, but there are none here.
     const emptyPlan = { fields: [], explain: { shell: [], clicks: [] } }
     if (/^(?:off|stop|no|desactivar)$/i.test(at)) {
       if (!currentBrief) return answer(noBriefCard)
@@ -88,6 +90,7 @@ export default defineCommand({
     const cronPattern = parseBriefTime(at)
     if (cronPattern === undefined) throw userError('bad-brief-time', { arg: 'at', at })
 
+    // For a direct message, record the recipient, so that the brief is only sent while they have a role.
     const reader = isDirectMessage({ identity: caller.identity, target: channel }) ? caller.identity : undefined
     const brief = { cluster, target: channel, reader, when: at, cronPattern, language: caller.language, tz: caller.tz }
     const card = describeBrief(brief)

@@ -1,8 +1,9 @@
 /**
- * How full the cluster is, and whether new VMs fit: today, and with the largest node lost.
+ * The `capacity` command, which shows how full the cluster is and whether new VMs would fit, both now and if the
+ * largest node failed.
  *
- * Without arguments it gives an overview. With a size, as in `capacity memory:8G count:3`, it says whether those VMs
- * fit. People whose role is limited to pools may ask only the second question, because the overview shows the whole
+ * Without arguments, it shows an overview. With a size, as in `capacity memory:8G count:3`, it says whether those VMs
+ * fit. Users whose role is limited to pools can only use the second form, because the overview reveals the whole
  * cluster.
  */
 import { z } from 'zod'
@@ -28,10 +29,10 @@ const Args = z.object({
 })
 
 const minMemoryBytes = 16 * MiB
-/** A larger size is most likely a wrong unit, such as `16384G` for `16384M`. */
+/** The most memory that we accept for one VM. Anything larger is probably a typo, such as `16384G` for `16384M`. */
 const maxMemoryBytes = 8192 * GiB
 
-/** In a sentence such as "is there room for 3 VMs of 8G", a bare size means the memory. */
+/** The arguments to extract from a question such as "is there room for 3 VMs of 8G", where the size means memory. */
 const sizeAndCount = 'memory:{size} count:{number}'
 
 const text = defineTexts({
@@ -120,22 +121,23 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     const asksAboutNewGuests = Object.values(args).some((value) => value !== undefined)
     if (!asksAboutNewGuests && caller.pools) throw userError('needs-size')
-    refuseAbsurdMemory(args.memory, userError)
+    validateMemorySize(args.memory, userError)
 
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
-    const [all, spares] = await Promise.all([
+    // `spares` are the nodes that are allowed to be off at the moment.
+    const [capacityFacts, spares] = await Promise.all([
       readCapacityFacts(proxmox, drainedNodes, signal),
       readSpareNodes({ proxmox, services, cluster, signal }),
     ])
-    const facts = { ...all, spares }
-    if (asksAboutNewGuests) return answer(fitCard(facts, completeSize(args, facts, cluster), caller))
+    const facts = { ...capacityFacts, spares }
+    if (asksAboutNewGuests) return answer(fitCard(facts, resolveGuestSize(args, facts, cluster), caller))
 
     const context = { strings: services.strings[caller.language], texts: capacityTexts[caller.language] }
     return answer(overviewCard(facts, cluster, context))
   },
 })
 
-function refuseAbsurdMemory(bytes: number | undefined, userError: CommandError): void {
+function validateMemorySize(bytes: number | undefined, userError: CommandError): void {
   if (bytes === undefined) return
   if (bytes < minMemoryBytes) throw new UserError('too-little-memory')
   if (bytes > maxMemoryBytes) {
@@ -143,8 +145,15 @@ function refuseAbsurdMemory(bytes: number | undefined, userError: CommandError):
   }
 }
 
-/** Defaults and rounding are those of `vm create`. @throws UserError as `findStorage` */
-function completeSize(args: z.output<typeof Args>, { storageConfigs }: CapacityFacts, cluster: string): WantedGuests {
+/**
+ * Builds the size of the requested VMs, using the same defaults and rounding as `vm create`.
+ * @throws UserError if the storage in `disk` can't be found (see `findStorage`)
+ */
+function resolveGuestSize(
+  args: z.output<typeof Args>,
+  { storageConfigs }: CapacityFacts,
+  cluster: string,
+): WantedGuests {
   const defaults = presetDefaults.linux
   const { memory = defaults.memoryMiB * MiB, cores = defaults.cores, disk, count = 1 } = args
 

@@ -1,3 +1,10 @@
+/**
+ * The `doctor` command, which checks the whole Quorum installation: its configuration, Redis, chat connections, Proxmox
+ * endpoints and the privileges that each command needs.
+ *
+ * The checks themselves are run by `services.doctor`. This file formats the results as a table with the problems first,
+ * followed by the steps that fix them.
+ */
 import { z } from 'zod'
 import type { Verdict } from '../src/cluster/nodes/node-check.ts'
 import { verdictTones } from '../src/core/cards/marks.ts'
@@ -9,14 +16,15 @@ import { tableOf } from '../src/core/table.ts'
 import { arg } from '../src/core/values/args.ts'
 import { type DoctorCheck, findOverallVerdict, joinCauses, problemsFirst } from '../src/features/doctor/port.ts'
 
-/** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
+/** How many fixes fit in a chat message. `quorum doctor --all` in a shell prints all of them. */
 const maxNextSteps = 8
 const maxNamedCommands = 6
 
-/** People see `short` in place of `found`, which programs go on reading. */
+/**
+ * A table row. If `short` is set, users see it instead of `found`, but scripts that parse the output still get `found`.
+ */
 type Row = DoctorCheck & { short?: string }
 
-/** Checks the whole installation, and shows a command for each problem. */
 export default defineCommand({
   aliases: { es: ['diagnóstico'] },
   role: 'admin',
@@ -71,12 +79,13 @@ export default defineCommand({
   async plan({ args, cluster, caller, services, translate, signal }) {
     const { labels, verdicts } = services.strings[caller.language]
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
-    const all = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
-    const labelsOfGroups = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }
-    const checks: Row[] = args.show === 'all' ? all : groupQuietCommands(all, labelsOfGroups, caller.language)
+    const allChecks = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
+    const groupLabels = { name: (count: number) => translate('commands', { count }), allowed: translate('allowed') }
+    const checks: Row[] =
+      args.show === 'all' ? allChecks : mergeCommandsWithoutFix(allChecks, groupLabels, caller.language)
 
-    const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
-    const worst = findOverallVerdict(all)
+    const countVerdicts = (verdict: Verdict) => allChecks.filter((check) => check.verdict === verdict).length
+    const worst = findOverallVerdict(allChecks)
 
     const nextSteps = groupByNextStep(checks).filter(({ next }) => next.length > 0)
     const fields = nextSteps
@@ -86,8 +95,12 @@ export default defineCommand({
     if (hiddenCount > 0) fields.push({ name: translate('more'), value: translate('moreText', { count: hiddenCount }) })
 
     return answer({
-      title: translate(worst, { fail: count('fail'), warn: count('warn'), unknown: count('unknown') }),
-      state: states[worst],
+      title: translate(worst, {
+        fail: countVerdicts('fail'),
+        warn: countVerdicts('warn'),
+        unknown: countVerdicts('unknown'),
+      }),
+      state: stateByVerdict[worst],
       table: tableOf(
         [translate('check'), labels.status, translate('found')],
         checks.map(({ cluster, what, verdict, found, short }) => [
@@ -101,18 +114,19 @@ export default defineCommand({
   },
 })
 
-const states: Record<Verdict, State> = { pass: 'ok', unknown: 'info', warn: 'warning', fail: 'failed' }
+const stateByVerdict: Record<Verdict, State> = { pass: 'ok', unknown: 'info', warn: 'warning', fail: 'failed' }
 
-/** Puts commands without a next step into one row for each result. */
-function groupQuietCommands(
+/** Merges the checks of commands that need no fix into one row per cluster and verdict, such as "42 commands". */
+function mergeCommandsWithoutFix(
   checks: readonly DoctorCheck[],
   { name, allowed }: { name(count: number): string; allowed: string },
   language: Language,
 ): Row[] {
   const groups = new Map<string, DoctorCheck[]>()
   for (const check of checks) {
-    const isQuiet = check.area === 'command' && check.next.length === 0
-    const key = isQuiet ? `${check.cluster} ${check.verdict}` : String(groups.size)
+    const isMergeable = check.area === 'command' && check.next.length === 0
+    // Any other check gets a unique key, and so keeps its own row.
+    const key = isMergeable ? `${check.cluster} ${check.verdict}` : String(groups.size)
     groups.set(key, [...(groups.get(key) ?? []), check])
   }
 
@@ -129,7 +143,7 @@ function groupQuietCommands(
   })
 }
 
-/** Problems with the same next step are listed together. */
+/** Groups the checks that have the same fix (`next`), so that each fix is shown only once. */
 function groupByNextStep(checks: readonly DoctorCheck[]): { what: string; next: readonly string[] }[] {
   const steps = new Map<string, { what: string[]; next: readonly string[] }>()
   for (const { what, next } of checks) {

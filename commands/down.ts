@@ -1,10 +1,12 @@
 /**
- * Says which nodes and guests are down. Each node is asked itself, and open incidents tell which guests ran before.
+ * The `down` command, which reports which nodes and guests are down.
  *
- * Proxmox alone cannot answer this. Its list of guests keeps the last report of a failed node for a while, and it shows
- * a guest that crashed like one that was stopped on purpose. So a stopped guest counts as failed only if an open
- * incident names it, if its last start has failed, or if high availability (HA) wants it to run and
- * no job of Quorum is working on it.
+ * Proxmox alone can't answer this. Its guest list keeps showing a failed node's last report for a while, and a guest
+ * that crashed looks just like one that was stopped on purpose. So we query each node directly, and use Quorum's open
+ * incidents to tell which guests were running before.
+ *
+ * A stopped guest is only reported as failed if an open incident lists it, its last start failed, or HA wants it
+ * running and no Quorum job is working on it.
  */
 
 import { z } from 'zod'
@@ -146,6 +148,8 @@ export default defineCommand({
   examples: [{ input: 'down', answers: true }],
   async plan({ proxmox, cluster, caller, translate, services, signal }) {
     const context = createRenderContext(services.strings, services.access, caller)
+    // First, read the cluster. `signals` has the latest results from guest agents and probes, and `spares` are nodes
+    // that are allowed to be off, which we don't report as down.
     const signals = await services.signals?.read(cluster)
     const listing = proxmox.resources({ signal })
     const [{ nodes, guests, isQuorate, lateNodes = [], cutOffNodes = [] }, openIncidents, outage, tasks, spares] =
@@ -162,7 +166,8 @@ export default defineCommand({
     const offline = neededNodes.filter(({ answers }) => !answers).map(({ name }) => name)
     const cutOff = offline.filter((node) => cutOffNodes.includes(node))
     const unreachable = offline.filter((node) => !cutOff.includes(node))
-    const acts = await readOwnActs(
+    // Find the Quorum jobs that explain why a node or guest is off.
+    const explainingJobs = await readOwnActs(
       { proxmox, services, cluster, signal },
       {
         offlineNodes: offline,
@@ -171,14 +176,15 @@ export default defineCommand({
         tasks: tasks.isKnown ? tasks.value : [],
       },
     )
-    const judgedGuests = await withRequestedStates(guests, acts.bySid, proxmox, signal)
+    const correctedGuests = await withRequestedStates(guests, explainingJobs.bySid, proxmox, signal)
     const haForecast = isQuorate ? await readHaForecast({ proxmox, signal }, guests, openIncidents, context) : ''
     const failedStarts = tasks.isKnown
-      ? await readFailedStarts({ proxmox, services, cluster, signal }, judgedGuests, tasks.value)
+      ? await readFailedStarts({ proxmox, services, cluster, signal }, correctedGuests, tasks.value)
       : []
     const faultBySid = new Map(
       [...incidents.flatMap(activeFaultsOf), ...failedStarts].map((problem) => [problem.fault.guest, problem]),
     )
+    // Next, sort the guests into groups. Each group with something to report becomes a field of the reply.
     const {
       running,
       runningCutOff,
@@ -195,27 +201,29 @@ export default defineCommand({
       stopped,
       inJob,
       requested,
-    } = groupGuests(judgedGuests, incidents, new Set(faultBySid.keys()), acts.bySid)
+    } = groupGuests(correctedGuests, incidents, new Set(faultBySid.keys()), explainingJobs.bySid)
     const down = [...frozen, ...broken, ...silent, ...failed]
     const unknownCount = unknown.length + unfamiliar.length
     const isLate = ({ node }: ObservedGuest): boolean => lateNodes.includes(node)
     const unreached = unknown.filter((guest) => !isLate(guest))
     const faults = down.flatMap(({ guest }) => faultBySid.get(guest) ?? [])
     const haResources = guests.map(({ guest, haState = '' }) => ({ sid: guest, requestState: haState }))
+    // Warn if `cluster shutdown` has left guests that HA still ignores.
     const [leftIgnored] = warnOfLeftIgnored(await services.power.readShutdown(cluster), haResources, caller.language)
 
-    const locate = (guest: ObservedGuest) => translate('guest', { guest: affectedTitle(guest), node: guest.node })
-    const locateWithStatus = (guest: ObservedGuest) =>
-      `${locate(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
-    const locateWithJob = (guest: ObservedGuest) =>
-      `${locate(guest)}: ${describeJob(acts.bySid.get(guest.guest)!, caller.language)}`
-    const listGuests = (group: readonly ObservedGuest[], describe = locate): string =>
+    const formatGuest = (guest: ObservedGuest) => translate('guest', { guest: affectedTitle(guest), node: guest.node })
+    const formatGuestWithStatus = (guest: ObservedGuest) =>
+      `${formatGuest(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
+    const formatGuestWithJob = (guest: ObservedGuest) =>
+      `${formatGuest(guest)}: ${describeJob(explainingJobs.bySid.get(guest.guest)!, caller.language)}`
+    const listGuests = (group: readonly ObservedGuest[], describe = formatGuest): string =>
       shortenList(group.map(describe), caller.language, maxGuests).join('\n')
     const incidentLines = incidents.map((incident) =>
       `${titleWithAck(incident, context)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim(),
     )
 
     const counts = { nodeCount: neededNodes.length, runningCount: running.length, guestCount: guests.length }
+    // Finally, build the reply. Its title lists every kind of problem that we found.
     const problems: string[] = []
     if (!isQuorate) problems.push(translate('quorumLost'))
     if (unreachable.length > 0) problems.push(translate('offlineCount', { ...counts, count: unreachable.length }))
@@ -237,29 +245,29 @@ export default defineCommand({
         ...tonedField(translate('nodes'), unreachable.join(', '), 'bad'),
         ...tonedField(translate('cutOff'), cutOff.join(', '), 'bad'),
         ...tonedField(translate('runningCutOff'), listGuests(runningCutOff), 'warning'),
-        ...listNodeActFields(acts, caller.language),
+        ...listNodeActFields(explainingJobs, caller.language),
         ...tonedField(translate('failed'), listGuests(failed), 'bad'),
         ...tonedField(translate('frozen'), listGuests(frozen), 'bad'),
-        ...tonedField(translate('broken'), listGuests(broken, locateWithStatus), 'bad'),
+        ...tonedField(translate('broken'), listGuests(broken, formatGuestWithStatus), 'bad'),
         ...tonedField(translate('silent'), listGuests(silent), 'bad'),
         ...optionalField(context.strings.labels.storage, outage && describeOutage(outage)),
         ...optionalField(translate('cause'), describeNamedCauses(faults, context)),
         ...tonedField(translate('unknown'), listGuests(unreached), 'unknown'),
         ...optionalField(context.strings.ha.outlook.labels.next, haForecast),
         ...tonedField(translate('late'), listGuests(unknown.filter(isLate)), 'unknown'),
-        ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, locateWithStatus), 'unknown'),
+        ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, formatGuestWithStatus), 'unknown'),
         ...tonedField(translate('agentSilent'), listGuests(agentSilent), 'warning'),
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),
         ...tonedField('HA', leftIgnored?.text ?? '', 'warning'),
         ...tonedField(translate('busy'), listGuests(busy), 'busy'),
-        ...tonedField(translate('inJob'), listGuests(inJob, locateWithJob), 'busy'),
+        ...tonedField(translate('inJob'), listGuests(inJob, formatGuestWithJob), 'busy'),
         ...tonedField(translate('inBackup'), listGuests(inBackup), 'busy'),
         ...optionalField(
           context.strings.common.warning,
           !tasks.isKnown && describeUnread(tasks.reason, context.strings),
         ),
         ...listSpareFields(spares, context.strings),
-        ...optionalField(translate('requested'), listGuests(requested, locateWithJob)).map(asDetail),
+        ...optionalField(translate('requested'), listGuests(requested, formatGuestWithJob)).map(asDetail),
         ...optionalField(translate('stopped'), listGuests(stopped)).map(asDetail),
         ...optionalField(translate('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
       ],
@@ -278,14 +286,14 @@ export default defineCommand({
     if (offline.length > 0 || down.length > 0 || outage?.state === 'failed') return answer({ ...card, state: 'failed' })
     if (problems.length > 0) return answer({ ...card, state: 'warning' })
 
-    // The text repeats the title, so only programs get it.
+    // The text only repeats the title, so hide it in the chat (`abridged`) and keep it for API clients.
     return answer({ ...card, state: 'ok', text: translate('nothing'), abridged: { fields: card.fields } })
   },
 })
 
 /**
- * Says what HA does with the guests of the failed nodes, in the words of their incidents. It is empty if they have
- * none.
+ * Describes what HA will do with the guests of the failed nodes, using the same wording as incident messages. Returns
+ * an empty string if no HA-managed guest is affected.
  */
 async function readHaForecast(
   { proxmox, signal }: { proxmox: Proxmox; signal: AbortSignal },
@@ -293,20 +301,20 @@ async function readHaForecast(
   incidents: readonly Incident[],
   context: OutlookContext,
 ): Promise<string> {
-  const waiting = guests.filter(
+  const affectedGuests = guests.filter(
     (guest) => guest.isUnreachable && isManagedState(guest.haState) && !isStoppedByHa(guest),
   )
-  if (waiting.length === 0) return ''
+  if (affectedGuests.length === 0) return ''
 
   const ha = await observe(readHa(proxmox, signal))
   if (!ha.isKnown) {
     const sentence = interpolate(context.strings.ha.outlook.forecasts.haUnknown, {
-      guests: nameOutlookGuests(waiting, context),
+      guests: nameOutlookGuests(affectedGuests, context),
     })
     return `${sentence} ${describeUnread(ha.reason, context.strings)}`
   }
 
-  const sentences = [...new Set(waiting.map(({ node }) => node))].flatMap((name) => {
+  const sentences = [...new Set(affectedGuests.map(({ node }) => node))].flatMap((name) => {
     const node = outlookNode(ha.value, name)
     const haGuests = outlookGuestsOfNode(ha.value, node, incidents).filter(({ haState }) => isManagedState(haState))
     const facts = { node, guests: haGuests, ...outlookCluster(ha.value) }
@@ -315,8 +323,10 @@ async function readHaForecast(
   return sentences.join(' ')
 }
 
+/** Returns a field with a tone such as `bad` or `warning`, or no field if `value` is empty. */
 const tonedField = (name: string, value: string, tone: Tone): Field[] => (value === '' ? [] : [{ name, value, tone }])
 
+/** The group in which the reply lists a guest with each condition. `groupGuests` further splits up `stopped`. */
 const groupByCondition = {
   works: 'running',
   answers: 'running',
@@ -335,6 +345,7 @@ const groupByCondition = {
   unknown: 'unknown',
 } as const satisfies Record<SignalledCondition, string>
 
+/** The group for a guest whose node is running but cut off from the cluster. */
 const groupByCutOffState = { running: 'runningCutOff', stopped: 'stopped' } as const
 
 type Groups = Record<
@@ -342,13 +353,21 @@ type Groups = Record<
   ObservedGuest[]
 >
 
+/**
+ * Sorts the guests into the groups of the reply, mostly by their condition. A stopped guest goes into one of four:
+ * - `inJob` if a Quorum job is working on it and nothing shows that it failed
+ * - `failed` if it has failed or HA wants it running
+ * - `requested` if a Quorum job stopped it
+ * - `stopped` otherwise
+ * @param sidsWithFault the HA IDs (such as `vm:100`) of the guests with a known fault, such as a failed start
+ */
 function groupGuests(
   guests: readonly ObservedGuest[],
   incidents: readonly Incident[],
-  withFault: ReadonlySet<string>,
+  sidsWithFault: ReadonlySet<string>,
   jobsBySid: ReadonlyMap<string, OwnJob>,
 ): Groups {
-  const ranBefore = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
+  const incidentGuestsBySid = new Map(incidents.flatMap(guestsStillDown).map((affected) => [affected.guest, affected]))
   const groups: Groups = {
     running: [],
     runningCutOff: [],
@@ -368,17 +387,18 @@ function groupGuests(
   }
 
   for (const observed of guests) {
-    const before = ranBefore.get(observed.guest)
+    const incidentGuest = incidentGuestsBySid.get(observed.guest)
     const job = jobsBySid.get(observed.guest)
     const isWantedByHa = observed.haState !== undefined && observed.haState !== 'ignored' && !isStoppedByHa(observed)
     const group = observed.cutOff
       ? groupByCutOffState[observed.cutOff.state]
       : groupByCondition[observed.condition ?? 'unknown']
-    // A guest that has failed is backed up like any other.
-    const hasFailed = before !== undefined || withFault.has(observed.guest) || observed.haState === 'error'
+    // Backups also run on failed guests, so being in a backup must not hide a failure.
+    const hasFailed = incidentGuest !== undefined || sidsWithFault.has(observed.guest) || observed.haState === 'error'
 
-    // After five minutes Proxmox no longer lists the names of an offline node's guests.
-    if (group === 'unknown') groups.unknown.push({ ...observed, name: before?.name ?? observed.name })
+    // Prefer the name from the incident. Proxmox stops listing the names of an offline node's guests after five
+    // minutes.
+    if (group === 'unknown') groups.unknown.push({ ...observed, name: incidentGuest?.name ?? observed.name })
     else if (group === 'inBackup' && hasFailed) groups.failed.push(observed)
     else if (group !== 'stopped') groups[group].push(observed)
     else if (!hasFailed && isUnderWay(job)) groups.inJob.push(observed)
@@ -390,8 +410,10 @@ function groupGuests(
 }
 
 /**
- * A disarmed HA does not list what is wanted of its guests. It calls each `freeze`, also one that it was told to keep
- * stopped or that was removed from it. In the mode `ignore`, one that a job has stopped stays `started`.
+ * Returns the guests with `haState` corrected to the state that was requested of HA, where the listed one may be wrong.
+ *
+ * That happens while HA is disarmed. It then lists every guest as `freeze`, even one that it was told to keep stopped
+ * or that was removed from HA. In `ignore` mode, a guest that a job has stopped is still listed as `started`.
  */
 async function withRequestedStates(
   guests: readonly ObservedGuest[],
@@ -399,13 +421,15 @@ async function withRequestedStates(
   proxmox: Proxmox,
   signal: AbortSignal,
 ): Promise<readonly ObservedGuest[]> {
-  const isInDoubt = ({ guest, haState, running }: ObservedGuest): boolean =>
+  const mayHaveWrongState = ({ guest, haState, running }: ObservedGuest): boolean =>
     !running && (haState === 'freeze' || (haState === 'started' && leavesGuestOff(jobsBySid.get(guest))))
-  const entries = guests.some(isInDoubt) ? await observe(proxmox.haStatus({ signal })) : undefined
+  const entries = guests.some(mayHaveWrongState) ? await observe(proxmox.haStatus({ signal })) : undefined
   if (!entries?.isKnown) return guests
 
   const states = new Map(
     entries.value.map(({ sid, state, requestState }) => [sid, state === 'ignore' ? 'ignored' : requestState]),
   )
-  return guests.map((one) => (isInDoubt(one) ? { ...one, haState: states.get(one.guest) ?? 'ignored' } : one))
+  return guests.map((observed) =>
+    mayHaveWrongState(observed) ? { ...observed, haState: states.get(observed.guest) ?? 'ignored' } : observed,
+  )
 }

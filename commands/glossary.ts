@@ -1,10 +1,17 @@
+/**
+ * The `glossary` command, which explains a term such as quorum or fencing, or lists all terms if none is given. It also
+ * answers plain questions such as "what is fencing".
+ */
 import { z } from 'zod'
 import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import type { Language } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
 
-/** Lists a question for each name of each term. A wildcard would also take "what is web1", which asks about a guest. */
+/**
+ * Builds the free-text phrases that ask about each term and its synonyms, such as "what is fencing". We list them all
+ * because a wildcard would also match "what is web1", which is a question about a guest.
+ */
 function questionsAbout(language: Language, question: string): Phrase[] {
   return terms.flatMap(({ [language]: { name, also = [], isState } }) => {
     const questions = [isState ? `what does ${name} mean` : `${question} ${name}`]
@@ -53,16 +60,16 @@ export default defineCommand({
   ],
   plan({ args, caller, translate, userError }) {
     const { language } = caller
-    const all = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))
+    const sortedTerms = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))
 
     if (args.term === undefined) {
       return answer({
         title: translate('title'),
-        // Slack and Discord cut a table of this length, so the text above it lists all names.
-        text: all.map(({ name }) => name).join(' · '),
+        // Slack and Discord truncate a table this long, so list all the names in the text above it as well.
+        text: sortedTerms.map(({ name }) => name).join(' · '),
         table: {
           columns: [translate('term'), translate('meaning')],
-          rows: all.map(({ name, means }) => [name, means]),
+          rows: sortedTerms.map(({ name, means }) => [name, means]),
         },
       })
     }

@@ -1,3 +1,9 @@
+/**
+ * The `health` command, which lists what needs attention in the cluster, worst first, with a fix for each finding. With
+ * an argument, as in `health backups`, it only shows that check.
+ *
+ * The checks themselves are in src/features/health/checks/.
+ */
 import { z } from 'zod'
 import { guestAgentPermission } from '../src/cluster/guests/network.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
@@ -13,7 +19,6 @@ import { checkNow } from '../src/features/health/run-checks.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { withProofCoverage } from '../src/features/restore-tests/coverage.ts'
 
-/** What needs attention, worst first, each line with its fix. The checks are in src/features/health/checks/. */
 export default defineCommand({
   aliases: { es: ['salud'] },
   role: 'viewer',
@@ -89,11 +94,13 @@ export default defineCommand({
     const { args, services, cluster, caller } = context
     const summary = await summarize(services.health, cluster, await checkNow(context))
     const check = checks.find(({ id }) => id === args.check)
+    // If a running job explains a finding, advise waiting for that job instead of suggesting the usual fix.
     const jobs = await bestEffort(readRunningWork(services, cluster), 'the findings keep their advice', new Map())
     const card = buildCardWithJobs(summary, jobs, caller.language, (shown) =>
       check ? checkCard(shown, check, caller) : healthCard(shown, caller),
     )
 
+    // Add how many guests have a backup that is proven to boot. The full report only does so once tests have run.
     if (!check) return answer(await withProofCoverage(card, 'whole-report', context))
     return answer(check === restoreTests ? await withProofCoverage(card, 'own-card', context) : card)
   },

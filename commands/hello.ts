@@ -1,3 +1,7 @@
+/**
+ * The `hello` command, which replies to a greeting or a thank-you. A greeting gets a one-line summary of the cluster
+ * and a few commands to try first.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isWorking } from '../src/core/evidence/guest-condition.ts'
@@ -9,7 +13,6 @@ import { isRoleAtLeast } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
 
-/** Answers a greeting with the first commands to try and the state of the cluster. */
 export default defineCommand({
   aliases: { es: ['hola'] },
   role: 'anyone',
@@ -56,26 +59,28 @@ export default defineCommand({
     { input: 'hola', answers: true },
   ],
   async plan({ args, caller, cluster, proxmox, translate, services, signal }) {
-    const person = services.access.person(caller.identity)?.name
-    const title = translate(args.to, { name: person === undefined ? '' : `, ${person}` })
+    const userName = services.access.person(caller.identity)?.name
+    const title = translate(args.to, { name: userName === undefined ? '' : `, ${userName}` })
     if (args.to === 'thanks') return answer({ title })
 
-    // The greeting also works for people without a role, and while the cluster does not answer.
+    // Leave out the cluster summary if the user may not see it or Proxmox doesn't respond, but still greet them.
     const state = isRoleAtLeast(caller.role, 'viewer') && cluster !== '' ? await readState(proxmox, signal) : undefined
 
-    // A host that has guests is a site in use, and not the first step to a cluster.
+    // Only suggest creating a cluster on an empty standalone host. A host with guests is already in use on its own.
     const isNewHost = state !== undefined && 'node' in state && state.guestCount === 0
     const lines: string[] = []
     if (state) lines.push('node' in state ? translate('host', state) : translate('cluster', { cluster, ...state }))
     lines.push(translate(isNewHost ? 'tryHosts' : 'tryCluster'))
 
+    // `withInvitation` adds a line about the training course, if this installation has one.
     return answer(withInvitation({ title, text: lines.join('\n') }, services, caller.language))
   },
 })
 
+/** A summary of either a standalone host (named by `node`) or a cluster. */
 type ClusterState = { node: string; guestCount: number } | { online: number; nodes: number; running: number }
 
-/** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives its name, as `node`. */
+/** Counts the nodes and guests for the greeting. Returns `undefined` if Proxmox can't be read. */
 async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<ClusterState | undefined> {
   const requests = Promise.all([proxmox.resources({ signal }), proxmox.clusterStatus({ signal })])
   const replies = await bestEffort(requests, 'The greeting then says nothing about the cluster.')

@@ -1,3 +1,9 @@
+/**
+ * The `help` command. Without an argument, it shows a first page with buttons for common tasks. It can also explain a
+ * group (`help vm`), a single command (`help vm create`) or how to schedule a change (`help at`).
+ *
+ * Replies are shortened to fit on a phone, and adding `all` shows the rest. The pages are built in src/dialog/help/.
+ */
 import { z } from 'zod'
 import { glanceAtSite } from '../src/cluster/guests/site-advice.ts'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
@@ -13,6 +19,7 @@ import { withInvitation } from '../src/features/course/invitation.ts'
 import { withNextStep } from '../src/features/drills/next-step/offer-step.ts'
 import { tokenize } from '../src/syntax/parse.ts'
 
+/** Matches the English and Spanish names of the help topic on scheduling, such as `at`, `at:` or `later`. */
 const atTopicPattern = /^(?:at|later|hora|a-las|m[aá]s tarde):?$/
 
 const newVmSteps: FirstStep[] = [
@@ -27,7 +34,10 @@ const readingSteps: FirstStep[] = [
   { label: 'glossary', line: 'glossary' },
   { label: 'language', line: 'language' },
 ]
-/** The first page shows the first few that its reader may take. The main job comes first, as in the lab's tour. */
+/**
+ * The buttons for a cluster's first page, which shows the first few that the user is allowed to use. Quorum's main
+ * workflow comes first, in the same order as in the lab's tour.
+ */
 const clusterSteps: FirstStep[] = [
   { label: 'join', line: 'cluster info', leadsTo: 'cluster join' },
   ...newVmSteps,
@@ -35,7 +45,7 @@ const clusterSteps: FirstStep[] = [
   { label: 'drill', line: 'drill run' },
   ...readingSteps,
 ]
-/** A lone host gets nothing that needs a second node. */
+/** The buttons for a standalone host. They leave out everything that needs a second node. */
 const loneHostSteps: FirstStep[] = [
   { label: 'container', line: 'ct create' },
   ...newVmSteps,
@@ -44,7 +54,6 @@ const loneHostSteps: FirstStep[] = [
   ...readingSteps,
 ]
 
-/** Shows the main commands, or explains one command or group. Each card fits a phone, and `all` shows the rest of it. */
 export default defineCommand({
   aliases: { es: ['ayuda'] },
   role: 'anyone',
@@ -219,35 +228,37 @@ export default defineCommand({
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
       const maySeeCluster = cluster !== '' && role !== undefined
       const site = maySeeCluster ? await glanceAtSite(proxmox, signal) : undefined
-      // A host without guests is probably the first of a cluster.
+      // A single host without guests is probably the start of a new cluster, so it gets the cluster's buttons.
       const isLoneHost = site !== undefined && !hasSecondNode(site.nodes) && site.guests.length > 0
 
       const page = invite(firstPage(context, isLoneHost ? loneHostSteps : clusterSteps))
-      const offered = site ? await withNextStep(page, { proxmox, cluster, services, caller }) : page
-      return abridge(invite(allCommands(context)), offered)
+      // Add a button for the next step in setting up the site, if there is one.
+      const pageWithNextStep = site ? await withNextStep(page, { proxmox, cluster, services, caller }) : page
+      return abridge(invite(allCommands(context)), pageWithNextStep)
     }
 
+    // Strip the slash command's prefix, so that `help /pve vm create` works too.
     const tokens = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
     const wantsAll = parseChoice(['all'], tokens.at(-1)?.text ?? '') !== undefined
     if (wantsAll) tokens.pop()
     if (tokens.length === 0) return answer(allCommands(context))
 
-    const answerWith = (write: (extent: HelpLength) => Answer): Plan =>
-      wantsAll ? answer(write('whole')) : abridge(write('for-programs'), write('short'))
+    const answerWith = (buildPage: (extent: HelpLength) => Answer): Plan =>
+      wantsAll ? answer(buildPage('whole')) : abridge(buildPage('for-programs'), buildPage('short'))
 
-    const typed = tokens.map(({ text }) => text.toLowerCase()).join(' ')
-    const group = services.catalogue.groupNamed(typed)?.name
+    const topic = tokens.map(({ text }) => text.toLowerCase()).join(' ')
+    const group = services.catalogue.groupNamed(topic)?.name
     if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, context))
 
-    if (atTopicPattern.test(typed)) return answer(aboutAt(context))
+    if (atTopicPattern.test(topic)) return answer(aboutAt(context))
 
     const match = services.catalogue.findExact(tokens)
-    if (!match) throw new UserError('unknown-command', { given: typed.slice(0, 80) })
+    if (!match) throw new UserError('unknown-command', { given: topic.slice(0, 80) })
     return answerWith((extent) => aboutCommand(match.entry, extent, context))
   },
 })
 
-/** People see the short card, and programs read the whole one. */
+/** Combines two versions of a reply. Chat users see the short one, and API clients still get the full content. */
 function abridge(full: Answer, { title, actions = [], ...abridged }: Answer): Plan {
   return answer({ ...full, title, actions, abridged })
 }

@@ -1,9 +1,12 @@
 /**
- * What would happen if a node or a storage failed: a prediction, which `drill run` tests.
+ * The `impact` command, which predicts what would happen if a node or storage failed. It applies Proxmox's HA rules to
+ * the current configuration and changes nothing. (`drill run` tests the prediction for real.)
  *
- * It applies the rules of Proxmox's high availability (HA) to the current configuration, and changes nothing. `impact
- * pve1` shows which guests HA would restart where, and whether the cluster and Ceph would keep working. `impact` alone
- * compares the loss of each node, and `impact STORAGE` lists the guests that depend on that storage.
+ * It has four forms, in the order of the code:
+ * - `impact` compares the loss of each node.
+ * - `impact STORAGE` lists the guests that depend on that storage.
+ * - `impact pve1 kind:storage storage:NAME` covers a single node losing access to a storage.
+ * - `impact pve1` shows which guests HA would restart where, and whether the cluster and Ceph would keep working.
  */
 import { z } from 'zod'
 import { disarmedState } from '../src/cluster/guests/ha-state.ts'
@@ -110,12 +113,14 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     const context = { strings: services.strings[caller.language], language: caller.language }
+    // Start fetching the HA data while we work out which node or storage the user means.
     readPlacementAhead(proxmox, signal)
     const [{ nodes, guests }, storages] = await Promise.all([
       proxmox.resources({ signal }),
       proxmox.storageConfig({ signal }),
     ])
 
+    // Adds where Quorum itself runs (`own`) and whether HA is disarmed.
     const readFacts = async (placement: PlacementFacts): Promise<ImpactFacts> => ({
       placement,
       own: await locateQuorumIn(placement, services.power, cluster),
@@ -124,8 +129,8 @@ export default defineCommand({
 
     const { kind } = args
     const remainingNodes = listRemainingNodes(nodes)
-    const named = args.what ?? args.storage
-    if (named === undefined && kind !== 'storage' && remainingNodes.length > 0) {
+    const subjectArg = args.what ?? args.storage
+    if (subjectArg === undefined && kind !== 'storage' && remainingNodes.length > 0) {
       const sparesReading = readSpareNodes({ proxmox, services, cluster, signal })
       const vmids = chooseGuestsToRead(guests)
       const needsConfig = ({ vmid }: Guest): boolean => vmids.has(vmid)
@@ -135,8 +140,8 @@ export default defineCommand({
       return answer(anyNodeImpactCard(losses, context, await sparesReading))
     }
 
-    const what = named ?? pickClockNode({ nodes })
-    const lowerCaseName = what.trim().toLowerCase()
+    const subject = subjectArg ?? pickClockNode({ nodes })
+    const lowerCaseName = subject.trim().toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === lowerCaseName)
     const storage = storages.find((row) => row.storage.toLowerCase() === lowerCaseName)?.storage
     if (storage !== undefined && !node) {
@@ -146,18 +151,18 @@ export default defineCommand({
 
     if (!node) {
       const names = [...remainingNodes, ...storages.map((row) => row.storage)]
-      const similar = closestMatches(what, names)
+      const similar = closestMatches(subject, names)
       const listed = similar.length > 0 ? similar : names
-      const values = { cluster, given: what, names: listed.join(', '), first: listed[0] ?? '' }
+      const values = { cluster, given: subject, names: listed.join(', '), first: listed[0] ?? '' }
       throw userError('no-such-subject', values)
     }
 
     const { name } = node
     if (hasLeftCluster(node)) throw userError('already-offline', { node: name })
     if (args.kind === 'storage') {
-      const lost = chooseLostStorage(args.storage, storages, name, { cluster, userError })
+      const lostStorage = chooseLostStorage(args.storage, storages, name, { cluster, userError })
       const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
-      return answer(storageImpactCard(lost, name, await readFacts(placement), context))
+      return answer(storageImpactCard(lostStorage, name, await readFacts(placement), context))
     }
 
     const { snapshot: placement, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
@@ -165,17 +170,26 @@ export default defineCommand({
   },
 })
 
-/** Each configuration takes a request. The prediction for a guest under HA whose configuration was not read is "unknown". */
+/**
+ * The most guest configurations to read when comparing all nodes, since each takes a request. For an HA-managed guest
+ * beyond this limit, the prediction is "unknown".
+ */
 const maxConfigReads = 300
 
-/** Guests under HA come first: any other stays down with its node, whatever its configuration says. */
+/**
+ * Returns the VMIDs whose configuration we read. HA-managed guests come first, because any other guest stays down with
+ * its node regardless of its configuration.
+ */
 function chooseGuestsToRead(guests: readonly Guest[]): Set<number> {
   const managed = guests.filter(({ haState }) => haState !== undefined)
   const others = guests.filter(({ haState, status }) => haState === undefined && status !== 'stopped')
   return new Set([...managed, ...others].slice(0, maxConfigReads).map(({ vmid }) => vmid))
 }
 
-/** @throws UserError `which-storage`, and as `findStorage` */
+/**
+ * Returns the name of the storage that the node loses, which the user must specify.
+ * @throws UserError `which-storage` with the node's shared storages if none was given, or an error from `findStorage`
+ */
 function chooseLostStorage(
   typedStorage: string | undefined,
   storages: StorageConfig[],

@@ -1,9 +1,9 @@
+/** The `language` command, which shows or changes the language that Quorum uses to reply to this user. */
 import { z } from 'zod'
 import { answer, defineCommand, planAction } from '../src/core/command.ts'
 import { languages } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 
-/** Shows or changes the language of the caller's answers. */
 export default defineCommand({
   aliases: { es: ['idioma'] },
   role: 'anyone',
@@ -50,7 +50,7 @@ export default defineCommand({
     { input: 'language fr', refuses: 'bad-argument' },
   ],
   plan({ args, caller, translate, services }) {
-    // The answer is in the new language, not in the current one.
+    // Each title is written in its own language, so that a change is confirmed in the new one.
     const titles = { en: translate('english'), es: translate('spanish') }
 
     const { language } = args

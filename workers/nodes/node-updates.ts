@@ -1,11 +1,11 @@
 /**
- * The job of `node update-check`: refreshes the package lists of the nodes and lists the available updates. It installs
- * nothing.
+ * The worker for `node update-check`, which refreshes the nodes' package lists and shows the available updates. It
+ * doesn't install anything.
  *
- * A node whose refresh has failed may have more updates than it lists, so its count is shown as "at least" or
- * "unknown", never as "up to date".
+ * If a node's refresh fails, it may have more updates than it lists. We then show its count as "at least" or "unknown",
+ * and never as "up to date".
  *
- * After a crash each node's refresh task is found again, and its log is read again for errors of apt.
+ * After a crash, the job finds each node's refresh task again and rereads its log for apt errors.
  */
 import { z } from 'zod'
 import { joinFirstNames } from '../../src/core/cards/name-list.ts'
@@ -51,7 +51,7 @@ const text = defineTexts({
 export default defineWorker({
   payload: z.object({
     nodes: z.array(z.string()).min(1),
-    /** Nodes that were offline. */
+    /** The nodes that aren't checked because they were offline. */
     skipped: z.array(z.string()).optional(),
   }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
@@ -65,9 +65,9 @@ export default defineWorker({
     }
 
     return runStep('list', async () => {
-      const lists = await Promise.all(nodes.map((node) => proxmox.updates(node)))
+      const updatesPerNode = await Promise.all(nodes.map((node) => proxmox.updates(node)))
       const fields = nodes.map((name, i) => {
-        const list = lists[i] ?? []
+        const list = updatesPerNode[i] ?? []
         if (!failures.has(name)) return { name, value: describeUpdates(list, translate, job.language) }
         return {
           name,
@@ -83,13 +83,16 @@ export default defineWorker({
         ...skipped.map((node) => translate('skipped', { node })),
       ]
       for (const [i, node] of nodes.entries()) {
-        const hasNewKernel = lists[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
+        // Matches a versioned kernel package, such as `proxmox-kernel-6.8` or `pve-kernel-5.15`.
+        const hasNewKernel = updatesPerNode[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
         if (hasNewKernel) warnings.push(translate('kernel', { node }))
       }
-      const managerVersions = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
+      const managerVersions = new Set(
+        updatesPerNode.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''),
+      )
       if (managerVersions.size > 1 && failures.size === 0) warnings.push(translate('unequal'))
 
-      const count = lists.reduce((sum, { length }) => sum + length, 0)
+      const count = updatesPerNode.reduce((sum, { length }) => sum + length, 0)
       if (failures.size + skipped.length === 0) return { verified: known(count), values: { count }, fields, warnings }
       return {
         verified: known(count),
@@ -101,7 +104,7 @@ export default defineWorker({
   },
 })
 
-/** Proxmox packages first, then the others. */
+/** Formats a node's updates as a count followed by the first few packages, with Proxmox's own packages first. */
 function describeUpdates(
   list: readonly { name: string; from?: string; to: string; origin?: string }[],
   translate: Translate<typeof text.en.strings>,

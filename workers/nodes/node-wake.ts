@@ -1,12 +1,12 @@
 /**
- * The job of `node wake`: powers a node on, and waits until it is back in the cluster and has booted.
+ * The worker for `node wake`, which powers a node on and waits until it has rejoined the cluster and finished booting.
  *
- * It uses the node's power device if one is configured, such as a BMC (the server's management controller). Otherwise
+ * If the node has a power device configured, such as a BMC (the server's management controller), we use that. Otherwise
  * another node sends a Wake-on-LAN packet.
  *
- * A node shows no sign of the command until it has booted, so a crash right after sending can lead to a second command.
- * A BMC and Wake-on-LAN do nothing to a node that is on. A webhook may toggle the power, so it is called again only
- * if the node has not come up in five minutes.
+ * A node shows no sign of the command until it has booted, so a crash right after sending can cause a second command.
+ * That's harmless with a BMC or Wake-on-LAN, which do nothing to a running node. A webhook may toggle the power,
+ * though, so we only call it again if the node hasn't come up within five minutes.
  */
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
@@ -19,13 +19,13 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** The reading of the power device shares the label of the step `send`, and needs a stored id of its own. */
+/** The iteration of the `send` step that stores the BMC's power state, separately from the command itself. */
 const powerStateIteration = 2
 
 export default defineWorker({
   payload: z.object({
     node: z.string(),
-    /** No node answered when it was ordered, so this one may be the first. */
+    /** Set if no node was responding when the user entered the command, so this node may be the first to come up. */
     isClusterSilent: z.boolean().optional(),
   }),
   permissions: [readPermissions.cluster, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
@@ -106,7 +106,8 @@ export default defineWorker({
         await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
           if (!/no wake on lan mac/i.test(String(error))) throw error
           if (powerControl.restore !== 'lab') throw userError('no-wake-address', { node })
-          // A simulated node has no shell in which a student could add the address.
+          // In the lab simulator, switch the node on directly. It has no shell in which a student could add the
+          // address.
           await powerDevices.switchPower(node, 'on')
           await addCardFields([{ name: 'Wake-on-LAN', value: translate('byLab', { node }) }])
         })
@@ -117,7 +118,8 @@ export default defineWorker({
     return runStep('back', async () => {
       const findOnlineState = async () => {
         const state = await readState()
-        // One node may be too few for quorum. Then it is back once another member sees it, if there is one.
+        // This node's vote may not be enough for quorum. In that case, treat it as back once another member reports it,
+        // or right away if the whole cluster was down.
         return state.online && (state.quorate || state.seenBy !== node || isClusterSilent) ? state : undefined
       }
 
@@ -125,7 +127,7 @@ export default defineWorker({
       if (!onlineState && lacksApi(await readState())) throw new UserError('node-without-api', { node })
       if (!onlineState) throw userError('not-woken', { node })
 
-      // Without quorum, a node waits before it starts its guests.
+      // Only wait for the boot to finish if there is quorum, because without it the node won't start its guests.
       if (onlineState.quorate) await requireBoot({ proxmox, pollUntil, job }, node)
       return {
         verified: known(onlineState.liveness),

@@ -1,12 +1,12 @@
 /**
- * The job of `storage add`: adds a storage to the cluster, then checks on every node whether it is available. Proxmox
- * itself checks only one node.
+ * The worker for `storage add`. It adds a storage to the cluster and then checks that it's available on every node,
+ * since Proxmox itself only checks one.
  *
- * A password or Ceph key is entered outside of the chat. Creating an LVM storage on a LUN (a disk of an iSCSI server)
- * can wipe that LUN, so it is inspected again right before the request.
+ * If the storage needs a password or Ceph key, the user enters it outside the chat. Creating an LVM storage on a LUN (a
+ * disk on an iSCSI server) can wipe that LUN, so we inspect it again right before sending the request.
  *
- * Whether the storage exists is read on every run. So after a crash the job asks for the secret and sends the request
- * only if the storage is still missing.
+ * Every attempt checks whether the storage already exists. After a crash, the job therefore only asks for the secret
+ * and sends the request if the storage is still missing.
  */
 
 import { z } from 'zod'
@@ -76,7 +76,10 @@ const text = defineTexts({
 
 const lunError = createErrorFactory(text.en.errors)
 
-/** What a request has done although Proxmox refused it. No reading shows that afterwards, so the job stores it. */
+/**
+ * Something that a failed request did anyway: it wrote to the LUN, or left a share mounted. We can't detect this from
+ * the cluster later, so the job stores it.
+ */
 type SideEffect = 'overwritten' | 'perhapsOverwritten' | 'mounted'
 const rememberSideEffect = defineStep('add', 2).returning<SideEffect>()
 
@@ -85,10 +88,12 @@ export default defineWorker({
     id: z.string(),
     type: z.enum(storageTypes),
     params: z.record(z.string(), z.union([z.string(), z.boolean()])),
+    /** The kind of secret to ask the user for, if the storage needs one. */
     secret: z.enum(['password', 'keyring']).optional(),
     /**
-     * The LUN when the job was planned. Without a size it was not visible yet, and `holds` is what the requester agreed
-     * to.
+     * The LUN as it was when the job was planned. `holds` is `ours` if it has the volume group and will be kept, or
+     * `unproved` if it may hold other data and will be erased. If `size` is missing, the LUN wasn't visible yet, and
+     * `holds` reflects what the requester agreed to.
      */
     lun: z.object({ volid: z.string(), size: z.number().optional(), holds: z.enum(['ours', 'unproved']) }).optional(),
     node: z.string(),
@@ -105,6 +110,7 @@ export default defineWorker({
     const { id, params, lun, node, secret: purpose } = payload
     const exists = () => isStorageThere(proxmox, payload)
     const alreadyExists = await exists()
+    // Check that the export, iSCSI target, volume group or pool exists before we ask for a secret.
     if (!alreadyExists) await runStep('look', () => refuseMissing(proxmox, payload))
 
     const user = String(params.username ?? params['fs-name'] ?? 'admin')
@@ -113,7 +119,7 @@ export default defineWorker({
         ? undefined
         : await secret('secret', { purpose: `storage-${purpose}`, label: translate(purpose, { who: user, id }) })
 
-    // This is not a step, so that the LUN is read again after a crash.
+    // Don't store this check as a step, so that the LUN is inspected again after a crash.
     const vg = String(params.vgname)
     const currentLun = lun && !alreadyExists ? await inspectPlannedLun(proxmox, { id, lun, vg, node }) : undefined
     const request = {
@@ -151,16 +157,19 @@ export default defineWorker({
   },
 })
 
-/** Proxmox stops with one of these before it opens the LUN for writing. */
-const refusalsBeforeWrite =
+/** Matches the errors that Proxmox raises before it writes to the LUN. */
+const errorBeforeWritePattern =
   /already used by volume group|already defined|got lock request timeout|no quorum|is not online/
 
-/** Proxmox mounts a share before it creates directories, and clears the first sector of a LUN before it runs LVM. */
+/**
+ * Works out from a failed request's error message what Proxmox had already done, if anything. Proxmox mounts a share
+ * before it creates directories on it, and clears a LUN's first sector before it runs `pvcreate` and `vgcreate`.
+ */
 function findSideEffect(error: unknown, lun: Lun | undefined): SideEffect | undefined {
   if (!(error instanceof PveError) || error.status !== 500) return undefined
   if (/(?:content directory '|mkdir )\/mnt\/pve\//.test(error.text)) return 'mounted'
 
-  if (lun?.holds !== 'unproved' || refusalsBeforeWrite.test(error.text)) return undefined
+  if (lun?.holds !== 'unproved' || errorBeforeWritePattern.test(error.text)) return undefined
   return /\b(?:pvcreate|vgcreate) /.test(error.text) ? 'overwritten' : 'perhapsOverwritten'
 }
 
@@ -171,15 +180,18 @@ interface PlannedVolumeGroup {
   node: string
 }
 
-/** Refuses a LUN that has changed since the job was planned, or that would be erased without consent. */
+/**
+ * Returns the LUN's current state. Throws if using it would erase data that the user hasn't agreed to lose, for example
+ * because the LUN has changed since the job was planned.
+ */
 async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node }: PlannedVolumeGroup): Promise<Lun> {
   const current = await inspectLun({ proxmox, volumes: proxmox }, { base: lun.volid, vg, node })
   const values = { base: lun.volid, size: formatSize(current.size) }
 
   const wasVisible = lun.size !== undefined
   const wipesWithoutConsent = current.holds === 'unproved' && lun.holds !== 'unproved'
-  const wipesOtherSize = current.holds === 'unproved' && current.size !== lun.size
-  if (wasVisible && (wipesWithoutConsent || wipesOtherSize)) throw lunError('lun-changed', values)
+  const wipesDifferentSize = current.holds === 'unproved' && current.size !== lun.size
+  if (wasVisible && (wipesWithoutConsent || wipesDifferentSize)) throw lunError('lun-changed', values)
   if (wipesWithoutConsent) {
     throw new UserError('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
   }
@@ -188,7 +200,9 @@ async function inspectPlannedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node
   return current
 }
 
-/** For RBD Proxmox expects a keyring file, for CephFS only the key. */
+/**
+ * Returns the request parameter for the secret. Proxmox expects a keyring file for RBD, but only the key for CephFS.
+ */
 function secretParams(
   { secret, type }: { secret?: 'password' | 'keyring' | undefined; type: string },
   user: string,

@@ -1,9 +1,9 @@
 /**
- * Deletes one volume from a storage, such as a disk, a backup or an ISO image, after checking again that no guest uses
- * it.
+ * The worker for `storage delete`. It deletes one volume, such as a disk, backup or ISO image, after checking again
+ * that no guest uses it.
  *
- * After a crash the job finds its `imgdel` task again. That task names only the storage and the guest (`100@local`), so
- * the lock allows one deletion for each storage at a time.
+ * After a crash, the job finds its `imgdel` task again. That task only identifies the guest and the storage
+ * (`100@local`), so to avoid mixing up two tasks, we only allow one deletion per storage at a time.
  */
 import { z } from 'zod'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
@@ -18,9 +18,10 @@ export default defineWorker({
     node: z.string(),
     storage: z.string(),
     volid: z.string(),
-    /** The guest that owns the disk or backup. */
+    /** The guest that owns the disk or backup, if any. */
     vmid: z.number().optional(),
     isDisk: z.boolean(),
+    /** Whether to remove the volume's protection flag first. */
     unprotect: z.boolean().optional(),
   }),
   permissions: [readPermissions.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],

@@ -1,10 +1,12 @@
 /**
- * Lets a node download an ISO image, a container template or a disk image to a storage.
+ * The worker for `storage download`, which has a node download an ISO image, container template or disk image to a
+ * storage.
  *
- * The source is a URL or an entry in Proxmox's list of templates. A URL is checked first, because Proxmox would save a
- * web page or a packed file as an ISO image, and so that a file that does not fit is refused early.
+ * The source is either a URL or an entry in Proxmox's template list. We check a URL first, because Proxmox would
+ * otherwise save a web page or a compressed file as an ISO image. That also lets us reject a file that won't fit before
+ * downloading it.
  *
- * After a crash the download task is found again by the name of the file.
+ * After a crash, the job finds its download task again by the file name.
  */
 import { z } from 'zod'
 import { compressions, findAnnouncedPacking } from '../../src/cluster/storage/packed-files.ts'
@@ -24,11 +26,12 @@ const Download = z.object({
   content: z.enum(['iso', 'vztmpl', 'import']),
   name: z.string(),
   checksum: z.object({ algorithm: z.string(), sum: z.string() }).optional(),
-  /** Proxmox unpacks the file after it has verified the checksum. */
+  /** The format to decompress. Proxmox decompresses the file after verifying the checksum. */
   compression: z.enum(compressions).optional(),
   from: z.union([z.object({ url: z.string() }), z.object({ template: z.string() })]),
 })
 
+/** Describes the download for `startTaskOnce`: how to start its task, and how to recognize the task after a crash. */
 export const downloadEffect = (
   proxmox: ProxmoxWriter,
   { node, storage, content, name, checksum, compression, from }: z.output<typeof Download>,
@@ -49,7 +52,10 @@ export const downloadEffect = (
       : proxmox.downloadAppliance(node, storage, from.template),
 })
 
-/** What the download in this step has left. Proxmox gives a file its name only once it is complete. */
+/**
+ * Reports what a failed job's download left behind: the complete file, or nothing (`step` is then reported as undone).
+ * Proxmox only gives a file its final name once it is complete.
+ */
 export async function describeLeftFile(
   proxmox: ProxmoxWriter,
   { node, storage, content, name }: z.output<typeof Download>,
@@ -126,10 +132,11 @@ export default defineWorker({
       const { mime, size } = announced
       if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw userError('is-html', { mime })
 
-      // A URL such as `/download?id=7` does not show that its file is packed. A container template is meant to be.
-      const ending = findAnnouncedPacking(announced)
-      const wouldStayPacked = ending !== undefined && compression === undefined && content !== 'vztmpl'
-      if (wouldStayPacked) throw userError('is-packed', { ending, name, url: from.url })
+      // Check what the server says about compression, because a URL such as `/download?id=7` doesn't show it. Container
+      // templates are supposed to stay compressed.
+      const compressedExtension = findAnnouncedPacking(announced)
+      const wouldStayCompressed = compressedExtension !== undefined && compression === undefined && content !== 'vztmpl'
+      if (wouldStayCompressed) throw userError('is-packed', { ending: compressedExtension, name, url: from.url })
 
       if (size === undefined) return
       await addCardFields([{ name: strings.labels.size, value: formatSize(size) }])
@@ -154,15 +161,16 @@ export default defineWorker({
         values: { volid, size: formatSize(volume.size) },
       }
       if (checksum) outcome.fields = [{ name: translate('verified'), value: checksum.algorithm }]
-      // Proxmox verifies a template by the checksum in its own list.
+      // Proxmox verifies a template against the checksum in its own template list.
       const isVerified = checksum !== undefined || 'template' in from
       outcome.warnings = isVerified ? [] : [translate('unverified')]
 
       if (isDiskImage(name)) {
-        // Another node's local storage may have a different file under this volume id, so the line then names the node.
+        // For a local storage, include the node in the command, since other nodes may have a different file with this
+        // ID.
         const isShared = (await proxmox.resources()).storages.some((entry) => entry.storage === storage && entry.shared)
-        const line = isShared ? `vm create image:${volid}` : `vm create image:${volid} node:${node}`
-        outcome.actions = [formButton(line, translate('createVm'))]
+        const createCommand = isShared ? `vm create image:${volid}` : `vm create image:${volid} node:${node}`
+        outcome.actions = [formButton(createCommand, translate('createVm'))]
       }
       return outcome
     })

@@ -1,8 +1,8 @@
 /**
- * Removes a storage from the cluster's configuration. The data on it is kept.
+ * The worker for `storage remove`, which removes a storage from the cluster's configuration. The data on it is kept.
  *
- * The job refuses if a guest uses the storage, or if its name belongs to a storage with other settings than the plan
- * saw. After a crash both are checked again, and nothing is sent if the storage is gone.
+ * The job fails if a guest uses the storage, or if the storage with that name now has different settings than when the
+ * job was planned. After a crash, it checks both again, and sends nothing if the storage is already gone.
  */
 import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
@@ -16,7 +16,7 @@ export default defineWorker({
   payload: z.object({
     id: z.string(),
     type: z.string(),
-    /** Its settings when the job was planned. A job of format 1 knows only the type. */
+    /** The storage's settings when the job was planned. Older jobs (format 1) only have `type`. */
     params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
   }),
   permissions: [readPermissions.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
@@ -54,7 +54,7 @@ export default defineWorker({
       return existing === undefined
     }
 
-    // This is not a step, so that it is checked again after a crash.
+    // Don't store this check as a step, so that it runs again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
 
     await applyOnce('remove', {

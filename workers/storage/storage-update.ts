@@ -1,10 +1,11 @@
 /**
- * Changes the settings of a storage, then checks on every node whether it is available.
+ * The worker for `storage update`, which changes a storage's settings and then checks its availability on every node.
  *
- * The job refuses if a guest needs what the storage would lose, such as a node or a content type. The request carries
- * the digest (hash) of storage.cfg from the plan, so Proxmox refuses it if that file has changed since.
+ * The job fails if a guest depends on something that the storage would lose, such as a node or a content type. We send
+ * the digest (hash) that `storage.cfg` had when the job was planned, so Proxmox rejects the request if the file has
+ * changed since.
  *
- * After a crash nothing is sent if the storage has the wanted settings.
+ * After a crash, nothing is sent if the storage already has the requested settings.
  */
 import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
@@ -20,7 +21,7 @@ export default defineWorker({
     storage: z.string(),
     set: z.object({
       content: z.array(z.string()).optional(),
-      /** Null: all nodes. */
+      /** The nodes that may use the storage, or `null` for all nodes. */
       nodes: z.array(z.string()).nullable().optional(),
       shared: z.boolean().optional(),
       disabled: z.boolean().optional(),
@@ -69,7 +70,7 @@ export default defineWorker({
     const hasWantedSettings = async () =>
       Object.keys(changedSettings(await readStorage(proxmox, storage), set)).length === 0
 
-    // This is not a step, so that it is checked again after a crash.
+    // Don't store this check as a step, so that it runs again after a crash.
     if (!(await hasWantedSettings())) await refuseUsedStorage(proxmox, storage, { changes: set })
 
     await applyOnce('update', {
