@@ -1,7 +1,10 @@
 /**
- * An exercise of the course: a weighted comparison of three virtualization platforms, whose scores are fixed. The
- * student changes the weights to see how the winner depends on them. The latest weights are saved with the student's
- * progress. Outside the course the command works too, and saves nothing.
+ * The `learn compare` command, a course exercise that compares three virtualization platforms. Their scores are fixed,
+ * and the student changes the weights to see how they affect the winner, as in
+ * `learn compare installation:5 scalability:0`.
+ *
+ * The most recent sets of weights are saved with the student's progress. The command also works outside the course,
+ * where it saves nothing.
  */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
@@ -99,6 +102,7 @@ export default defineCommand({
     rows.push([translate('total'), '-', ...hypervisors.map((platform) => String(totalOf(platform, weights)))])
     const alt = hypervisors.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
 
+    // Return an action rather than a plain reply, because it updates the student's progress.
     return changeLab(title, async () => {
       if (student) {
         const { triedWeights = [], ...progress } = student.progress()

@@ -1,6 +1,7 @@
 /**
- * Injects a hardware fault into the student's own simulated cluster, so that they can watch how Proxmox reacts. It
- * changes the simulator directly, because no Proxmox API can pull a cable. `learn restore` undoes it.
+ * The `learn cut` command, which injects a hardware fault into the student's own simulated cluster, so that they can
+ * watch how Proxmox reacts. It changes the simulator directly, because no Proxmox API can pull a cable. `learn restore`
+ * undoes it.
  */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'

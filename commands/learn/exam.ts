@@ -1,3 +1,8 @@
+/**
+ * The `learn exam` command, with which a student takes the course's exam. Without an argument it starts the exam, or
+ * shows it if it is already running. `finish` hands it in, `result` shows the graded result, and `practice` shows the
+ * result of the last practice attempt.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -60,14 +65,14 @@ export default defineCommand({
   plan(context) {
     const { args, caller, services, userError } = context
     const progress = requireStudent(services).progress()
-    const running = findRunningAttempt(progress)
+    const runningAttempt = findRunningAttempt(progress)
 
-    if (args.what === undefined) return running ? examPart.show(context) : planStart(context)
-    if (args.what === 'finish' && running) return planFinish(running, context)
+    if (args.what === undefined) return runningAttempt ? examPart.show(context) : planStart(context)
+    if (args.what === 'finish' && runningAttempt) return planFinish(runningAttempt, context)
 
     const card = findResultCard(args.what === 'practice' ? 'practice' : 'counted', progress, caller.language)
     if (card) return answer(card)
-    if (running) throw userError('exam-not-handed-in')
+    if (runningAttempt) throw userError('exam-not-handed-in')
     throw userError('no-result')
   },
 })

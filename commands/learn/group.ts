@@ -1,3 +1,4 @@
+/** Defines the name and help text of the `learn` command group, which holds the commands for students of the course. */
 import { defineGroup } from '../../src/core/command.ts'
 
 export default defineGroup({

@@ -1,3 +1,7 @@
+/**
+ * The `learn hint` command, which gives the student the next hint for their current task. It delegates to the part of
+ * the course that is open: a guided lesson, a challenge or the exam.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'

@@ -1,7 +1,9 @@
 /**
- * Moves a student on through the course. A lesson is passed when its task is done and its question answered. If only
- * the answer is missing, the question is shown again. When no required lesson is left, the card lists what remains:
- * optional lessons, open challenges and the exam.
+ * The `learn next` command, which moves a student on to the next lesson.
+ *
+ * The student must first pass the open lesson, by doing its task and answering its question. If only the answer is
+ * missing, we show the question again. When no required lesson is left, we list what remains: optional lessons, open
+ * challenges and the exam.
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -81,7 +83,7 @@ export default defineCommand({
 
     const openLesson = findOpenLesson(progress, lessons)
     if (openLesson && !hasPassed(progress, openLesson)) {
-      // After an exam the cluster is no longer that of the lesson.
+      // The exam has replaced the lesson's simulated cluster, so open the lesson again.
       if (progress.part === 'exam') return planLesson(openLesson, context)
       if (resultOf(progress, openLesson).isTaskDone) return answer(guidedQuestionCard(openLesson, lessons, language))
       throw userError('lesson-not-passed', { number: lessonNumber(openLesson, lessons) })
@@ -90,6 +92,7 @@ export default defineCommand({
     const nextLesson = findNextLesson(progress, lessons)
     if (nextLesson) return planLesson(nextLesson, context)
 
+    // All required lessons are passed, so any that remain are optional.
     const paragraphs = lessons
       .filter((lesson) => !hasPassed(progress, lesson))
       .map((lesson) => translate('extra', { title: lesson.title[language], number: lessonNumber(lesson, lessons) }))

@@ -1,3 +1,7 @@
+/**
+ * The `learn progress` command, which shows a student the list of lessons, which ones they have passed, and their
+ * grades.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'

@@ -1,9 +1,9 @@
 /**
- * Records a student's diagnosis during the exam, in which the simulated cluster has three hidden faults. For example,
- * `learn report frozen web1`.
+ * The `learn report` command, with which a student reports one of the three hidden faults in the exam's simulated
+ * cluster. For example, `learn report frozen web1` has the cause `frozen` and the subject web1.
  *
- * A second report on a VM, node or storage corrects the first, and the cause `none` withdraws them. The
- * answer does not say whether the diagnosis is right. The valid names are derived again from the seed of the attempt.
+ * A second report on the same VM, node or storage normally replaces the first, and the cause `none` withdraws the
+ * reports on it. The reply doesn't reveal whether the diagnosis is right.
  */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
@@ -78,6 +78,7 @@ export default defineCommand({
     const attempt = findRunningAttempt(student.progress())
     if (!attempt) throw userError('no-exam')
 
+    // Rebuild the exam from the attempt's random seed, to find the names that are valid for this cause.
     const scenario = scenarioOf(attempt)
     const allSubjects = listSuspects(scenario)
     const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
@@ -87,18 +88,21 @@ export default defineCommand({
       throw userError('not-a-subject', { arg: 'name', given: name, names })
     }
 
-    const { diagnoses: earlier = [] } = attempt
-    const changed = cause === 'none' ? earlier.find((diagnosis) => diagnosis.subject === subject) : { cause, subject }
-    if (!changed) throw userError('not-reported', { name: subject })
+    const { diagnoses: earlierDiagnoses = [] } = attempt
+    const changedDiagnosis =
+      cause === 'none' ? earlierDiagnoses.find((diagnosis) => diagnosis.subject === subject) : { cause, subject }
+    if (!changedDiagnosis) throw userError('not-reported', { name: subject })
 
     const diagnoses =
       cause === 'none'
-        ? earlier.filter((diagnosis) => diagnosis.subject !== subject)
-        : addDiagnosis(scenario, earlier, changed)
+        ? earlierDiagnoses.filter((diagnosis) => diagnosis.subject !== subject)
+        : addDiagnosis(scenario, earlierDiagnoses, changedDiagnosis)
     if (diagnoses.length > maxDiagnoses) throw userError('too-many-reports', { max: maxDiagnoses })
 
     const { noted, withdrawn } = examTexts[language].sheet
-    const title = interpolate(cause === 'none' ? withdrawn : noted, { diagnosis: describeDiagnosis(changed, language) })
+    const title = interpolate(cause === 'none' ? withdrawn : noted, {
+      diagnosis: describeDiagnosis(changedDiagnosis, language),
+    })
     return changeLab(title, async () => {
       await saveAttempt(student, { diagnoses })
       return { ...sheetCard({ ...attempt, diagnoses }, language), title }

@@ -1,3 +1,7 @@
+/**
+ * The `learn reset` command, which resets the student's simulated cluster to the start of the lesson and keeps their
+ * progress. It delegates to the part of the course that is open: a guided lesson, a challenge or the exam.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { requireOpenPart } from '../../src/features/course/parts/open-part.ts'

@@ -1,3 +1,7 @@
+/**
+ * The `learn restore` command, which undoes `learn cut`. It restores the power, network and pulled disk of one node in
+ * the student's simulated cluster, or of all nodes.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
@@ -47,13 +51,14 @@ export default defineCommand({
   examples: [{ input: 'learn restore pve3', refuses: 'course-off' }],
   async plan({ args, translate, services }) {
     const { cluster } = requireStudent(services)
-    const chosen =
+    const selectedNodes =
       args.node === undefined ? cluster.nodes() : [findAnyNode(cluster.nodes(), args.node, practiceCluster)]
 
-    // The old disk is of no use to a job that replaces its OSD.
+    // If `ceph osd replace` is running on one of these nodes, it needs a new disk rather than the old one. Insert one,
+    // unless a node's power or network has to be restored first.
     const jobs = await services.work.listUnfinished(practiceCluster, byWorker('ceph-osd-replace'))
-    const node = jobs.find((job) => chosen.some((one) => one.name === job.node))?.node
-    if (node !== undefined && !chosen.some(isDisconnected)) {
+    const node = jobs.find((job) => selectedNodes.some((selected) => selected.name === job.node))?.node
+    if (node !== undefined && !selectedNodes.some(isDisconnected)) {
       const title = translate('inserted', { node })
       return changeLab(title, async () => {
         cluster.change({ kind: 'insert-disk', node })
@@ -61,9 +66,9 @@ export default defineCommand({
       })
     }
 
-    const nodes = chosen.filter((node) => isDisconnected(node) || node.hasPulledDisk).map(({ name }) => name)
+    const nodes = selectedNodes.filter((node) => isDisconnected(node) || node.hasPulledDisk).map(({ name }) => name)
     if (nodes.length === 0)
-      return answer({ title: translate('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })
+      return answer({ title: translate('nothing', { nodes: selectedNodes.map(({ name }) => name).join(', ') }) })
 
     const title = translate('title', { nodes: nodes.join(', ') })
     return changeLab(title, async () => {

@@ -1,3 +1,4 @@
+/** The `learn speed` command, which shows or changes how fast time passes in the student's simulated cluster. */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -1,3 +1,7 @@
+/**
+ * The `learn start` command, which opens a lesson by its number. Without a number, it starts the course or shows the
+ * student's current task again.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'

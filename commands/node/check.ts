@@ -1,9 +1,11 @@
 /**
- * Checks all nodes, and the configured hosts that are in no cluster yet, against the requirements of Proxmox VE.
+ * The `node check` command, which checks the nodes against the requirements of Proxmox VE. It also covers hosts that
+ * are listed in quorum.yaml but aren't in a cluster yet.
  *
- * Members are read through the API with Quorum's token. A host that has not joined yet does not know that token, so a
- * worker process with its root password measures it; without one, its results are unknown. Each finding has a topic and
- * a verdict, and the card has one row for each topic, with the worst verdict of all nodes.
+ * We read cluster members through the API. A standalone host doesn't know our API token, so a worker process with its
+ * root password inspects it instead. Without such a worker, its results are unknown.
+ *
+ * Each finding has a topic and a verdict. The table has one row per topic, with the worst verdict among all nodes.
  */
 import { z } from 'zod'
 import { listSpareFields, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
@@ -87,9 +89,11 @@ export default defineCommand({
     )
 
     const site = { ...facts, hosts }
+    // Skip spare nodes (those that are deliberately switched off), unless the user asked for that node.
     const allFindings = checkNodes(site).filter(({ node }) =>
       selectedNode === undefined ? !spares.includes(node) : node === selectedNode,
     )
+    // If there is only one host, drop the findings about cluster topics such as votes.
     const findings = allFindings.filter((finding) => concernsSite(finding, site))
     const countFindings = (verdict: Verdict) => findings.filter((finding) => finding.verdict === verdict).length
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
@@ -99,33 +103,34 @@ export default defineCommand({
         selectedNode === undefined
           ? translate('title', { cluster, ...counts })
           : translate('titleOne', { node: selectedNode, ...counts }),
-      state: rateCounts(counts),
+      state: chooseCardState(counts),
       table: tabulateTopics(findings, standaloneNames, services.strings[caller.language]),
     }
     if (spares.length > 0) card.fields = listSpareFields(spares, services.strings[caller.language])
     if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
     if (findings.length === allFindings.length) return answer(withTextForPrograms(card))
 
-    // Programs still get the rows that do not concern a single host.
+    // The chat shows the filtered table, but scripts still get all rows.
     const table = tabulateTopics(allFindings, standaloneNames, services.strings[caller.language])
     return answer({ ...withTextForPrograms(card), table })
   },
 })
 
-/** Hosts that are in no cluster are measured by a worker that can log in to them as root. */
+/** Returns what the root worker found out about a standalone host, or a "not measured" placeholder. */
 function pickMeasuredHost(measurements: HostMeasurements | undefined, name: string): NodeFacts {
   const hosts = (measurements?.hosts ?? []) as readonly NodeFacts[]
   return hosts.find((host) => host.name === name) ?? notMeasured(name, 'no-worker')
 }
 
+/** Returns the clock offset of each node and host, by name. */
 async function readClockOffsets(
   proxmox: ProxmoxPort,
   nodes: readonly Node[],
   measurements: HostMeasurements | undefined,
   signal: AbortSignal,
 ) {
-  // The worker has read the clocks of the nodes too, since only times of the same moment can be compared. It has no time
-  // left for that if one of the hosts did not answer.
+  // Prefer the root worker's clock readings. They include the cluster's nodes, because only readings from the same
+  // moment can be compared. The worker has no time left to take them if a host didn't respond.
   const measuredClocks = measurements?.clocks ?? []
   if (measuredClocks.some((times) => Object.keys(times).length > 0)) return clockOffsets(measuredClocks)
 
@@ -133,7 +138,7 @@ async function readClockOffsets(
   return clockOffsets(await readClocks(onlineNodes, signal))
 }
 
-function rateCounts({
+function chooseCardState({
   fail,
   warn,
   unknown,
@@ -143,7 +148,7 @@ function rateCounts({
   return unknown > 0 ? 'info' : 'ok'
 }
 
-/** Builds one row for each topic: the worst result, what was found, what is required, and what to do. */
+/** Builds the table with one row per topic: the worst result, what was found, what is required, and what to do. */
 function tabulateTopics(findings: readonly NodeFinding[], standaloneNames: readonly string[], strings: Strings) {
   const texts = strings.hosts
 
@@ -175,10 +180,13 @@ function tabulateTopics(findings: readonly NodeFinding[], standaloneNames: reado
   return tableOf([labels.topic, labels.result, labels.found, labels.wanted, labels.todo], rows)
 }
 
-/** The values of a finding that are numbers of bytes. */
+/** The keys of a finding's values that hold a size in bytes. */
 const sizeKeys = new Set(['total', 'promised', 'wanted', 'size'])
 
-/** node-check.ts has checked the values against the texts of the finding. */
+/**
+ * Fills a finding's values into a text. It can skip type checking, because node-check.ts has already checked that the
+ * values match the texts.
+ */
 function fillFinding(text: string, { node, values }: NodeFinding): string {
   const shownValues = { ...values }
   for (const [key, value] of Object.entries(values)) {
@@ -187,7 +195,7 @@ function fillFinding(text: string, { node, values }: NodeFinding): string {
   return interpolateUnchecked(text, { ...shownValues, node })
 }
 
-/** Writes one line for all nodes with the same text, such as `pve1, pve3: x86_64`. */
+/** Describes the findings with one line per distinct text, such as `pve1, pve3: x86_64`. */
 function groupNodesByText(
   findings: readonly NodeFinding[],
   describe: (finding: NodeFinding) => string | undefined,

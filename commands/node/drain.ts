@@ -1,11 +1,12 @@
 /**
- * Migrates all guests off a node. The plan lists those that have to stay, with the reason.
+ * The `node drain` command, which migrates all guests off a node and lists those that have to stay, with the reason.
  *
  * Proxmox has a maintenance mode for this, but no API for it. So workers/nodes/node-drain.ts migrates the guests one by
  * one, and Quorum itself remembers that the node is drained.
  *
- * High availability (HA) knows nothing of that, and would at once move back each guest that prefers this node. So the
- * job first disables that "failback" for those guests. `node undrain` reverts both.
+ * HA doesn't know about the drain, and would immediately move back any guest that prefers this node. The job therefore
+ * first disables this "failback" for those guests. `node undrain` reverts both the migrations and the failback
+ * settings.
  */
 
 import { z } from 'zod'
@@ -110,6 +111,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
+    // Start fetching the data that `readMigrationFacts` needs below.
     readPlacementAhead(proxmox, signal)
     const [{ nodes }, { version }] = await Promise.all([
       readResources(proxmox, signal),
@@ -122,6 +124,7 @@ export default defineCommand({
     const { ha } = facts.snapshot
     refuseWithoutQuorum(ha, cluster)
 
+    // Choose a target for each guest, avoiding other drained nodes. `stays` lists the guests that can't move.
     const { moves, stays } = planDrain(facts, node, { copies: args.local, avoid: drainedNodes })
     const stayFields = [...stays, ...listTemplates(ha, node)].map((stay) => describeStay(stay, node, strings))
 
@@ -172,16 +175,21 @@ export default defineCommand({
   },
 })
 
-/** `ha-manager crm-command node-maintenance` came with pve-ha-manager 3.6, in Proxmox VE 7.4. */
+/**
+ * Returns whether the version has `ha-manager crm-command node-maintenance` (pve-ha-manager 3.6, in Proxmox VE 7.4).
+ */
 const hasMaintenanceMode = ({ major, minor }: Version): boolean => major > 7 || (major === 7 && minor >= 4)
 
-/** Templates do not run, so a drain leaves them on their node. */
+/** Lists the node's templates. They don't run, so a drain leaves them where they are. */
 function listTemplates({ guests }: HaSnapshot, node: string): StayingGuest[] {
   const templates = guests.filter((guest) => guest.node === node && guest.template)
   return templates.map((template) => ({ sid: sidOf(template), name: template.name, why: 'template', key: '' }))
 }
 
-/** Proxmox knows nothing of a drain, and an empty node is the best choice of its scheduler. */
+/**
+ * Returns whether HA's rebalancing may put guests on the node again. Proxmox doesn't know about the drain, and its
+ * scheduler sees an empty node as the best choice.
+ */
 function mayGetGuestsBack({ ha, options = {} }: PlacementFacts, node: string): boolean {
   const { scheduler = 'basic', rebalancesOnStart = false, rebalancesByLoad = false } = options
   const isRebalancing = rebalancesOnStart || (rebalancesByLoad && scheduler !== 'basic')

@@ -1,3 +1,7 @@
+/**
+ * The `node list` command, which lists the nodes with their load and number of guests. Proxmox's values for an offline
+ * node are outdated, so we show them as unknown.
+ */
 import { z } from 'zod'
 import { readSpareNodes, withoutSpares } from '../../src/cluster/hosts/spare-nodes.ts'
 import { nodeRow } from '../../src/cluster/nodes/describe-node.ts'
@@ -8,7 +12,6 @@ import { readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { tableOf } from '../../src/core/table.ts'
 
-/** Lists the nodes with their load. Values of offline nodes are outdated, so they are shown as unknown. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -48,6 +51,8 @@ export default defineCommand({
       readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
+    // Find out which offline nodes are powered on but cut off from the cluster. Spare nodes are deliberately switched
+    // off, so they are neither probed nor a reason for a warning.
     const cutOffNodes = await proxmox.cutOffNodes(listAbsentNodes(withoutSpares(nodes, spares)), { signal })
 
     const onlineCount = nodes.filter(isUp).length

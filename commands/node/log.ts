@@ -1,9 +1,10 @@
 /**
- * Shows the end of a node's system log, without secrets. A log tells of all guests and users, so viewers may not read
- * it.
+ * The `node log` command, which shows the end of a node's system log with secrets removed. For example,
+ * `node log pve1 boot:previous` shows the last lines before a crash or reboot. A log contains information about all
+ * guests and users, so viewers may not read it.
  *
- * `node log pve1 boot:previous` shows the last lines before a crash or reboot. Proxmox can select lines only by time
- * and by systemd unit, so `search:` and `service:kernel` are applied here, to the last `maxLogLines` lines.
+ * Proxmox can only filter a log by time and by systemd unit. We apply `search:` and `service:kernel` ourselves, to the
+ * last `maxLogLines` lines.
  */
 import { z } from 'zod'
 import { logPrivilege } from '../../src/cluster/access/log-access.ts'
@@ -19,9 +20,9 @@ import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 
 const defaultSeconds = 3600
-/** The node reads all of a window to count its lines. */
+/** How far back a user may look. The node has to read the whole time span to count its lines. */
 const maxSeconds = 7 * 86_400
-/** Slack and Discord show about this much of a log, so a longer one is attached too. */
+/** Roughly how much of a log Slack and Discord show. We also attach a longer log as a file. */
 const maxShownCharacters = 2000
 
 export default defineCommand({
@@ -128,6 +129,7 @@ export default defineCommand({
 
     if (since > maxSeconds) throw userError('log-too-far', { node })
     if (boot === 'previous' && args.since !== undefined) throw userError('log-since-and-boot', { node })
+    // Only accept plausible unit names, such as `corosync` or `ceph-osd@2.service`.
     if (service !== undefined && !/^\w[\w@.:-]*$/.test(service))
       throw userError('log-service', { node, given: service })
 
@@ -138,33 +140,33 @@ export default defineCommand({
       return answer({ title: translate('denied', { node }), state: 'warning', fields })
     }
 
-    // The search sees the lines without their secrets, so it cannot be used to guess one.
+    // Secrets have already been removed from these lines, so `search:` can't be used to guess one.
     const { lines, isCut } = log.outcome === 'read' ? log : { lines: [], isCut: false }
     const wantedText = search?.toLowerCase() ?? ''
     const matches = lines
       .filter(({ program, pid }) => service !== 'kernel' || (program === 'kernel' && pid === undefined))
       .filter(({ program, text }) => `${program}: ${text}`.toLowerCase().includes(wantedText))
-    const shown = formatLogLines(matches.slice(-args.lines), caller)
+    const shownLines = formatLogLines(matches.slice(-args.lines), caller)
 
     const notes: string[] = []
     const isFilteredHere = search !== undefined || service === 'kernel'
-    if (shown.length === 0) notes.push(translate('empty'))
-    if (shown.length < matches.length) notes.push(translate('lastLines', { count: shown.length }))
+    if (shownLines.length === 0) notes.push(translate('empty'))
+    if (shownLines.length < matches.length) notes.push(translate('lastLines', { count: shownLines.length }))
     if (isCut && isFilteredHere) notes.push(translate('searched', { count: maxLogLines }))
 
     const title = translate(boot === 'previous' ? 'titlePrevious' : 'title', { node, time: formatDuration(since) })
     const card: Answer = { title }
     if (notes.length > 0) card.text = notes.join(' ')
-    if (shown.length === 0) return answer(card)
+    if (shownLines.length === 0) return answer(card)
 
-    const fileText = `${[`${title} (${caller.tz})`, ...shown].join('\n')}\n`
+    const fileText = `${[`${title} (${caller.tz})`, ...shownLines].join('\n')}\n`
     if (fileText.length > maxShownCharacters) card.files = [{ name: `${node}-log.txt`, text: fileText }]
-    return answer({ ...card, fields: [describeLogZone(caller)], log: shown })
+    return answer({ ...card, fields: [describeLogZone(caller)], log: shownLines })
   },
 })
 
 interface Selection {
-  /** Seconds. */
+  /** How far back to read, in seconds. */
   since: number
   service: string | undefined
   boot: 'current' | 'previous' | undefined
@@ -172,7 +174,7 @@ interface Selection {
 
 async function readLog(proxmox: Proxmox, node: string, selection: Selection, signal: AbortSignal): Promise<NodeLog> {
   const { since, boot } = selection
-  // The kernel is no unit, so Proxmox cannot select its lines.
+  // The kernel isn't a systemd unit, so Proxmox can't filter by it.
   const service = selection.service === 'kernel' ? undefined : selection.service
   if (boot === undefined) return readNodeLog(proxmox, node, { lastSeconds: since, service }, { signal })
 

@@ -1,12 +1,12 @@
 /**
- * Shows the network interfaces of the nodes, or changes one interface on several nodes, one node after another.
+ * The `node network` command, which shows the nodes' network interfaces, or changes one interface on one or more nodes.
+ * workers/nodes/node-network.ts changes one node at a time, and only continues when that node is back in the cluster.
  *
- * Proxmox saves a network change as pending and applies it with a reload that it cannot undo, so a mistake can cut a
- * node off. A node that runs guests under high availability (HA) then resets itself after 60 s. So the command refuses
- * nodes that run such guests, and changes an interface that carries the node's management or cluster address only with
- * `console:true`. It does not remove a bridge that guests use, and names the guests that another change can cut off.
- *
- * workers/nodes/node-network.ts goes on to the next node only when the previous one is back in the cluster.
+ * Proxmox can't undo a network change once it is applied, so a mistake can cut a node off. A node with HA guests then
+ * resets itself after 60 seconds. To limit the damage, we:
+ * - reject nodes that are running HA guests
+ * - require `console:true` to change an interface that has the node's management or cluster address
+ * - refuse to remove a bridge that guests use, and list the guests that any other change could cut off
  */
 
 import { z } from 'zod'
@@ -185,12 +185,14 @@ export default defineCommand({
     const networks = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await proxmox.hostNetwork(node, { signal })) })),
     )
+    // Without an interface name, only list the interfaces. Warn if our API token can't see all bridges.
     if (iface === undefined) {
       const card = listNetworks(networks, translate, services.strings[caller.language])
       const [hiddenField] = await describeHiddenEntries({ proxmox, caller, signal }, ['bridges'])
       return answer(hiddenField ? withField(card, hiddenField) : card)
     }
 
+    // The checks below aren't reliable unless our API token can see all bridges.
     await requireWholeLists(proxmox, ['bridges'], signal)
     refuseWithoutQuorum(ha, cluster)
     if (args.nodes === undefined) throw new UserError('network-which')
@@ -212,6 +214,7 @@ export default defineCommand({
     }
     const request: InterfaceRequest = { settings, type: args.type, remove, isAtConsole: args.console }
 
+    // Plan the change on each node, taking into account the management and corosync addresses that it must not lose.
     const addressesByNode = await readAddresses(proxmox, signal)
     const nodePlans = networks.map((network) => {
       const nodePlan = planInterface(network, request, addressesByNode.get(network.node) ?? [])
@@ -224,7 +227,7 @@ export default defineCommand({
     const [first] = changes
     if (!first) throw new UserError('network-so-already', { iface, nodes: nodes.join(',') }).withMetGoal()
 
-    // The job makes the same change on all nodes.
+    // The job applies the same change to all nodes, so the interface must have the same type on each.
     const mismatch = changes.find(({ change }) => change.type !== first.change.type)
     if (mismatch) throw new UserError('network-other-type', { node: mismatch.node, iface, type: mismatch.change.type })
 
@@ -264,8 +267,8 @@ export default defineCommand({
 })
 
 /**
- * Returns the warnings that name the affected guests.
- * @throws UserError as `refuseUsedBridge`
+ * Returns warnings that list the guests which the change may cut off.
+ * @throws UserError if a bridge that is being removed is in use, or if we can't confirm that it isn't
  */
 async function checkGuests(
   { proxmox, caller: { language }, signal }: Pick<Context, 'proxmox' | 'caller' | 'signal'>,
@@ -274,7 +277,8 @@ async function checkGuests(
 ): Promise<string[]> {
   if (networks.length === 0) return []
 
-  // HA may bring a guest of any node here, and it does so with those that were drained for this change.
+  // When removing a bridge, also check the HA guests of other nodes. HA may move any of them here, and will bring back
+  // those that were drained for this change.
   const nodes = networks.map(({ node }) => node)
   const mayBeAffected = ({ node, haState }: Guest): boolean =>
     nodes.includes(node) || (isBridgeRemoval && haState !== undefined)
@@ -310,7 +314,7 @@ function refuseSecondGateway({ node, interfaces }: NodeNetwork, iface: string, u
     throw userError('network-gateway-taken', { node, owner: owner.iface, gateway: owner.gateway })
 }
 
-/** HA does not run a guest in these states, so its node may lose the network. */
+/** The states in which HA doesn't run a guest, so that its node can safely lose the network. */
 const idleHaStates = ['stopped', 'disabled', 'ignored']
 
 function refuseIfHaGuestsRun({ entries, nodes }: HaSnapshot, node: string): void {

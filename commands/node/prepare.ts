@@ -1,12 +1,12 @@
 /**
- * Lets one host install Proxmox VE unattended.
+ * The `node prepare` command, which lets one host install Proxmox VE unattended.
  *
- * The installer of Proxmox can fetch an "answer file" with its settings over HTTP. The bot serves that file once, to
- * this host only, and only during the time given with `open:`. The installation erases a disk, so another person must
- * approve. Without `open:` the command only shows the settings.
+ * The Proxmox installer can fetch an "answer file" with its settings over HTTP. After `node prepare pve4 open:30m`, the
+ * bot serves that file once, only to pve4, and only for 30 minutes. The installation erases a disk, so a second user
+ * must approve. `open:off` stops serving the file, and without `open:` we only show the settings.
  *
- * The installation medium contains a token, so it is created on the bot's machine (`quorum medium`) and not in the
- * chat.
+ * The installation medium contains a token, so it is created with `quorum medium` on the bot's machine rather than in
+ * the chat.
  */
 
 import { z } from 'zod'
@@ -21,7 +21,7 @@ import { arg } from '../../src/core/values/args.ts'
 
 const minutesByDuration = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
 
-/** The settings, each with the example that is shown if it is missing or wrong. */
+/** An example value for each setting, which we suggest if the setting is missing or invalid. */
 const examples = {
   fqdn: 'pve4.example.com',
   keyboard: 'es',
@@ -37,7 +37,7 @@ type Settings = Partial<Record<SettingKey, string | undefined>>
 
 const settingKeys = Object.keys(examples) as SettingKey[]
 
-/** A fixed IP address needs all of these. With none of them, the host uses DHCP. */
+/** The settings for a static IP address. Either all are required, or none is set and the host uses DHCP. */
 const addressKeys: readonly SettingKey[] = ['cidr', 'gateway', 'dns']
 
 const text = defineTexts({
@@ -188,8 +188,9 @@ export default defineCommand({
     }
 
     const { name: host, disk, serial, mac, filesystem } = machine
-    const namesOneDisk = 'serial' in disk || isWholeWwn(disk.wwn)
-    if (!namesOneDisk && args.open !== 'off') throw userError('partial-wwn', { wwn: disk.wwn })
+    // A partial WWN (World Wide Name) may match several disks, so the installer could erase the wrong one.
+    const identifiesOneDisk = 'serial' in disk || isWholeWwn(disk.wwn)
+    if (!identifiesOneDisk && args.open !== 'off') throw userError('partial-wwn', { wwn: disk.wwn })
 
     const diskId = 'serial' in disk ? disk.serial : disk.wwn
     const settings = mergeSettings(args, machine.settings, userError)
@@ -233,7 +234,7 @@ export default defineCommand({
       fields,
       warnings: [translate('erases', { host, disk: diskId })],
       explain,
-      // The installation erases a disk.
+      // The installation erases a disk, so require an approval.
       risk: 'destroys',
       state: { settings: completeSettings, machine: [serial, mac, disk, filesystem] },
       async act(once) {
@@ -249,8 +250,9 @@ export default defineCommand({
 })
 
 /**
- * Typed settings override those of quorum.yaml. Each is checked against the schema of the answer file.
- * @throws UserError `install-setting`
+ * Merges the settings that the user typed over those from quorum.yaml, and validates each against the answer file's
+ * schema.
+ * @throws UserError `install-setting` if a value is invalid
  */
 function mergeSettings(typed: Settings & { host: string }, configured: Settings, userError: CommandError): Settings {
   const schemas: Record<SettingKey, z.ZodType> = { ...answerKeys.global, ...answerKeys.network }
@@ -276,6 +278,9 @@ function findMissingKeys(settings: Settings): SettingKey[] {
   return requiredKeys.filter((key) => settings[key] === undefined)
 }
 
-/** Writes the command with an example for each of these settings. `repairHint` adds the typed settings. */
+/**
+ * Builds a suggested command with an example for each of these settings. `repairHint` later adds the settings that the
+ * user already typed.
+ */
 const suggestLine = (host: string, keysToFill: readonly SettingKey[]): string =>
   [`node prepare ${host}`, ...keysToFill.map((key) => `${key}:${examples[key]}`)].join(' ')

@@ -1,10 +1,14 @@
 /**
- * Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself.
+ * The `node recover` command, which tells the user what to do when a node stays dead. It changes nothing. The reply
+ * lists the following steps, where they apply, each with its risk:
  *
- * The order matters. A node that is only cut off still writes to its guests' disks, so it must be powered off first.
- * Nothing can start without quorum (a majority of votes), so that comes next. High availability (HA) then recovers its
- * guests by itself. "Stranded" guests are those without HA, which `node rescue` moves. "Held" guests are under HA, but
- * in a state in which HA does not recover them. For all other guests, the prediction says whether HA can restart them.
+ * 1. Repair the network, if the node still responds to Quorum.
+ * 2. Power the node off, because a node that is only cut off still writes to its guests' disks.
+ * 3. Restore quorum, because nothing can start without it.
+ * 4. Let HA recover its guests, and help those that we predict it can't restart.
+ * 5. Deal with "held" guests, which are under HA but in a state in which HA doesn't recover them.
+ * 6. Move "stranded" guests, which aren't under HA, with `node rescue`.
+ * 7. Repair or remove the node.
  */
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
@@ -123,10 +127,10 @@ export default defineCommand({
     const offlineNodes = listAbsentNodes(status.members)
     const hasMajority = 2 * offlineNodes.length < status.members.length
 
-    // Restoring quorum is safe only if every missing node is off, and not just the one that was asked about.
+    // Restoring quorum is only safe if every missing node is off, not just the one that the user asked about.
     const missingNodes = isQuorate ? [node] : offlineNodes.toSorted()
     const stranded = findStrandedGuests(snapshot, node)
-    const [answeringNode, guestsByDisk] = await Promise.all([
+    const [respondingNode, guestsByDisk] = await Promise.all([
       findAnswering(proxmox, missingNodes, signal),
       readDiskKinds(stranded, { proxmox, volumeReader: services.volumes(cluster), resources: snapshot }),
     ])
@@ -134,17 +138,20 @@ export default defineCommand({
     const areAllLocal = guestsByDisk.get('local')?.length === stranded.length
     const canRescue = hasSharedDisks(snapshot) || !areAllLocal
     const heldGuests = findHeldGuests(snapshot, node)
-    const leftByHa = new Set([...stranded, ...heldGuests.map(({ guest }) => guest)].map(sidOf))
+    const unrecoveredSids = new Set([...stranded, ...heldGuests.map(({ guest }) => guest)].map(sidOf))
+    // Predict what HA will do with the node's remaining guests.
     const failedNode: OutlookNode = { name: node, state: 'offline' }
-    const haGuests = outlookGuestsOfNode(snapshot, failedNode, incidents).filter(({ guest }) => !leftByHa.has(guest))
+    const haGuests = outlookGuestsOfNode(snapshot, failedNode, incidents).filter(
+      ({ guest }) => !unrecoveredSids.has(guest),
+    )
     const stuckGuests = haGuests.filter(staysDown)
     const recoverable = haGuests.filter((guest) => !staysDown(guest))
     const uncertain = recoverable.filter(({ recovery }) => recovery?.outcome === 'unknown')
     const context = { strings: services.strings[caller.language], language: caller.language }
 
     const steps: Field[] = []
-    if (answeringNode)
-      steps.push({ name: translate('network'), value: translate('networkText', { node: answeringNode }) })
+    if (respondingNode)
+      steps.push({ name: translate('network'), value: translate('networkText', { node: respondingNode }) })
     steps.push({ name: translate('off'), value: translate('offText', { nodes: missingNodes.join(', ') }) })
     if (!isQuorate) steps.push({ name: translate('quorum'), value: translate('quorumText') })
 
@@ -180,16 +187,20 @@ export default defineCommand({
       title: translate('title', { node }),
       state: 'warning',
       fields: steps.map(({ name, value }, index) => ({ name: `${index + 1}. ${name}`, value })),
-      // Both commands refuse while a missing node answers.
-      actions: answeringNode ? [] : buttons,
+      // Both commands would be rejected while a missing node still responds.
+      actions: respondingNode ? [] : buttons,
     })
   },
 })
 
+/** Returns whether HA is stuck recovering the guest, or is predicted to leave it down or waiting. */
 const staysDown = ({ haState, recovery }: OutlookGuest): boolean =>
   haState === 'recovery' || recovery?.outcome === 'down' || recovery?.outcome === 'waits'
 
-/** Returns the incident's sentences for these guests, as they apply once the earlier steps have restored quorum. */
+/**
+ * Describes what will happen to these guests, using the same sentences as an incident. It assumes that the earlier
+ * steps have restored quorum.
+ */
 function describeForecasts(node: OutlookNode, guests: readonly OutlookGuest[], context: OutlookContext): string[] {
   const facts = { node, guests, hasQuorum: true }
   return groupByForecast(facts).map((group) => {

@@ -1,8 +1,9 @@
 /**
- * Renews the ACME certificate of a node. Proxmox has no API to renew the one that the cluster has signed.
+ * The `node renew-certificate` command, which renews a node's ACME (such as Let's Encrypt) certificate. Proxmox has no
+ * API to renew the certificate that the cluster signs itself.
  *
- * ACME is the protocol of authorities such as Let's Encrypt. The job gets the old expiry date, so that
- * workers/nodes/certificate-renew.ts can tell whether the certificate was replaced.
+ * The job receives the old expiry date, so that workers/nodes/certificate-renew.ts can detect whether the certificate
+ * was replaced.
  */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
