@@ -1,11 +1,14 @@
 /**
- * The safety checks before a drill, which breaks a node on purpose to see whether Proxmox HA recovers its guests.
+ * The safety checks that run before a drill, which makes a node fail on purpose to test whether Proxmox HA recovers its
+ * guests. A drill must not cause a real outage, so we check that:
+ * - The cluster keeps quorum, and Ceph keeps enough copies, without the node.
+ * - HA works, both its manager and the LRM (local resource manager) that starts guests on each node.
+ * - No backup, migration or conflicting job is running.
+ * - Each guest can recover, or the user has accepted its downtime with `accept:`.
+ * - Quorum itself survives the fault.
  *
- * A drill must not cause a real outage. The cluster has to keep quorum (the majority of its votes) and Ceph enough
- * copies without the node. HA must work: its manager, and the LRM (local resource manager) that starts guests on each
- * node. No backup or migration may run, and Quorum itself must survive the fault.
- *
- * The checks are pure. Each passes, warns or fails, and all are returned, so that a person sees every obstacle at once.
+ * The checks are pure functions of facts that `predict.ts` has read. We return all results instead of stopping at the
+ * first failure, so that the user sees every obstacle together.
  */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
 import { sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -27,53 +30,58 @@ import type { Strings } from '../../core/ports.ts'
 import { isMoving } from './downtime.ts'
 import type { drillEn } from './texts.ts'
 
-/** The key of a check in `texts.ts`, where one sentence says that it passed and another says what to do if it did not. */
+/** Identifies a check. For each code, `texts.ts` has one sentence for a pass and another with advice for a problem. */
 export type CheckCode = keyof typeof drillEn.checks
 
-/** One condition of a drill. A drill runs only if no check fails. */
+/** The result of one safety check. A warning doesn't prevent the drill, but a failure does. */
 export interface DrillCheck {
   code: CheckCode
   result: 'pass' | 'warn' | 'fail'
-  /** The guests, tasks or storages that are in the way. */
+  /** What causes the problem, such as a list of guests, tasks or storages. Empty if there are no details. */
   about: string
-  /** The guests that must be accepted by name for the check to pass. */
+  /** The names of the guests that the user must list in `accept:` for the check to pass. */
   accept?: readonly string[]
-  /** The command after which it would pass. */
+  /** A chat command to suggest for solving the problem. */
   remedy?: string
 }
 
-/** What else goes on in the cluster, and where Quorum runs. */
+/** What else is happening in the cluster, and where Quorum runs. */
 export interface ClusterActivity {
-  /** Proxmox tasks that a fault would break, such as backups and migrations. A replication is no task. */
+  /** The running Proxmox tasks that a fault would break, such as backups and migrations. Replications aren't tasks. */
   tasks: readonly string[]
-  /** The ids of Quorum's running jobs that concern the drill. */
+  /** The IDs of Quorum's running jobs that conflict with the drill. */
   jobs: readonly string[]
-  /** The ids of the open incidents. */
+  /** The IDs of the open incidents. */
   incidents: readonly string[]
+  /** Where Quorum's bot and its Redis run. */
   own: OwnLocation
-  /** Quorum reaches the cluster only through this node. */
+  /** Whether Quorum can reach the cluster only through the node that will fail. */
   isOnlyWay: boolean
 }
 
 interface CommonFacts extends ClusterActivity {
   model: ClusterModel
   cephLoss: CephLoss
+  /** The predicted effect of the fault on the cluster and on each guest. */
   impact: Impact
-  /** The state of the node's local resource manager, such as `active` or `idle`, if it was read and HA knows the node. */
+  /**
+   * The state of the node's LRM, such as `active` or `idle`. Undefined if it couldn't be read or HA doesn't list the
+   * node.
+   */
   lrm: string | undefined
   haVerdict: HaVerdict
-  /** HA runs guests on the node. */
+  /** Whether the node has HA-managed guests that should be running. */
   hasServices: boolean
-  /** Guests not managed by HA that may go down too, by name or VMID. */
+  /** The guests outside HA whose downtime the user has accepted, by name, VMID or HA ID. */
   accepted: readonly string[]
 }
 
 export interface NodeFaultFacts extends CommonFacts {
   kind: LossKind
   powerControl: PowerControl
-  /** Proxmox has a Wake-on-LAN address for the node. It uses no other. */
+  /** Whether Proxmox has a Wake-on-LAN address for the node, which is the only address it can use to wake it. */
   hasWakeAddress: boolean
-  /** The drill tests that HA moves nothing. */
+  /** Set if the purpose of the drill is to confirm that HA doesn't move any guest. */
   expectsNothing: boolean
 }
 
@@ -82,7 +90,7 @@ export interface StorageFaultFacts extends CommonFacts {
   powerControl: Pick<PowerControl, 'canCutStorage'>
 }
 
-/** The checks before a node is shut down, rebooted, or loses its power or network, in the order in which people read them. */
+/** Runs the checks for a drill that shuts down or reboots a node, or cuts its power or network, in display order. */
 export function checkNodeFault(facts: NodeFaultFacts): DrillCheck[] {
   if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
 
@@ -92,18 +100,19 @@ export function checkNodeFault(facts: NodeFaultFacts): DrillCheck[] {
     ...checkFailover(facts),
     ...checkStorages(facts),
     ...checkGuests(facts),
-    ...checkOwnServices(facts),
+    ...checkBotSurvives(facts),
     ...checkPowerControl(facts),
   ]
 
   if (impact.after.quorate) checks.push(warnIf('master', impact.isMaster))
 
   const withoutTarget = impact.predictions.filter(({ blocksShutdown }) => blocksShutdown)
-  if (withoutTarget.length > 0) checks.push(failIfAny('target', nameGuests(withoutTarget)))
+  if (withoutTarget.length > 0) checks.push(failIfAny('target', formatGuestNames(withoutTarget)))
 
   return checks
 }
 
+/** Runs the checks for a drill in which the node stays online but is cut off from a shared storage. */
 export function checkStorageFault(facts: StorageFaultFacts): DrillCheck[] {
   if (!hasSecondNode(facts.model.nodes)) return [failed('second-node')]
 
@@ -112,28 +121,29 @@ export function checkStorageFault(facts: StorageFaultFacts): DrillCheck[] {
   const hangingWithoutHa = hanging.filter(({ sid }) => !cluster.managed.some((resource) => resource.sid === sid))
   const unreadable = impact.predictions.filter(({ outcome }) => outcome === 'unknown')
 
-  const storageIf = (isProblem: boolean) => (isProblem ? [cut.storage] : [])
+  const listStorageIf = (isProblem: boolean) => (isProblem ? [cut.storage] : [])
   const isAlreadyUnreachable = cut.shared && !cut.reachedBy.includes(impact.node)
   const isUnused = cut.shared && hanging.length === 0
   const isSeenByNoOtherNode = cut.reachedBy.every((node) => node === impact.node)
   const otherLostStorages = cut.gone.slice(1)
 
   return [
-    // A node whose disks hang may not stay up, so quorum is checked as if the whole node failed.
+    // A node whose disks hang may go down as well, so check the cluster as if the whole node failed.
     ...checkCluster(facts, 'network'),
-    failIfAny('shared', storageIf(!cut.shared)),
-    failIfAny('reached', storageIf(isAlreadyUnreachable)),
-    failIfAny('used', storageIf(isUnused)),
-    failIfAny('read', nameGuests(unreadable)),
+    failIfAny('shared', listStorageIf(!cut.shared)),
+    failIfAny('reached', listStorageIf(isAlreadyUnreachable)),
+    failIfAny('used', listStorageIf(isUnused)),
+    failIfAny('read', formatGuestNames(unreadable)),
     failUnlessAccepted('stalls', hangingWithoutHa, facts.accepted),
     warnIfAny('goes-with', otherLostStorages),
-    warnIfAny('seen', storageIf(isSeenByNoOtherNode)),
-    ...checkOwnServices(facts),
+    warnIfAny('seen', listStorageIf(isSeenByNoOtherNode)),
+    ...checkBotSurvives(facts),
+    // Only the lab (Quorum's simulated cluster) can disconnect a storage.
     failIf('lab', !powerControl.canCutStorage),
   ]
 }
 
-/** The cluster must be able to lose the node, and must not be busy with something else. */
+/** Checks that the cluster can cope without the node, and isn't busy with something else. */
 function checkCluster(facts: CommonFacts, kind: LossKind): DrillCheck[] {
   const stop = judgeStop(facts.model, facts.cephLoss, { node: facts.impact.node, kind })
   return [
@@ -146,6 +156,7 @@ function checkCluster(facts: CommonFacts, kind: LossKind): DrillCheck[] {
   ]
 }
 
+/** Checks that the cluster keeps quorum without the node, and warns if one more failure would then lose it. */
 export function checkQuorum(node: string, voters: Voters): DrillCheck[] {
   if (!hasSecondNode(voters.members)) return [failed('quorum')]
 
@@ -153,12 +164,13 @@ export function checkQuorum(node: string, voters: Voters): DrillCheck[] {
   const { margin, assumedNodes = [] } = quorumWithout(node, voters)
   if (outcome === 'kept') return [passed('quorum'), warnIf('margin', !margin)]
 
-  const isUnread = outcome === 'assumed' || (outcome === 'unknown' && voters.unread !== undefined)
-  if (isUnread) return [failed('votes-read', nameQdeviceServices(assumedNodes))]
-  return [failed('quorum', nameQdeviceServices(listNodesWithView(voters.qdevice, 'ended', 'disconnected')))]
+  // `assumed` means that quorum depends on a QDevice vote that we couldn't confirm.
+  const areVotesUnknown = outcome === 'assumed' || (outcome === 'unknown' && voters.unread !== undefined)
+  if (areVotesUnknown) return [failed('votes-read', formatQdeviceServices(assumedNodes))]
+  return [failed('quorum', formatQdeviceServices(listNodesWithView(voters.qdevice, 'ended', 'disconnected')))]
 }
 
-const nameQdeviceServices = (nodes: readonly string[]): string =>
+const formatQdeviceServices = (nodes: readonly string[]): string =>
   nodes.length === 0 ? '' : `corosync-qdevice: ${nodes.join(', ')}`
 
 function checkCeph({ cephLoss, objections }: NodeStop): DrillCheck[] {
@@ -171,7 +183,7 @@ function checkCeph({ cephLoss, objections }: NodeStop): DrillCheck[] {
 function checkHa(facts: CommonFacts): DrillCheck[] {
   const { model: cluster, haVerdict } = facts
 
-  // A disarmed HA freezes all guests, which the check `armed` already reports.
+  // Disarming HA freezes all guests. Don't report them here, because the `armed` check covers that.
   const isFrozenByDisarming = (resource: ClusterModel['managed'][number]) =>
     cluster.disarmed && resource.state === 'freeze'
   const unsettled = cluster.managed.filter((resource) => isUnsettled(resource) && !isFrozenByDisarming(resource))
@@ -179,29 +191,35 @@ function checkHa(facts: CommonFacts): DrillCheck[] {
 
   const checks = [failIf('armed', cluster.disarmed), checkLrm(facts), failIfAny('in-error', unsettledSids)]
 
-  const doubts = listHaDoubts(haVerdict)
-  if (doubts.length > 0 && !cluster.disarmed) checks.push(failIfAny('ha-works', doubts))
+  const unconfirmedParts = listUnconfirmedHaParts(haVerdict)
+  if (unconfirmedParts.length > 0 && !cluster.disarmed) checks.push(failIfAny('ha-works', unconfirmedParts))
   return checks
 }
 
 function checkLrm({ lrm, hasServices }: CommonFacts): DrillCheck {
-  // A node in maintenance cannot be told from one that is shutting down.
+  // A node in maintenance mode fails even without guests, because it looks the same as a node that is shutting down.
   const needsActiveLrm = hasServices || lrm === 'maintenance'
   if (!needsActiveLrm || lrm === 'active') return passed('lrm')
   return lrm === undefined ? failed('lrm-unknown') : failed('lrm', lrm)
 }
 
-/** The parts of HA that are not known to work, by Proxmox's names. Any node may have to start a guest. */
-function listHaDoubts({ manager, lrms, guests }: HaVerdict): string[] {
+/**
+ * Lists the parts of HA that we can't confirm are working, such as `master` or `lrm pve2`. All LRMs are checked,
+ * because any node may have to start a guest.
+ */
+function listUnconfirmedHaParts({ manager, lrms, guests }: HaVerdict): string[] {
   if (manager.verdict !== 'active' && manager.verdict !== 'idle') return ['master']
 
-  const doubtfulLrms = [...lrms].filter(([, { verdict }]) => verdict !== 'alive')
-  if (doubtfulLrms.length > 0) return doubtfulLrms.map(([node]) => `lrm ${node}`)
+  const unconfirmedLrms = [...lrms].filter(([, { verdict }]) => verdict !== 'alive')
+  if (unconfirmedLrms.length > 0) return unconfirmedLrms.map(([node]) => `lrm ${node}`)
 
   return [...guests].flatMap(([sid, guest]) => (guest.verdict === 'unknown' ? `${sid}: ${guest.reason.detail}` : []))
 }
 
-/** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
+/**
+ * Checks that we can predict what HA will do, and that it will move at least one guest. Otherwise the drill proves
+ * nothing, unless the user asked to confirm that nothing moves.
+ */
 function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
   const { kind, model: cluster, impact, expectsNothing } = facts
   const checks: DrillCheck[] = []
@@ -212,30 +230,40 @@ function checkFailover(facts: NodeFaultFacts): DrillCheck[] {
     checks.push(cluster.policy === 'migrate' ? passed('policy') : failed('policy', cluster.policy))
   }
 
-  // Without quorum, with HA disarmed or with a storage lost nothing can move, which other checks already report.
+  // Nothing can move if quorum is lost, HA is disarmed or a storage is unavailable. Other checks report those cases.
   const hasLostStorage = checkStorages(facts).length > 0
   const canMoveGuests = impact.after.quorate && !cluster.disarmed && !hasLostStorage
   const isInDoubt = impact.predictions.some(({ outcome, code }) => outcome === 'unknown' && code !== 'may-not-start')
   const shouldMoveGuests = canMoveGuests && !expectsNothing
   if (impact.predictions.some(isUnpredictable)) checks.push(failed('moves-unknown'))
+  // The code is named after the problem, so passing `moves-nothing` means that a guest does move.
   else if (impact.predictions.some(isMoving)) checks.push(passed('moves-nothing'))
   else if (shouldMoveGuests) checks.push(isInDoubt ? failed('moves-unknown') : failWithoutMoves(facts))
 
   return checks
 }
 
-/** A drill is judged by its prediction, and no other check reports these reasons for an unknown one. */
+/**
+ * Returns whether the outcome is unknown for a reason that no other check reports. That blocks the drill, because its
+ * result is evaluated against the prediction.
+ */
 const isUnpredictable = ({ code }: Prediction): boolean =>
   ['rule-unknown', 'version-unknown', 'order-unknown', 'cpu-unknown', 'is-moving', 'never-settles'].includes(code)
 
-/** Under the default policy, HA freezes the guests of a node that reboots, but recovers those of one that shuts down. */
+/**
+ * Builds the failure for a drill that would move no guest, and suggests `kind:shutdown` if that would help. Under the
+ * default policy (`conditional`), HA freezes the guests of a rebooting node but recovers those of one that shuts down.
+ */
 function failWithoutMoves({ kind, model, impact, hasServices }: NodeFaultFacts): DrillCheck {
   const check = failed('moves-nothing')
   const wouldShutdownMove = kind === 'reboot' && model.policy === 'conditional' && hasServices
   return wouldShutdownMove ? { ...check, remedy: `drill plan ${impact.node} kind:shutdown` } : check
 }
 
-/** Names the lost storages that keep a guest from starting elsewhere, or on its own node when that is back. */
+/**
+ * Fails if an unavailable storage would keep a guest from starting elsewhere, or on its own node once that is back.
+ * Otherwise returns no result.
+ */
 function checkStorages({ model, impact }: NodeFaultFacts): DrillCheck[] {
   const blockedSids = new Set(impact.predictions.filter(isBlockedByHardware).map(({ sid }) => sid))
   const running = model.guests.filter((guest) => guest.node === impact.node && guest.running)
@@ -250,79 +278,85 @@ function checkStorages({ model, impact }: NodeFaultFacts): DrillCheck[] {
   return lost.size === 0 ? [] : [{ ...failIfAny('storages', [...lost]), remedy: 'storage list' }]
 }
 
-/** Looks for guests that would stay down, lose data, or be short of memory on their new node. */
+/** Checks for guests that would stay down, lose data, or be short of memory on their new node. */
 function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts): DrillCheck[] {
   const { node, predictions } = impact
 
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
-  // Quorum's own guest fails the check `lives`, and no `accept:` helps until it has moved.
+  // If Quorum's own guest is among them, don't ask for `accept:`. The `lives` check fails until that guest has moved.
   const includesOwnGuest = withoutHa.some(({ isOwnWithoutHa }) => isOwnWithoutHa)
   const checks = includesOwnGuest ? [] : [failUnlessAccepted('not-ha', withoutHa, accepted)]
 
   if (kind === 'shutdown' || kind === 'reboot') {
     const running = cluster.guests.filter((guest) => guest.node === node && guest.running)
     const ignoringShutdown = running.filter((guest) => guest.listens === false)
-    checks.push(warnIfAny('acpi', nameGuests(ignoringShutdown)))
+    checks.push(warnIfAny('acpi', formatGuestNames(ignoringShutdown)))
   }
 
   const startedAtBoot = listStartedAtBoot(cluster, node)
-  if (startedAtBoot.length > 0) checks.push(warnIfAny('onboot', nameGuests(startedAtBoot)))
+  if (startedAtBoot.length > 0) checks.push(warnIfAny('onboot', formatGuestNames(startedAtBoot)))
 
+  // Find the guests whose disks or devices tie them to the node, and whether replication would free all of them.
   const boundToHardware = predictions.filter(isBlockedByHardware)
-  const unreplicatedSids = new Set(cluster.guests.filter(lacksOnlyReplication).map(({ sid }) => sid))
+  const unreplicatedSids = new Set(cluster.guests.filter(isFixableByReplication).map(({ sid }) => sid))
   const unreplicated = boundToHardware.filter(({ sid }) => unreplicatedSids.has(sid))
   const needsOnlyReplication = unreplicated.length > 0 && unreplicated.length === boundToHardware.length
-  // What is unknown fails the check `read`, and must not pass this one.
-  const areDrivesJudged = boundToHardware.length > 0 || predictions.every(({ code }) => code !== 'start-unknown')
-  if (areDrivesJudged)
-    checks.push(failIfAny(needsOnlyReplication ? 'replicated' : 'drives', nameGuests(boundToHardware)))
+  // Don't report a pass if we couldn't tell for some guest. The `read` check below fails in that case.
+  const isDriveCheckConclusive = boundToHardware.length > 0 || predictions.every(({ code }) => code !== 'start-unknown')
+  if (isDriveCheckConclusive)
+    checks.push(failIfAny(needsOnlyReplication ? 'replicated' : 'drives', formatGuestNames(boundToHardware)))
 
   const withoutConfig = new Set(
     cluster.guests.filter((guest) => guest.node === node && isConfigUnread(guest)).map(({ sid }) => sid),
   )
   const unreadable = predictions.filter(({ code, sid }) => code === 'start-unknown' || withoutConfig.has(sid))
-  if (unreadable.length > 0) checks.push(failIfAny('read', nameGuests(unreadable)))
+  if (unreadable.length > 0) checks.push(failIfAny('read', formatGuestNames(unreadable)))
 
   const mayCrash = predictions.filter(({ code, failbackRisk }) => code === 'cpu' || failbackRisk === 'cpu')
-  if (mayCrash.length > 0) checks.push(failIfAny('cpu', nameGuests(mayCrash)))
+  if (mayCrash.length > 0) checks.push(failIfAny('cpu', formatGuestNames(mayCrash)))
 
+  // A guest that starts from a replica loses whatever it has written since the last sync.
   const replicated = predictions.filter(({ replica }) => replica)
-  if (replicated.length > 0) checks.push(warnIfAny('replica', nameGuests(replicated)))
+  if (replicated.length > 0) checks.push(warnIfAny('replica', formatGuestNames(replicated)))
 
   const outdated = replicated.filter(({ replica }) => replica === 'stale')
-  if (outdated.length > 0) checks.push(warnIfAny('replica-stale', nameGuests(outdated)))
+  if (outdated.length > 0) checks.push(warnIfAny('replica-stale', formatGuestNames(outdated)))
 
-  // ZFS keeps the previous replica if a run is cut off, so this is no reason to refuse.
+  // Only warn about a running replication, because ZFS keeps the previous replica if it is interrupted.
   const syncing = cluster.guests.filter(
     (guest) => guest.node === node && guest.replicas?.some(({ isSyncing }) => isSyncing),
   )
-  if (syncing.length > 0) checks.push(warnIfAny('replicating', nameGuests(syncing)))
+  if (syncing.length > 0) checks.push(warnIfAny('replicating', formatGuestNames(syncing)))
 
   const shortOfMemory = predictions.filter(({ tight }) => tight)
-  checks.push(warnIfAny('memory', nameGuests(shortOfMemory)))
+  checks.push(warnIfAny('memory', formatGuestNames(shortOfMemory)))
 
   return checks
 }
 
-const lacksOnlyReplication = ({ startBlockers }: ClusterModel['guests'][number]): boolean =>
+const isFixableByReplication = ({ startBlockers }: ClusterModel['guests'][number]): boolean =>
   startBlockers.length > 0 && startBlockers.every(({ isReplicable }) => isReplicable)
 
 const isConfigUnread = ({ drives, startBlockers }: ClusterModel['guests'][number]): boolean =>
   drives === undefined && startBlockers.some(({ code }) => code === 'ha-start-unknown')
 
-/** The guests that are off and have `onboot`. A boot leaves those of HA to HA. */
+/** Returns the stopped guests that the node's boot would start because of `onboot`. HA-managed guests ignore it. */
 export function listStartedAtBoot({ guests, managed }: ClusterModel, node: string): ClusterModel['guests'] {
   const managedSids = new Set(managed.filter(({ wanted }) => wanted !== 'ignored').map(({ sid }) => sid))
-  const off = guests.filter((guest) => guest.node === node && !guest.running && !managedSids.has(guest.sid))
-  return off.filter(({ onBoot }) => onBoot)
+  const stoppedGuests = guests.filter((guest) => guest.node === node && !guest.running && !managedSids.has(guest.sid))
+  return stoppedGuests.filter(({ onBoot }) => onBoot)
 }
 
-/** Quorum itself must survive the fault, and must see the cluster meanwhile. */
-function checkOwnServices(facts: CommonFacts): DrillCheck[] {
-  return [checkOwnPlace(facts), failIf('only-way', facts.isOnlyWay)]
+/** Checks that Quorum itself survives the fault and can still reach the cluster in the meantime. */
+function checkBotSurvives(facts: CommonFacts): DrillCheck[] {
+  return [checkBotLocation(facts), failIf('only-way', facts.isOnlyWay)]
 }
 
-function checkOwnPlace({ own, impact, model }: CommonFacts): DrillCheck {
+/**
+ * Fails the `lives` check if the fault would stop Quorum's bot or its Redis, and suggests migrating the bot's guest if
+ * possible. Warns if the guest or node that `runsQuorumOn` specifies can't be found.
+ */
+function checkBotLocation({ own, impact, model }: CommonFacts): DrillCheck {
   const stoppedParts = listStoppedParts(own, impact)
   if (own.kind === 'guest' && stoppedParts.includes('bot')) {
     const check = failed('lives', own.guest.name)
@@ -343,7 +377,7 @@ function findMigrationTarget(model: ClusterModel, guest: ClusterModel['guests'][
   return openNodesOf(model).find(({ name }) => name !== guest.node && !findBlocker(blockers, name))?.name
 }
 
-/** Something must be able to cause the fault, and to power the node on afterwards. */
+/** Checks that Quorum has a way to cause the fault, and to power the node on afterwards. */
 function checkPowerControl(facts: NodeFaultFacts): DrillCheck[] {
   const { kind, powerControl } = facts
   const checks: DrillCheck[] = []
@@ -355,7 +389,7 @@ function checkPowerControl(facts: NodeFaultFacts): DrillCheck[] {
 
 function checkPowerOn({ powerControl, hasWakeAddress }: NodeFaultFacts): DrillCheck {
   if (powerControl.restore === 'wake') return warnIf('wake', !hasWakeAddress)
-  // Only workers have the login of a power device, so the job tests it, right before the fault.
+  // Only workers have the power device's credentials, so the job tests the device right before the fault.
   if (hasPowerDevice(powerControl)) return passed('device')
   return warnIf('restore', powerControl.restore === 'person')
 }
@@ -375,24 +409,27 @@ function failIfAny(code: CheckCode, problems: readonly string[]): DrillCheck {
   return problems.length > 0 ? failed(code, problems.join(', ')) : passed(code)
 }
 
-/** Fails until every guest is accepted by name. `accept` then lists all of them, so that it can be copied. */
+/**
+ * Fails unless the user has accepted every guest. The result's `accept` lists all of the guests, including those that
+ * are already accepted, so that the user can copy it as it is.
+ */
 function failUnlessAccepted(code: CheckCode, guests: readonly Prediction[], accepted: readonly string[]): DrillCheck {
   const notAccepted = guests.filter((guest) => !isAccepted(guest, accepted))
   if (notAccepted.length === 0) return passed(code)
-  return { ...failIfAny(code, nameGuests(notAccepted)), accept: guests.map(({ name }) => name) }
+  return { ...failIfAny(code, formatGuestNames(notAccepted)), accept: guests.map(({ name }) => name) }
 }
 
-/** People may type the HA id of a guest (`vm:100`), its VMID or its name. */
+/** Returns whether the user has listed the guest by its HA ID (`vm:100`), its VMID or its name. */
 function isAccepted({ sid, name }: Prediction, accepted: readonly string[]): boolean {
   const spellings = [sid, String(vmidOfSid(sid)), name.toLowerCase()]
   return accepted.some((typed) => spellings.includes(typed.toLowerCase()))
 }
 
-function nameGuests(guests: readonly { name: string; sid: string }[]): string[] {
+function formatGuestNames(guests: readonly { name: string; sid: string }[]): string[] {
   return guests.map(({ name, sid }) => `${name} (${sid})`)
 }
 
-/** What a check found, and what to do first if it did not pass. */
+/** Formats a check for the user: what it found and, if it didn't pass, what to do first. */
 export function describeCheck(check: DrillCheck, node: string, texts: Strings['ha']['drill']): string {
   const { code, result, about, accept = [] } = check
   const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]

@@ -1,58 +1,64 @@
 /**
- * Measures a drill's downtime as the users of a guest notice it.
+ * Measures how long each guest's service is unreachable during a drill (a node failure caused on purpose).
  *
- * Proxmox only knows when a guest's process starts, not when its service answers. A probe is a TCP port or URL of that
- * service, from quorum.yaml. The answers before the fault are stored as a step, but the samples are only in memory:
- * after a crash the report has no probe times rather than wrong ones.
+ * Proxmox only knows when a guest starts, not when its service responds again. So `quorum.yaml` can define a probe for
+ * a guest, which is a TCP port or URL that we poll throughout the drill.
+ *
+ * The results from before the fault are saved as a job step, which survives a crash, but the samples are only kept in
+ * memory. After a crash, the report therefore has no probe times instead of wrong ones.
  */
 import type { Measurements } from './job/measure.ts'
 import type { DrillObserver } from './job/observe.ts'
 import type { BaselineGuest, DrillContext } from './job/prepare.ts'
 
 const probeIntervalMs = 250
-/** The iteration of the step `guard` that stores the answers before the fault. */
+/**
+ * The job runs several steps named `guard`. This number identifies the one that stores the results before the fault.
+ */
 const firstProbeIteration = 3
 
-/** Measures with probes for how long the users of the guests get no answer. */
+/** A running measurement of how long the guests' probes fail. */
 export interface DowntimeProbes {
-  /** Guests whose probe answered before the fault. */
+  /** The HA IDs (such as `vm:100`) of the guests whose probe succeeded before the fault. */
   answering: readonly string[]
-  /** Adds to the measurements how long each probe got no answer, and stops. */
+  /** Stops probing, and returns the measurements with each probe's downtime added. */
   addTo(measurements: Measurements): Measurements
   stop(): void
 }
 
 /**
- * Asks the probes of the guests four times a second until the end of the drill. A probe that does not answer before the
- * fault says nothing about the drill, and is reported as such. If this process crashes, the report has no such times.
+ * Starts polling the guests' probes four times a second. A probe that already fails before the fault says nothing about
+ * the drill, so it isn't polled and is reported as `probeSilent`.
  */
 export async function startProbes(
   { runStep, drills }: DrillContext,
   guests: readonly BaselineGuest[],
   observer: DrillObserver,
 ): Promise<DowntimeProbes> {
-  // A step that an earlier attempt has stored does not run again, which leaves this false.
+  // After a crash, `runStep` returns the stored result without calling the function, so this stays false.
   let isFirstAttempt = false
   const probeBeforeFault = async () => {
     isFirstAttempt = true
     const answers = await drills.probe(guests.map(({ sid }) => sid))
     const notAnswering = Object.keys(answers).filter((sid) => !answers[sid])
+    // Give the probes that failed a second chance.
     const secondAnswers = await drills.probe(notAnswering)
     return { ...answers, ...secondAnswers }
   }
   const answers: Record<string, boolean> = await runStep('guard', probeBeforeFault, firstProbeIteration)
   const answering = Object.keys(answers).filter((sid) => answers[sid])
 
-  // The first snapshot sets the clock by which the seconds are counted.
+  // Take a first snapshot of the cluster, which initializes the clock that we measure with.
   await observer.takeSnapshot().catch(() => {})
 
-  // Samples are taken on this process's clock, and converted to Proxmox's at the end, when all its readings are known.
+  // Timestamp the samples with this process's clock. We convert them to Proxmox's clock at the end, when all readings
+  // of that clock are available.
   const samples: Sample[] = []
   const takeSample = async () => {
     const at = performance.now()
     samples.push({ at, answers: await drills.probe(answering) })
   }
-  // Samples overlap on purpose: a probe that waits for its timeout must not delay the next sample.
+  // Let samples overlap, so that a probe that runs into its timeout doesn't delay the next sample.
   const timer = isFirstAttempt ? setInterval(() => void takeSample().catch(() => {}), probeIntervalMs) : undefined
 
   return {
@@ -68,6 +74,7 @@ export async function startProbes(
         else if (isFirstAttempt) {
           measured[sid] = { ...measured[sid], probeSeconds }
 
+          // Record whether the probe has succeeded since the guest started again.
           const { upAt = Number.POSITIVE_INFINITY } = measured[sid]
           const sinceStart = timedSamples.filter(({ at }) => at > upAt)
           if (sinceStart.some(({ answers }) => answers[sid])) measured[sid].signal = 'answers'
@@ -79,13 +86,16 @@ export async function startProbes(
   }
 }
 
-/** When the probes were asked, and which of them answered. */
+/** One round of probing: when it began, and whether each guest's probe succeeded (by HA ID). */
 interface Sample {
   at: number
   answers: Readonly<Record<string, boolean>>
 }
 
-/** The total time without an answer: from each first failed question to the next answered one. */
+/**
+ * Adds up the periods in which a guest's probe failed, each from its first failure to the next success. A period that
+ * hasn't ended counts until the last sample.
+ */
 export function sumUnansweredSeconds(sid: string, samples: readonly Sample[]): number {
   let total = 0
   let failingSince: number | undefined

@@ -1,12 +1,12 @@
 /**
- * Works out for how long each guest was down during a drill, and whether that matches the prediction.
+ * Calculates how long each guest was down during a drill (a node failure caused on purpose), and whether that matches
+ * the prediction.
  *
- * Proxmox records no downtime, so it is derived from tasks: from the end of the guest's shutdown or stop to the end of
- * its start on another node. Where a task is missing, the time of the fault or the guest's uptime stands in, and the
- * stated uncertainty grows. A live migration counts as no downtime.
+ * Proxmox doesn't record downtime, so we derive it from tasks: it lasts from the end of the guest's shutdown or stop
+ * task to the end of its start task on another node. If a task is missing, we use the time of the fault or the guest's
+ * uptime instead, and report a larger uncertainty. A live migration counts as zero downtime.
  *
- * The last tasks of the failed node can be read only when it is back, so `correctMeasurement` refines the times
- * afterwards.
+ * The failed node's last tasks can only be read once it is back, so `correctMeasurement` refines the times afterwards.
  */
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
@@ -16,27 +16,28 @@ import type { Snapshot } from './job/observe.ts'
 import type { Baseline } from './job/prepare.ts'
 import type { DrillGuest } from './report/report.ts'
 
-/** What is known of a guest so far. All times are seconds. */
+/** What we have measured for a guest so far. All times are in seconds. */
 export type GuestMeasurement = Partial<DrillGuest> & {
-  /** The part of its uncertainty that comes from not knowing exactly when it went down. */
+  /** The part of `uncertaintySeconds` that comes from not knowing exactly when the guest went down. */
   downUncertainty?: number
 }
 
-/** A guest that HA has started elsewhere has run for less time than the drill, by at least this. */
+/** If HA has restarted a guest elsewhere, its uptime is at least this much shorter than the drill so far. */
 const restartSeconds = 30
+// Task types start with `qm` for VMs and `vz` for containers, as in `qmshutdown` and `vzstart`.
 const stopTask = /^(?:qm|vz)(?:shutdown|stop)$/
 const startTask = /^(?:qm|vz)start$/
 
 export const isMoving = ({ outcome }: { outcome: string }): boolean =>
   outcome === 'moves' || outcome === 'migrates' || outcome === 'relocates'
 
-/** When its node loses a storage a guest stays where it is, whatever its users notice. */
+/** Returns whether the guest should stay on its node during a storage drill, whether it hangs (`stalls`) or not. */
 const staysInPlace = ({ outcome }: Pick<Prediction, 'outcome'>): boolean => outcome === 'stalls' || outcome === 'stays'
 
 /**
- * Measures when a guest went down and when it ran again elsewhere, by the times of the Proxmox tasks that stopped and
- * started it. Without a stop task (a power loss leaves none) it went down with the fault; without a start task its uptime
- * says when it started.
+ * Measures when a guest went down and when it was running again elsewhere, from the tasks that stopped and started it.
+ * If there is no stop task, as after a power loss, we use the time of the fault. If there is no start task, we
+ * calculate the start from the guest's uptime.
  */
 export function measureGuest(
   prediction: Prediction,
@@ -54,6 +55,7 @@ export function measureGuest(
   const start = tasks.find((task) => hasStartedGuest(task) && task.node !== prediction.from)
 
   if (prediction.outcome === 'migrates') {
+    // A live migration preserves the guest's uptime and has no start task.
     const minUptime = snapshot.now - baseline.at - pollSeconds - restartSeconds
     const keptUptime = running !== undefined && running.uptime >= minUptime
     const wasLiveMigration = keptUptime && start === undefined
@@ -74,9 +76,10 @@ export function measureGuest(
 }
 
 /**
- * Corrects a measurement by the tasks that the node recorded itself, which can be read only when it is back: the last stops
- * before it went down, and the start of a guest that waited for it.
- * @param current where the guest runs now, and since when
+ * Refines a measurement with the failed node's own tasks, which can only be read once it is back. They show the last
+ * stops before it went down, and the start of a guest that waited for the node instead of moving.
+ *
+ * @param current The node on which the guest runs now, and since when.
  */
 export function correctMeasurement(
   prediction: Prediction,
@@ -92,6 +95,7 @@ export function correctMeasurement(
 
   const downUncertainty = stoppedAt === undefined ? (measured.downUncertainty ?? 1) : 1
   if (measured.upAt !== undefined) {
+    // We already know when the guest came back, so keep that part of the uncertainty and only replace the other.
     const upUncertainty = (measured.uncertaintySeconds ?? 0) - (measured.downUncertainty ?? 0)
     const uncertaintySeconds = downUncertainty + upUncertainty
     return { ...measured, ...measureDowntime(downAt, measured.upAt), downUncertainty, uncertaintySeconds }
@@ -104,7 +108,7 @@ export function correctMeasurement(
   return { ...measured, ...measureDowntime(downAt, upAt), downUncertainty, uncertaintySeconds: downUncertainty + 1 }
 }
 
-/** The tasks about one guest since the drill began. */
+/** Returns the guest's tasks since the start of the drill. */
 function selectGuestTasks(tasks: readonly ClusterTask[], { sid }: Prediction, baseline: Baseline): ClusterTask[] {
   const vmid = sid.slice(sid.indexOf(':') + 1)
   return tasks.filter(({ id, starttime }) => id === vmid && starttime >= baseline.at - 1)
@@ -114,7 +118,9 @@ export const hasStartedGuest = ({ type, exit }: ClusterTask): boolean => startTa
 
 const listEndTimes = (tasks: readonly ClusterTask[]): number[] => tasks.flatMap(({ endtime }) => endtime ?? [])
 
-/** When the guest was stopped on its node. The last task counts: a failed shutdown is followed by a hard stop. */
+/**
+ * Returns when the guest stopped on its original node. Uses the last task, since a hard stop follows a failed shutdown.
+ */
 function findStopTime({ from }: Prediction, tasks: readonly ClusterTask[], before = Number.POSITIVE_INFINITY) {
   const stops = tasks.filter(({ type, node }) => stopTask.test(type) && node === from)
   const times = listEndTimes(stops).filter((time) => time <= before)
@@ -130,12 +136,16 @@ function measureDowntime(downAt: number, upAt: number) {
   return { downAt, upAt, downSeconds: Math.round(Math.max(0, upAt - downAt)) }
 }
 
+/**
+ * Returns the verdict on one guest. A guest that should move must be running on a predicted node within
+ * `withinSeconds`.
+ */
 export function compareWithPrediction(
   prediction: Prediction,
   measured: Partial<DrillGuest>,
   withinSeconds: number,
 ): DrillGuest['verdict'] {
-  if (staysInPlace(prediction)) return judgeInPlace(prediction, measured)
+  if (staysInPlace(prediction)) return evaluateStorageOutcome(prediction, measured)
   if (!isMoving(prediction)) return measured.to === undefined ? 'as-predicted' : 'elsewhere'
   if (measured.to === undefined) return 'not-back'
 
@@ -146,8 +156,15 @@ export function compareWithPrediction(
   return measured.downSeconds <= withinSeconds ? 'as-predicted' : 'late'
 }
 
-/** A guest hung if its probe was silent for half the time that its storage was cut off. */
-function judgeInPlace({ outcome }: Prediction, { to, probeSeconds }: Partial<DrillGuest>): DrillGuest['verdict'] {
+/**
+ * Returns the verdict on a guest in a storage drill. We consider it to have hung if its probe failed for more than half
+ * of the time without the storage. `went-on` means that a predicted hang didn't happen, and `hit` means an unpredicted
+ * one.
+ */
+function evaluateStorageOutcome(
+  { outcome }: Prediction,
+  { to, probeSeconds }: Partial<DrillGuest>,
+): DrillGuest['verdict'] {
   if (to !== undefined) return 'elsewhere'
   if (probeSeconds === undefined) return 'in-place'
 

@@ -1,4 +1,7 @@
-/** The services that a drill's commands and its worker get. */
+/**
+ * The service interfaces for drills, which make a node fail on purpose to test HA. Chat commands get `Drills`, and the
+ * jobs that run drills get the larger `DrillServices`.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import type { TaskFacts } from '../../core/evidence/guest-condition.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -9,21 +12,23 @@ import type { DrillReport } from './report/report.ts'
 import type { Picture } from './report/report-picture.ts'
 import type { DrillSchedule, NewSchedule } from './schedules/drill-schedule.ts'
 
-/** What commands can do with drills. */
+/** The drill services that are available to commands. */
 export interface Drills extends Partial<Pick<Probes, 'refuseAmbiguousProbes'>> {
-  /** The reports of a cluster, newest first. */
+  /** Returns the drill reports of a cluster, newest first. */
   list(cluster: string): Promise<DrillReport[]>
 
-  /** Tells a drill that has asked for help that somebody has handled its node, so that it stops waiting. */
+  /** Tells a drill that is waiting for help that a user has dealt with its node, so that it stops waiting. */
   markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'>
 
-  /** Draws a picture as a `data:` URL. A failure is only logged, because a report is complete without its picture. */
+  /**
+   * Renders a picture as a `data:` URL. On failure, logs the error and returns `undefined`, as pictures are optional.
+   */
   draw(picture: Picture): Promise<string | undefined>
 
-  /** After this time without a successful drill an HA group is overdue. */
+  /** How long an HA group may go without a successful drill before it is overdue. */
   readonly proofMaxAgeMs: number
 
-  /** The active schedules of a cluster, by their next run. */
+  /** Returns the active schedules of a cluster, sorted by their next run. */
   schedules(cluster: string): Promise<DrillSchedule[]>
 
   /** Cancels the next run of a schedule, which is due at `at`. */
@@ -32,40 +37,48 @@ export interface Drills extends Partial<Pick<Probes, 'refuseAmbiguousProbes'>> {
   endSchedule(schedule: DrillSchedule, by: Identity): Promise<'ended' | 'not-found'>
 }
 
-/** What the watcher of a cluster has read last. */
+/** The latest state that the watcher (the background loop that monitors a cluster) has read. */
 export interface WatcherSnapshot {
   quorate: boolean
   online: readonly string[]
   /** Nodes that are shutting down or rebooting, according to their HA service. */
   leaving: readonly string[]
-  /** Nodes whose HA service has guests to run and waits for its lock, which the master keeps for a while after fencing. */
+  /**
+   * Nodes whose HA service has guests to run but is waiting for its lock, which the HA master holds for a while after
+   * fencing.
+   */
   awaitingLock?: readonly string[]
-  /** Guests managed by HA: their node and HA state. */
+  /** The node and HA state of each guest that HA manages. */
   services: Readonly<Record<string, { node: string; state: string }>>
   tasks?: readonly ClusterTask[]
   ageMs?: number
 }
 
-/** A Proxmox task. Times are seconds on the clock of its node. */
+/** A Proxmox task. Times are in seconds on its node's clock. */
 export interface ClusterTask extends TaskFacts {
   upid?: string
 }
 
-/** Restores a node without any stored step. It is `unfinished` until the node has booted and its guests are started. */
+/**
+ * Restores a node directly, without storing job steps in Redis. Returns `unfinished` until the node has booted and its
+ * guests have started.
+ */
 export type DirectRestore = () => Promise<'restored' | 'unfinished'>
 
-/** What the jobs of drills need from outside of Proxmox. */
+/** Everything that a drill job needs apart from the Proxmox API. */
 export interface DrillServices extends Drills, Pick<Probes, 'probe'> {
-  /** Adds a schedule with the approvals of a job. The same job never adds two. */
+  /** Adds a schedule that carries over the job's approvals. Calling it again for the same job doesn't add another. */
   addSchedule(job: string, schedule: NewSchedule): Promise<DrillSchedule>
 
-  /** What the cluster's watcher has read last, if there is a watcher and its snapshot is recent. */
+  /** Returns the watcher's latest snapshot, or `undefined` if there is no watcher or the snapshot is too old. */
   watcherSnapshot(cluster: string): Promise<WatcherSnapshot | undefined>
 
-  /** How often a drill may ask the cluster a question, and whether the cluster is a real one. */
+  /**
+   * How often a drill may poll the cluster, and whether the cluster runs on a real clock rather than a simulated one.
+   */
   readonly polling: { intervalMs: number; hasRealClock: boolean }
 
-  /** Whether guests answer, as the watcher has last saved it. */
+  /** Returns the watcher's latest record of which guests respond. */
   readSignals?(cluster: string): Promise<ClusterSignals | undefined>
 
   saveReport(report: DrillReport): Promise<void>
@@ -73,24 +86,24 @@ export interface DrillServices extends Drills, Pick<Probes, 'probe'> {
   /** The time zone of reports that are saved as files. */
   readonly tz: string
 
-  /** The name of a person, as cards show it. */
+  /** Returns a user's name as it is displayed in chat messages. */
   nameOf(identity: Identity): string
 
-  /** Calls `restore` again and again while Redis does not answer, until the drill has ended. Returns at once. */
+  /** Returns immediately. Until the drill ends, calls `restore` repeatedly whenever Redis doesn't respond. */
   restoreWithoutRedis(about: { cluster: string; node: string; drill: string }, restore: DirectRestore): void
 
-  /** Posts the start or end of a drill in its thread and in the other channels of the cluster. `at`: seconds. */
+  /** Announces the start or end of a drill in its thread and in the cluster's other channels. `at` is in seconds. */
   postEvent(event: { kind: 'drill.started' | 'drill.ended'; node: string; drill: string; at: number }): Promise<void>
 
-  /** Adds to the incidents what the watcher cannot see. An event that was reported before changes nothing. */
+  /** Adds events that the watcher can't see to the incidents. Reporting the same event again has no effect. */
   reportEvents(cluster: string, proxmox: Proxmox, events: readonly ClusterEvent[]): Promise<void>
 
-  /** The incidents that a drill caused and had not predicted. */
+  /** Returns the incidents that a drill caused but hadn't predicted. */
   incidentsOf(cluster: string, drill: string): Promise<NonNullable<DrillReport['answered']>>
 
-  /** Notes that a person was asked to handle the node: from now on `markHandled` is accepted. */
+  /** Records that the drill has asked a user to deal with the node. `markHandled` is only accepted after this. */
   noteHelpAsked(drill: string): Promise<void>
 
-  /** Who has said that the node is handled. */
+  /** Returns the user who has marked the node as handled, if any. */
   handledBy(drill: string): Promise<Identity | undefined>
 }

@@ -1,9 +1,9 @@
 /**
- * Reports each guest that fails to start during a drill as soon as that is known, because its users are waiting.
+ * Reports guests that fail to start during a drill (a node failure caused on purpose). We do this right away instead of
+ * in the final report, because the guest's users are waiting.
  *
- * When a node is broken on purpose, Proxmox HA starts its guests on other nodes. If that fails, for example because a
- * storage is missing there, only the start task has the reason. Each guest gets one message per node, however often HA
- * tries.
+ * After the node fails, Proxmox HA starts its guests on other nodes. If a start fails, for example because a storage is
+ * missing there, only the start task has the reason. We post one message per guest and node, however often HA retries.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
@@ -14,7 +14,7 @@ import type { Baseline, DrillContext } from './job/prepare.ts'
 export interface FailedStart {
   sid: string
   node: string
-  /** Proxmox's own line. */
+  /** The error message from Proxmox. */
   reason: string
 }
 
@@ -23,23 +23,26 @@ const toKey = (sid: string, node: string): string => `start.${vmidOfSid(sid)}.${
 export class FailedStarts {
   readonly #context: DrillContext
   readonly #baseline: Baseline
-  /** By guest and node, since HA tries several times on each. */
-  readonly #lines = new Map<string, string>()
+  /** The text of each failure, keyed by guest and node, because HA tries several times on each node. */
+  readonly #failureTexts = new Map<string, string>()
 
   constructor(context: DrillContext, baseline: Baseline) {
     this.#context = context
     this.#baseline = baseline
   }
 
-  /** A sentence for each failure so far. */
+  /** One sentence for each failure so far. */
   get lines(): string[] {
-    return [...this.#lines.values()]
+    return [...this.#failureTexts.values()]
   }
 
-  /** Shows the failure on the card and in its thread. After a crash the same message is edited. */
+  /**
+   * Posts the failure in the job's thread and adds it to the job's chat card. A repeat after a crash edits the same
+   * post.
+   */
   async announce({ sid, node, reason }: FailedStart): Promise<void> {
     const key = toKey(sid, node)
-    if (this.#lines.has(key)) return
+    if (this.#failureTexts.has(key)) return
 
     const { translate, postInThread, addCardFields, strings } = this.#context
     const name = this.#baseline.impact.predictions.find((prediction) => prediction.sid === sid)?.name ?? sid
@@ -47,11 +50,14 @@ export class FailedStarts {
     const text = translate('startFailedText', { reason, guest: vmidOfSid(sid) })
     await postInThread(key, { title, state: 'failed', text })
 
-    this.#lines.set(key, `${title}: ${text}`)
+    this.#failureTexts.set(key, `${title}: ${text}`)
     await addCardFields([{ name: strings.common.warning, value: this.lines.join('\n') }])
   }
 
-  /** Announces the starts by HA that have failed. HA's own state shows neither them nor their reason; only their tasks do. */
+  /**
+   * Announces the failed starts of HA-managed guests among these tasks. HA's status shows neither them nor their
+   * reason.
+   */
   async announceTasks({ tasks }: Snapshot): Promise<void> {
     const { at, managed, impact } = this.#baseline
     for (const { upid = '', type, id, node, starttime, exit } of tasks) {
@@ -59,7 +65,7 @@ export class FailedStarts {
       if (!isStart || exit === undefined || hasSucceeded({ exit })) continue
 
       const guest = impact.predictions.find(({ sid }) => String(vmidOfSid(sid)) === id && managed.includes(sid))
-      if (!guest || this.#lines.has(toKey(guest.sid, node))) continue
+      if (!guest || this.#failureTexts.has(toKey(guest.sid, node))) continue
 
       const reason = await readListedError(this.#context.proxmox, { upid, exit })
       await this.announce({ sid: guest.sid, node, reason })

@@ -6,10 +6,13 @@ import { byWorker, type OwnJob } from '../../core/work/own-work.ts'
 import { partJobId } from '../../core/worker.ts'
 import type { DrillSchedule } from './schedules/drill-schedule.ts'
 
-/** The kinds of job that run drills. */
+/** The job types that run drills (node failures caused on purpose). */
 export const drillWorkers: readonly string[] = ['drill', 'blueprint-validate']
 
-/** The drill that runs in a cluster, and its job. A job that validates a blueprint runs several drills, each with its own id. */
+/**
+ * Returns the ID and job of the cluster's current drill, or `undefined` if there is none. A job that validates a
+ * blueprint runs several drills, each with an ID of its own such as `j-1.002`.
+ */
 export async function findRunningDrill(
   services: Services,
   cluster: string,
@@ -22,7 +25,9 @@ export async function findRunningDrill(
 }
 
 /**
- * The schedule whose id begins with `given`, or the only one of the cluster. `path` is the command that asks.
+ * Returns the schedule whose ID starts with `given`, or the cluster's only schedule if `given` is omitted. `path` is
+ * the calling command, for use in error messages.
+ *
  * @throws UserError `no-schedule`, `which-schedule`, `unknown-schedule`
  */
 export async function findSchedule(
@@ -36,10 +41,10 @@ export async function findSchedule(
   const matches = schedules.filter(({ id }) => id.startsWith(idPrefix))
   if (matches.length === 1) return matches[0]!
 
-  const offer = (choices: readonly DrillSchedule[]) => {
+  const toErrorValues = (choices: readonly DrillSchedule[]) => {
     const ids = choices.map(({ id }) => id)
     return { cluster, path, id: ids[0]!, ids: ids.join(', ') }
   }
-  if (matches.length > 1) throw new UserError('which-schedule', offer(matches))
-  throw new UserError('unknown-schedule', { ...offer(schedules), given: given ?? '' })
+  if (matches.length > 1) throw new UserError('which-schedule', toErrorValues(matches))
+  throw new UserError('unknown-schedule', { ...toErrorValues(schedules), given: given ?? '' })
 }

@@ -1,32 +1,33 @@
 /**
- * The request for a drill, which breaks a node on purpose to test HA, and its spellings: as options of the chat
- * command, and as the shell commands that would cause the same fault by hand. Those are only shown, never run.
+ * Defines `DrillOrder`, a user's request to make a node fail on purpose in order to test HA. Also formats the request
+ * as chat command options, and as the shell commands that would cause the same fault by hand. We only display those
+ * commands and never run them.
  *
- * Queued jobs and drill schedules store this payload, so renaming one of its keys needs a migration.
+ * Queued jobs and drill schedules store this payload, so renaming one of its keys requires a migration.
  */
 import { z } from 'zod'
 import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 
-/** The payload of a drill's job: which node is broken on purpose, and how. */
+/** The payload of a drill job: which node should fail, and how. */
 export const drillOrder = z.object({
   node: z.string(),
   kind: z.enum(drillKinds),
-  /** The storage that the node loses; only for the kind `storage`. */
+  /** The storage to disconnect from the node. Only set for the kind `storage`. */
   storage: z.string().optional(),
-  /** Guests not managed by HA that may go down too, by name or VMID. */
+  /** The guests outside HA whose downtime the user has accepted, by name or VMID. */
   accept: z.array(z.string()),
-  /** The drill tests that HA moves nothing. */
+  /** Set if the purpose of the drill is to confirm that HA doesn't move any guest. */
   expectsNothing: z.boolean(),
 })
 export type DrillOrder = z.output<typeof drillOrder>
 
-/** What fails, as cards name it: `pve1`, or `Storage @ pve1` where the node loses a storage. */
+/** Returns a label for what fails: `pve1`, or `nfs @ pve1` if the node loses the storage `nfs`. */
 export const nameFaultTarget = ({ node, storage }: Pick<DrillOrder, 'node' | 'storage'>): string =>
   storage === undefined ? node : `${storage} @ ${node}`
 
-/** The kind and its options as they are typed after `kind:`, such as `shutdown accept:db`. */
+/** Formats the kind and its options as a user would type them after `kind:`, such as `shutdown accept:db`. */
 export function formatOptions({ kind, storage, accept, expectsNothing }: DrillOrder): string {
   const options: string[] = [kind]
   if (storage !== undefined) options.push(`storage:${storage}`)
@@ -35,13 +36,13 @@ export function formatOptions({ kind, storage, accept, expectsNothing }: DrillOr
   return options.join(' ')
 }
 
-/** Returns the drill with `accept:` set to the guests that its checks ask for. */
+/** Returns the request with `accept` set to the guests that the safety checks want the user to accept, if any. */
 export function acceptAll(order: DrillOrder, checks: readonly { accept?: readonly string[] }[]): DrillOrder {
   const names = checks.flatMap(({ accept = [] }) => accept)
   return names.length === 0 ? order : { ...order, accept: names }
 }
 
-/** How to do the same at a shell, for `--explain`. */
+/** Returns the shell commands that do the same by hand, for `--explain`. */
 export function shellCommands({ node, kind, storage }: DrillOrder, sections: readonly StorageConfig[]): string[] {
   if (storage !== undefined) return buildStorageFaultShellCommands(node, storage, sections)
   return [buildFaultShellCommand(node, kind), 'ha-manager status']
@@ -60,7 +61,7 @@ function buildFaultShellCommand(node: string, kind: DrillKind): string {
   }
 }
 
-/** Blocks the storage's server in the firewall of the node, looks at the result, and unblocks it. */
+/** Returns commands that block the storage's server in the node's firewall, show the effect, and unblock it again. */
 function buildStorageFaultShellCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
   const statusCommands = [`pvesm status --storage ${storage}   # on ${node}`, 'ha-manager status']
   const server = findStorageServer(storage, sections)
@@ -77,8 +78,9 @@ function findStorageServer(storage: string, sections: readonly StorageConfig[]):
   const options = sections.find((section) => section.storage === storage)?.options
   if (options?.server !== undefined) return options.server
 
-  // LVM on iSCSI has no server of its own: its `base` volume names the iSCSI storage below it.
+  // LVM on iSCSI has no server of its own, so use the portal of the iSCSI storage that its `base` volume is on.
   const baseStorage = sections.find((section) => options?.base?.startsWith(`${section.storage}:`))
   const portal = options?.portal ?? baseStorage?.options.portal
+  // Strip the port, as in `10.0.0.5:3260`.
   return portal?.replace(/:\d+$/, '')
 }

@@ -1,9 +1,10 @@
 /**
- * Finds the HA groups whose recovery no drill, a node failure caused on purpose, has proven lately.
+ * Finds the HA groups whose recovery hasn't been tested recently by a drill (a node failure caused on purpose), and
+ * builds the chat message that lists them.
  *
- * Guests are grouped by their HA group or affinity rule, and those without one form a last group. A guest is proven by
- * a drill in which it moved to another node as predicted. A group is as old as the oldest proof of its guests, so
- * adding one untested guest makes the whole group overdue.
+ * Guests are grouped by their HA group or affinity rule, and the guests without either form one more group. A guest's
+ * "proof" is the latest drill in which it moved to another node as predicted. A group is only as up to date as its
+ * oldest proof, so adding one untested guest makes the whole group overdue.
  */
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { type HaConfiguration, toAffinities } from '../../cluster/ha/affinity.ts'
@@ -20,7 +21,7 @@ import type { Drills } from './drills.ts'
 import type { DrillReport } from './report/report.ts'
 import type { ReportContext } from './report/report-card.ts'
 
-/** The last drill in which a guest recovered as predicted. `at`: seconds on Proxmox's clock. */
+/** The latest drill in which a guest recovered as predicted. `at` is in seconds on Proxmox's clock. */
 export interface Proof {
   at: number
   kind: string
@@ -34,11 +35,11 @@ interface ProvenGuest {
   proof: Proof | undefined
 }
 
-/** A HA group or rule. Without a name: the guests managed by HA that are in none. */
+/** An HA group or rule, and when it was tested. `name` is undefined for the HA-managed guests that aren't in any. */
 export interface ProvenGroup {
   name?: string
   guests: ProvenGuest[]
-  /** The oldest proof of its guests, provided that each of them has one. */
+  /** The oldest proof among the group's guests, or `undefined` if one of them has never been tested. */
   proof: Proof | undefined
   overdue: boolean
 }
@@ -48,7 +49,10 @@ type HaState = Omit<HaConfiguration, 'managed'> & {
   guests: readonly { vmid: number; name: string; node: string }[]
 }
 
-/** When each HA group was last tested by a drill. A guest that only stayed where it was counts as not tested. */
+/**
+ * Returns when each HA group was last tested, and whether it is overdue. Only guests in the HA state `started` are
+ * included, and a drill in which a guest stayed on its node doesn't count.
+ */
 export function findProvenGroups(
   haState: HaState,
   reports: readonly DrillReport[],
@@ -98,17 +102,17 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
   return proofs
 }
 
-/** Why a drill on a node would be refused. */
+/** Why a drill on a node would be rejected. `hostsQuorum` means that the Quorum bot or its Redis runs there. */
 type Obstacle = 'losesQuorum' | 'votesUnknown' | 'hostsQuorum'
 
-/** Reads the nodes on which no drill should be suggested. */
+/** Returns the nodes for which we shouldn't suggest a drill, each with the reason. */
 export async function readObstacles(
   proxmox: ProxmoxPort,
   sources: OwnPlaceSources,
   { cluster, signal }: { cluster: string; signal: AbortSignal },
 ): Promise<ReadonlyMap<string, Obstacle>> {
   const [status, { guests }] = await Promise.all([proxmox.clusterStatus({ signal }), proxmox.resources({ signal })])
-  const [voters, own] = await Promise.all([
+  const [voters, botLocation] = await Promise.all([
     readVotersOf(status, proxmox, { signal }),
     locateQuorum(sources, cluster, { members: status.members, guests }),
   ])
@@ -117,14 +121,14 @@ export async function readObstacles(
   for (const { name } of status.members) {
     const outcome = predictQuorum(name, voters)
     if (outcome !== 'kept') obstacles.set(name, outcome === 'lost' ? 'losesQuorum' : 'votesUnknown')
-    else if (listOwnParts(own, name).length > 0) obstacles.set(name, 'hostsQuorum')
+    else if (listOwnParts(botLocation, name).length > 0) obstacles.set(name, 'hostsQuorum')
   }
   return obstacles
 }
 
 const maxRows = 20
 
-/** The groups that no drill has tested for `maxAgeMs`, as a chat message. */
+/** Builds the chat message that lists the overdue groups and suggests a node for the next drill. */
 export function overdueCard(
   groups: readonly ProvenGroup[],
   maxAgeMs: number,
@@ -160,7 +164,7 @@ export function overdueCard(
 export const groupName = ({ name }: ProvenGroup, { strings }: Pick<ReportContext, 'strings'>): string =>
   name ?? strings.ha.drill.overdue.noGroup
 
-/** When and how a group was last tested, or which of its guests never were. */
+/** Describes when and how a group was last tested, or which of its guests have never been tested. */
 export function describeProof({ guests, proof }: ProvenGroup, { strings, language, tz }: ReportContext): string {
   if (proof) {
     const kind = strings.ha.impact.kinds[proof.kind as DrillKind]

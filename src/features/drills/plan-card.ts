@@ -1,6 +1,6 @@
 /**
- * Puts the plan of a drill into words for the card that people confirm: what the drill tests, what is predicted for
- * each guest, and which safety checks warn or fail.
+ * Formats the plan of a drill (a node failure caused on purpose) for the chat message that asks users to confirm it:
+ * what the drill tests, what we predict for each guest, and which safety checks warn or fail.
  */
 
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -20,6 +20,7 @@ import { type DrillCheck, describeCheck } from './check.ts'
 import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
 import type { DrillPlan } from './predict.ts'
 
+/** Returns a field for the kind of drill, one for each running guest, and for a storage drill its duration. */
 export function drillFields({ impact }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
   const { drill, impact: texts } = strings.ha
   const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
@@ -33,9 +34,13 @@ export function drillFields({ impact }: DrillPlan, { kind }: DrillOrder, strings
   return fields
 }
 
+/** Returns whether the guest goes down with the node and the drill, rather than HA, will start it again. */
 const isStartedByDrill = ({ code, isOwnWithoutHa }: Prediction): boolean => code === 'not-ha' && !isOwnWithoutHa
 
-/** Who will be down, and until when. The title says the kind, and a guest with an unusual outcome keeps its field. */
+/**
+ * Summarizes in a few sentences which guests will be down, and until when. The summary replaces their fields and the
+ * one for the kind, which the title already shows. A guest with an unusual outcome keeps its field.
+ */
 export function summarizePlan(
   { impact }: DrillPlan,
   fields: readonly Field[],
@@ -61,7 +66,10 @@ export function summarizePlan(
   return { sentences, replacedFields, confirmLabel: question.start }
 }
 
-/** What happens to a guest and why. Unlike a real failure, a drill starts the guests again that HA does not manage. */
+/**
+ * Describes what will happen to a guest and why. The text differs from that for a real failure, because a drill
+ * restarts the guests that HA doesn't manage.
+ */
 export function describeInDrill(prediction: Prediction, strings: Strings): { outcome: string; reason: string } {
   const texts = strings.ha.drill
   const values = { ...prediction.values, node: prediction.from, guest: vmidOfSid(prediction.sid) }
@@ -75,7 +83,7 @@ export function describeInDrill(prediction: Prediction, strings: Strings): { out
   return { outcome, reason }
 }
 
-/** For how long the node loses its storage. */
+/** Returns the field that shows how long the node will be cut off from its storage. */
 export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, strings: Strings): Field => ({
   name: strings.ha.drill.labels.held,
   value: formatDuration(impact.down.to),
@@ -93,7 +101,10 @@ export const describeChecks = (
 export const lacksSecondNode = (checks: readonly DrillCheck[]): boolean =>
   checks.some(({ code }) => code === 'second-node')
 
-/** The values of the refusal `checks-failed`, if a check failed. They include the options of `drill plan` for the same drill. */
+/**
+ * Returns the values for the `checks-failed` error, or `undefined` if no check failed. `options` are the arguments with
+ * which the user can run `drill plan` for the same drill.
+ */
 export function describeFailure(
   checks: readonly DrillCheck[],
   order: DrillOrder,

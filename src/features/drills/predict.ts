@@ -1,10 +1,10 @@
 /**
- * Plans a drill, which breaks a node on purpose: predicts what Proxmox HA will do with each guest, and runs the safety
- * checks.
+ * Plans a drill, which makes a node fail on purpose: predicts what Proxmox HA will do with each guest, and runs the
+ * safety checks. `readDrillFacts` does the reading, so `planDrill` is a pure function.
  *
- * Reading and deciding are separate, so `planDrill` is pure. A drill is planned when it is requested, and again when
- * its job starts, perhaps hours after the approval. `selectApprovedPart` selects what must be the same both times: the
- * outcome for each guest, and the checks that did not pass.
+ * A drill is planned when the user requests it, and again when its job starts, which may be hours after the approval.
+ * `selectApprovedPart` extracts what must be the same both times: the outcome for each guest, and the checks that
+ * didn't pass.
  */
 
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
@@ -36,27 +36,29 @@ import type { DrillOrder } from './order.ts'
 export interface DrillPlan {
   impact: Impact
   checks: DrillCheck[]
-  /** Guests that move must run again within this time. */
+  /** The longest acceptable downtime for a guest that moves. */
   withinSeconds: number
 }
 
 interface DrillFacts extends ClusterActivity {
+  /** The state of the cluster that the prediction is based on. */
   look: PlacementFacts
   cephLoss: CephLoss
   powerControl: PowerControl
   hasWakeAddress: boolean
-  /** For a drill in which the node loses a storage. */
+  /** The storage to disconnect. Only set for a storage drill. */
   cut?: StorageCut
 }
 
-/** Added to the predicted downtime: the timers of Proxmox, and the start of a guest. */
+/** A margin on top of the predicted downtime, to allow for Proxmox's timers and for starting a guest. */
 const toleranceSeconds = 60
 
-/** Predicts the effects of a drill and makes all checks. Pure: the facts have been read before. */
+/** Predicts the effects of a drill and runs all safety checks on facts that have already been read. */
 export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
   const { ha } = facts.look
   const model = modelCluster(facts.look)
   const { node, kind, accept: accepted, expectsNothing } = order
+  // The LRM is the node's local HA service. Its `state` only matters while its mode is `active`.
   const lrm = ha.manager?.lrms[node]
   const common = {
     ...facts,
@@ -79,7 +81,9 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
   return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
 }
 
-/** The part of a plan that an approval covers. If it changes before the drill starts, people are asked again. */
+/**
+ * Returns the part of a plan that an approval covers. If it changes before the drill starts, we ask for approval again.
+ */
 export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
   predictions: impact.predictions.map(({ sid, outcome, to, possibleTargets, code }) => ({
     sid,
@@ -87,13 +91,16 @@ export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
     to: to ?? possibleTargets,
     code,
   })),
-  // The drill undoes what `onboot` warns of, and approvals of earlier releases lack it. Replications come and go.
+  // Ignore `onboot`, because the drill undoes its effect and approvals stored by earlier releases don't include it.
+  // Ignore `replicating`, because replications start and finish all the time.
   checks: checks
     .filter(({ code, result }) => result !== 'pass' && code !== 'onboot' && code !== 'replicating')
     .map(({ code, result }) => ({ code, result })),
 })
 
-/** Returns the nodes that these drills break and the guests that they watch, which other work must leave alone. */
+/**
+ * Returns the nodes that these drills take down and the guests that they monitor, which other jobs must leave alone.
+ */
 export const listDrillTargets = (plans: readonly DrillPlan[]): DrillTargets => ({
   nodes: plans.map(({ impact }) => impact.node),
   vmids: plans.flatMap(({ impact }) => impact.predictions.map(({ sid }) => vmidOfSid(sid))),
@@ -103,9 +110,10 @@ type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'own' | 'powerContro
 
 type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 
-/** Tasks that leave something broken when their node fails. */
+/** Matches the types of tasks that leave something broken if their node fails, such as `vzdump` (a backup). */
 const fragileTask = /^(?:vzdump|qmigrate|vzmigrate|qmclone|vzclone|qmrestore|vzrestore|imgcopy|move|hamigrate|srv)/
 
+/** Reads the part of a drill's facts that comes from Proxmox, including the running tasks that the fault endangers. */
 export async function readPlanFacts(
   proxmox: ProxmoxPort,
   { node, storage }: FaultTarget,
@@ -127,9 +135,10 @@ export async function readPlanFacts(
 
   const endangeredTasks: string[] = []
   for (const task of fragileTasks) {
-    // A task does not say which other nodes it involves. One of Quorum's is judged by its job, in the check `jobs`.
-    const isJudgedByJob = task.node !== node && (await work.findByTask(proxmox.cluster, task.upid)) !== undefined
-    if (!isJudgedByJob) endangeredTasks.push(`${task.type} ${task.id} (${task.node})`)
+    // A task doesn't show which other nodes it involves, so we include tasks from all nodes. If Quorum started one on
+    // another node, though, we leave it to the `jobs` check, which knows what the job affects.
+    const isCoveredByJobsCheck = task.node !== node && (await work.findByTask(proxmox.cluster, task.upid)) !== undefined
+    if (!isCoveredByJobsCheck) endangeredTasks.push(`${task.type} ${task.id} (${task.node})`)
   }
 
   const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks: endangeredTasks }
@@ -145,7 +154,7 @@ interface FactSources {
   drills: Pick<Services['drills'], 'refuseAmbiguousProbes'>
 }
 
-/** Reads everything that a plan needs, also what only Quorum knows: its jobs, incidents and own hosts. */
+/** Reads everything that `planDrill` needs, including what only Quorum knows: its jobs, incidents and own location. */
 export async function readDrillFacts(
   proxmox: ProxmoxPort,
   order: FaultTarget & { services: FactSources; cluster: string; signal: AbortSignal },
@@ -157,11 +166,12 @@ export async function readDrillFacts(
     services.incidents.list({ cluster, live: true, limit: 50 }),
   ])
 
+  // Throw if the `quorum.yaml` entry for the node's power device or a guest's probe may belong to another cluster.
   refuseAmbiguousDevice(services.powerDevices.powerControl(node))
   const affected = facts.look.ha.guests.filter((guest) => guest.node === node && !isSwitchedOff(guest))
   await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
-  // Queued jobs do not count, or two queued drills would each be refused because of the other.
+  // Ignore queued jobs. Otherwise two queued drills would each be rejected because of the other.
   const runningJobs = jobs.filter(({ state }) => state === 'running' || state === 'retrying')
   const vmids = facts.look.ha.guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)
 
@@ -175,15 +185,15 @@ export async function readDrillFacts(
 }
 
 /**
- * Returns the jobs that a drill would disturb or be spoiled by. The start of a guest on another node is not among them.
+ * Returns the jobs that would conflict with the drill. Starting a guest on another node, for example, doesn't conflict.
  */
 function selectDisturbingJobs(jobs: readonly OwnJob[], targets: DrillTargets): OwnJob[] {
   const { changes, uses } = listDrillSubjects(targets)
   const dependsOn = matchDependencies({ changes, uses: [...uses, 'node:*', 'power'] })
-  // Nothing is known about a job without subjects, such as a scheduled restore test.
+  // A job's `subjects` list what it changes. If that is empty, as for a scheduled restore test, assume a conflict.
   return jobs.filter(({ subjects }) => subjects.changes.length === 0 || dependsOn(subjects))
 }
 
-/** An online node that does not fail in the drill, if there is one. Its clock dates the drill. */
+/** Returns another online node, whose clock we use to time the drill. Falls back to `node` if there is none. */
 export const findOtherNode = (nodes: readonly { name: string; status: string }[], node: string): string =>
   nodes.find((member) => member.name !== node && isUp(member))?.name ?? node

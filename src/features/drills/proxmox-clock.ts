@@ -1,14 +1,15 @@
 /**
- * Estimates the time on Proxmox's clock without a request for each moment.
+ * Estimates the time on Proxmox's clock, so that we don't need a request every time we want to know it.
  *
- * A drill compares its own observations with the times of Proxmox tasks, so both must be on the same clock. A real
- * clock is extrapolated from its last reading. The clock of Quorum's simulated cluster can be sped up, so its speed is
- * estimated from two readings: 60 s of progress in 2 s of real time is a speed of 30.
+ * A drill (a node failure caused on purpose) compares its own observations with the times of Proxmox tasks, so both
+ * must use the same clock. For a real cluster, we extrapolate from the last reading. The clock of Quorum's simulated
+ * cluster can be sped up, so we also estimate its speed from two readings: if it advances by 60 s in 2 s of real time,
+ * the speed is 30.
  */
 
-/** Two readings of a simulated clock must be this far apart to tell its speed. */
+/** How far apart two readings of a simulated clock must be for us to estimate its speed from them. */
 const minIntervalMs = 1500
-/** A simulated clock that is slower than this runs at normal speed; the rest is measuring error. */
+/** An estimated speed below this is put down to measurement error, and we assume normal speed. */
 const minSpeed = 3
 
 interface Reading {
@@ -29,7 +30,7 @@ export class ProxmoxClock {
     this.#readings.push({ readAt, time })
   }
 
-  /** The estimated time in seconds, or 0 before the first reading. */
+  /** Returns the estimated time in seconds, or 0 before the first reading. `at` is a value of `performance.now()`. */
   now(at = performance.now()): number {
     const last = this.#readings.at(-1)
     if (last === undefined) return 0
@@ -39,8 +40,8 @@ export class ProxmoxClock {
   }
 
   /**
-   * The time of a past moment. For a simulated clock this is better than what `now` said at that moment, because the
-   * readings before and after it show how fast the clock ran.
+   * Returns Proxmox's time at a past moment. For a simulated clock, this is more accurate than `now` was at that
+   * moment, because we can interpolate between the readings before and after it.
    */
   timeAt(at: number): number {
     const afterIndex = this.#readings.findIndex(({ readAt }) => readAt > at)
@@ -52,7 +53,7 @@ export class ProxmoxClock {
   }
 
   #estimateSpeed(last: Reading): number {
-    // The newest reading that is old enough is used, because older ones would hide a change of speed.
+    // Use the newest reading that is old enough, because older ones would hide a recent change of speed.
     const earlier = this.#readings.findLast(({ readAt }) => last.readAt - readAt >= minIntervalMs)
     if (this.#isReal || !earlier) return 1
 

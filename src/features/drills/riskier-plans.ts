@@ -1,18 +1,20 @@
 /**
- * Keeps the approval of a drill valid when its plan has only lost the warning about open incidents or about the HA
- * master.
+ * Keeps the approval of a drill (a node failure caused on purpose) valid if its plan has only become safer.
  *
- * A job is planned again before it starts, and people are asked again if the plan differs from the one they approved.
- * That would be pointless if the only difference is that an incident has been resolved, or that the master has moved to
- * another node.
+ * A job is planned again before it starts, and we ask for a new approval if the plan differs from the approved one.
+ * That would be pointless if the only difference is that a warning has gone away, because an incident has been resolved
+ * or the HA master has moved to another node.
  */
 import type { CheckCode, DrillCheck } from './check.ts'
 import { type DrillPlan, selectApprovedPart } from './predict.ts'
 
-/** These warnings end by themselves in the minutes after a node has come back, which is when people order the next drill. */
+/**
+ * The combinations of warnings that may disappear. They clear up on their own in the minutes after a node has come
+ * back, which is just when users request the next drill.
+ */
 const transientWarnings: readonly CheckCode[][] = [['incidents'], ['master'], ['incidents', 'master']]
 
-/** Lists this plan as it was while it still had such warnings. People who approved one of those are not asked again. */
+/** Returns variants of the plan with these warnings added. An approval of any variant also covers the current plan. */
 export function listRiskierStates(plan: DrillPlan): unknown[] {
   return transientWarnings.map((codes) => {
     const checks = plan.checks.map(

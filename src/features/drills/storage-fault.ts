@@ -1,9 +1,11 @@
 /**
- * The parts of a drill that differ when the node loses a storage and stays online.
+ * The phases of a storage drill, which cuts a node off from a storage on purpose while the node stays online.
  *
- * Proxmox HA reacts to a failed node, not to a failed storage: the guests stay where they are, and those with disks on
- * it hang. So such a drill waits until the node reports the storage as inactive, keeps it cut for longer than HA would
- * need to react, and finally checks that the storage and the guests' probes answer again.
+ * Proxmox HA reacts to a failed node but not to a failed storage, so the guests stay where they are, and those with
+ * disks on the storage hang. The drill has three phases:
+ * 1. `waitForStorageLoss` waits until the node reports the storage as inactive.
+ * 2. `waitForStorageHold` keeps it disconnected for longer than HA would need to react.
+ * 3. `verifyStorage` checks that the storage and the guests' probes (service checks) respond again after reconnecting.
  */
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import { observe } from '../../core/observed.ts'
@@ -14,22 +16,30 @@ import type { Drill, DrillContext } from './job/prepare.ts'
 import type { Verification } from './job/verify.ts'
 import { nameFaultTarget } from './order.ts'
 
-/** A node notices within this time that a storage is lost; seconds on Proxmox's clock. */
+/** How long a node may take to notice that a storage is gone, in seconds on Proxmox's clock. */
 const reactionSeconds = 90
-/** If this process did not look for so long, the dead-man switch may have connected the storage again. */
+/**
+ * If our snapshots are further apart than this, we may have missed the storage being reconnected by
+ * `dead-man-switch.ts`, which undoes the fault when Redis is down.
+ */
 const maxGapMs = 5000
-/** The guests notice only some time after the node that the storage is back. */
+/** How long we wait for recovery. The guests take longer than the node to notice that the storage is back. */
 const recoveryTimeoutMs = 60_000
 
+/**
+ * Returns a callback that evaluates each cluster snapshot. It returns `done` once the storage is inactive, a reason to
+ * stop the drill if that takes too long, and `undefined` to keep waiting.
+ */
 export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFault, measurements: Measurements): Judge {
   const about = nameFaultTarget(payload)
-  let hasSeenEverything = fault.isCertain && !fault.isResumed
+  let hasObservedContinuously = fault.isCertain && !fault.isResumed
   let lastSnapshotAt = performance.now()
 
   return async ({ storage }) => {
-    if (performance.now() - lastSnapshotAt > maxGapMs) hasSeenEverything = false
+    if (performance.now() - lastSnapshotAt > maxGapMs) hasObservedContinuously = false
     lastSnapshotAt = performance.now()
 
+    // Ignore a storage status from before the fault.
     if (!storage || storage.at < fault.from) return undefined
     if (!storage.active) {
       measurements.lostAt = fault.isCertain ? fault.to : storage.at
@@ -38,11 +48,14 @@ export function waitForStorageLoss({ payload }: DrillContext, fault: InjectedFau
     }
 
     if (storage.at - fault.to < reactionSeconds) return undefined
-    return { code: hasSeenEverything ? 'not-gone' : 'control-lost', about }
+    // We can only say that the storage never went away if we have been watching the whole time.
+    return { code: hasObservedContinuously ? 'not-gone' : 'control-lost', about }
   }
 }
 
-/** Keeps the storage away for longer than HA needs to react to a failed node: it must not react to this. */
+/**
+ * Returns a callback that waits for `holdSeconds` after the loss, and stops the drill if the storage is back earlier.
+ */
 export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Measurements): Judge {
   return async ({ storage, now }) => {
     if (storage?.active) return { code: 'back-early', about: nameFaultTarget(payload) }
@@ -50,6 +63,10 @@ export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Me
   }
 }
 
+/**
+ * Waits until the storage is active and the probes of the guests that should have hung succeed again. Adds whatever
+ * hasn't recovered in time to `missing`, or sets `unread` if the requests failed.
+ */
 export async function verifyStorage(
   { context, baseline, probes }: Drill,
   verification: Verification,
