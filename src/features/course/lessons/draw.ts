@@ -1,10 +1,12 @@
 /**
- * Draws the values of a lesson's challenge for each student, and fills them into the placeholders `${name}` of the
- * lesson file.
+ * Randomizes a lesson's challenge for each student, so that they can't simply copy each other's commands. The lesson
+ * file lists pools of values under `draw`, and uses them through `${name}` placeholders.
  *
- * With `from, to: [pve1, pve2, pve3]`, "Migrate it from ${from} to ${to}" gives each student two different nodes, so
- * that they cannot simply copy each other's commands. The values follow from the student's seed. They are stored
- * with the challenge, so that they stay the same after a reset and after the teacher has edited a list.
+ * For example, with the pool `from, to: [pve1, pve2, pve3]`, the text "Migrate it from ${from} to ${to}" gives each
+ * student two different nodes.
+ *
+ * The values are derived from the student's random seed. They are also stored with the challenge, so that they stay the
+ * same after a reset, and even after the teacher has edited a pool.
  */
 import { z } from 'zod'
 import type { Path } from '../../../config/faults.ts'
@@ -12,7 +14,7 @@ import { isMap } from '../../../config/shorthands.ts'
 import { shuffle } from '../seeded.ts'
 import { refuse } from './values.ts'
 
-/** Each name gets another one of the values. */
+/** Placeholder names and the values to draw them from. Each name gets a different value. */
 export interface DrawPool {
   names: string[]
   values: string[]
@@ -25,7 +27,7 @@ const maxValues = 100
 const maxValueLength = 100
 const placeholder = /\$\{([^{}\n]*)\}/g
 
-/** `shop: [blog, wiki]`, `cores: 2..6`, or `from, to: [pve1, pve2, pve3]`. */
+/** Parses the `draw` map, whose entries look like `shop: [blog, wiki]`, `cores: 2..6` or `from, to: [pve1, pve2]`. */
 export const drawSchema: z.ZodType<DrawPool[]> = z.record(z.string(), z.unknown()).transform((entries, context) => {
   if (Object.keys(entries).length > maxPools) return refuse(context, 'too-many', { limit: maxPools })
 
@@ -42,7 +44,7 @@ export const drawSchema: z.ZodType<DrawPool[]> = z.record(z.string(), z.unknown(
   })
 })
 
-/** Anything but a range or a list of short words has no values. */
+/** Expands a list of short values or a range like `2..6`. Returns an empty list for anything else. */
 function listValues(written: unknown): string[] {
   if (Array.isArray(written)) {
     const areWords = written.every((value) => typeof value !== 'object' && String(value).length <= maxValueLength)
@@ -53,11 +55,12 @@ function listValues(written: unknown): string[] {
   if (!range) return []
 
   const min = Number(range[1])
+  // Stop at one more than the limit. That's enough for the caller to reject a huge range.
   const count = Math.min(Number(range[2]) - min + 1, maxValues + 1)
   return Array.from({ length: count }, (_, index) => String(min + index))
 }
 
-/** Only the names that `stored` lacks are drawn, and they get no value that another name of their pool has. */
+/** Draws a value for each name that isn't in `stored` yet, avoiding the values of the other names in its pool. */
 export function drawValues(pools: readonly DrawPool[], seed: number, stored: DrawnValues = new Map()): DrawnValues {
   const newPairs = pools.flatMap(({ names, values }) => {
     const takenValues = names.map((name) => stored.get(name))
@@ -67,7 +70,10 @@ export function drawValues(pools: readonly DrawPool[], seed: number, stored: Dra
   return new Map([...stored, ...newPairs])
 }
 
-/** Lists draws in which each name gets each of its values at least once, so that no student meets a fault first. */
+/**
+ * Returns a set of draws in which every name gets each of its values at least once. Validating all of them finds
+ * mistakes before a student runs into one.
+ */
 export function listCoveringDraws(pools: readonly DrawPool[]): DrawnValues[] {
   const drawCount = Math.max(1, ...pools.map(({ values }) => values.length))
   return Array.from({ length: drawCount }, (_, offset) => {
@@ -78,7 +84,7 @@ export function listCoveringDraws(pools: readonly DrawPool[]): DrawnValues[] {
   })
 }
 
-/** Replaces each `${name}` in the texts and keys of YAML data. A name that was not drawn stays as it is. */
+/** Replaces each `${name}` in the strings and keys of parsed YAML. Unknown names are left as they are. */
 export function fillPlaceholders(data: unknown, drawn: DrawnValues): unknown {
   if (typeof data === 'string') return data.replace(placeholder, (match, name: string) => drawn.get(name) ?? match)
   if (Array.isArray(data)) return data.map((item) => fillPlaceholders(item, drawn))
@@ -89,7 +95,10 @@ export function fillPlaceholders(data: unknown, drawn: DrawnValues): unknown {
   )
 }
 
-/** Lists the placeholders in YAML data. Code in a text may have `${…}` for a shell, so only commands for Quorum count there. */
+/**
+ * Lists the placeholders in parsed YAML, with their paths. Markdown code is skipped, because it may use `${…}` as shell
+ * syntax, unless it's a `/pve` command.
+ */
 export function listPlaceholders(data: unknown, path: Path = []): { name: string; path: Path }[] {
   if (typeof data === 'string') {
     const withoutCode = data.replace(/```[\s\S]*?```|`(?:[^`\n]+)`/g, (code) => (code.startsWith('`/pve ') ? code : ''))

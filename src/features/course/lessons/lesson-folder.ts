@@ -1,9 +1,11 @@
 /**
- * Reads the lessons of the course from folders of YAML files: the built-in ones, and those that a teacher has written.
+ * Loads the course's lessons from folders of YAML files: the built-in lessons, and any that a teacher has written.
  *
- * A teacher's file with a mistake is returned with its faults, and the others are still read. A mistake in a built-in
- * lesson is a bug, and throws. Progress is stored under the id of a lesson, which is its file name without the number:
- * `04-network.yaml` is `network`.
+ * If a teacher's file has mistakes, we return its validation errors ("faults") and carry on with the other files. A
+ * mistake in a built-in lesson is a bug, so that throws.
+ *
+ * Students' progress is stored under the lesson's ID, which is based on its file name without the number. For example,
+ * `04-network.yaml` has the ID `network`.
  */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,14 +23,14 @@ const extension = /\.ya?ml$/i
 
 export type LessonFileResult = ParsedLesson & { file: string }
 
-/** The number in front only gives the order, so that lessons can be renumbered without a loss of progress. */
+/** Strips the extension and the leading number, so that lessons can be renumbered without losing progress. */
 const toLessonName = (file: string): string =>
   file
     .replace(extension, '')
     .replace(/^\d+[-_. ]+/, '')
     .normalize()
 
-/** macOS and editors keep hidden copies next to a file. */
+/** Lists the YAML files in numeric order, skipping the hidden copies that macOS and editors create. */
 function listLessonFiles(folder: string): string[] {
   const files = readdirSync(folder).filter((file) => extension.test(file) && !/^[.~]/.test(file))
   return files.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
@@ -36,7 +38,7 @@ function listLessonFiles(folder: string): string[] {
 
 let builtInLessons: readonly Lesson[] | undefined
 
-/** In the order of the course. */
+/** Returns the built-in lessons in course order. They are read once and then cached. */
 export function readBuiltInLessons(): readonly Lesson[] {
   builtInLessons ??= listLessonFiles(builtInFolder).map((file) => {
     const parsed = readLessonFile(join(builtInFolder, file), { id: toLessonName(file), isBuiltIn: true })
@@ -47,14 +49,14 @@ export function readBuiltInLessons(): readonly Lesson[] {
 }
 
 /**
- * Puts a teacher's lessons before the last built-in one, which prepares for the exam. So the first of them is always
- * lesson 14, which is the number that classes and their exports know it by.
+ * Returns the whole course, with the teacher's lessons inserted before the last built-in one, which prepares for the
+ * exam. This keeps the teacher's first lesson at number 14, which classes and their exports rely on.
  */
 export function arrangeCourse(ownLessons: readonly Lesson[]): Lesson[] {
   return readBuiltInLessons().toSpliced(-1, 0, ...ownLessons)
 }
 
-/** Reads a teacher's lessons, in the order of their file names. */
+/** Reads a teacher's lessons in file name order. Each result has either the lesson or the file's errors. */
 export function readOwnLessons(folder: string): LessonFileResult[] {
   let files: string[]
   try {
@@ -64,10 +66,10 @@ export function readOwnLessons(folder: string): LessonFileResult[] {
   }
   if (files.length === 0) return [rejectFile(folder, 'no-files')]
 
-  const freePlaceCount = maxLessons - readBuiltInLessons().length
+  const maxOwnLessons = maxLessons - readBuiltInLessons().length
   return files.map((name, index) => {
     const file = join(folder, name)
-    if (index >= freePlaceCount) return rejectFile(file, 'too-many-lessons', { limit: maxLessons })
+    if (index >= maxOwnLessons) return rejectFile(file, 'too-many-lessons', { limit: maxLessons })
 
     const duplicate = files.slice(0, index).find((other) => toLessonName(other) === toLessonName(name))
     if (duplicate) return rejectFile(file, 'same-name', { file: duplicate })
@@ -85,7 +87,7 @@ function rejectFile<Code extends LessonFaultCode>(
 }
 
 function readLessonFile(path: string, identity: Pick<Lesson, 'id' | 'isBuiltIn'>): ParsedLesson {
-  // Opening a named pipe would wait without end.
+  // Only read regular files, because opening a named pipe would block forever.
   const isFile = statSync(path, { throwIfNoEntry: false })?.isFile()
   const result = isFile ? readTextFile(path, maxBytes, { allowsAnsi: true }) : ({ cause: 'unreadable' } as const)
   if ('cause' in result) return { faults: [toLessonFault({ line: 1, column: 1, path: '', code: result.cause })] }

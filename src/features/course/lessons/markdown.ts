@@ -1,13 +1,13 @@
 /**
- * Converts the Markdown of a lesson into a small tree of nodes for the web page, and into plain text for chats.
+ * Converts a lesson's Markdown into a small tree of nodes for the web page, and into plain text for chat messages.
  *
- * Teachers write lessons, and students' browsers show them. So no HTML is ever produced from the text: HTML in a lesson
- * is shown as it was written, an image becomes its description, and only `http` and `https` links stay links.
+ * Lessons are written by teachers and displayed in students' browsers, so we never produce HTML from them. HTML in a
+ * lesson is shown literally, an image is replaced by its alt text, and only `http` and `https` links are kept as links.
  */
 import { Lexer, type MarkedToken, type Token, type Tokens } from 'marked'
 import type { TextNode } from '../../../core/text-node.ts'
 
-/** Results are cached, because an open page asks for its lesson every second. */
+/** Caches parsed texts, because an open page polls for its lesson every second. */
 const nodesByMarkdown = new Map<string, TextNode[]>()
 const maxCachedTexts = 2000
 
@@ -19,7 +19,10 @@ export function parseMarkdown(markdown: string): TextNode[] {
   return nodes
 }
 
-/** The lexer calls itself for each level of a quote or a list, so hundreds of levels would exhaust the stack. */
+/**
+ * Matches quotes or lists that are nested 20 levels deep, such as `> > > …`. We show such a text unparsed, because the
+ * lexer recurses for each level and hundreds of levels would overflow the stack.
+ */
 const deepNesting = /(?:>[ \t]*|(?:[-*+]|\d{1,9}[.)])[ \t]+){20}/
 
 function convertText(markdown: string): TextNode[] {
@@ -57,7 +60,7 @@ function convert(token: MarkedToken): TextNode[] {
     case 'link':
       return convertLink(token)
     case 'text':
-      // A line that is only wrapped in the file goes on.
+      // A line break inside a paragraph is just wrapping in the file, so replace it with a space.
       return token.tokens ? convertAll(token.tokens) : [token.raw.replaceAll('\n', ' ')]
     case 'escape':
     case 'image':
@@ -77,6 +80,7 @@ function convertLink({ href, tokens, raw }: Tokens.Link): TextNode[] {
   return /^https?:\/\//i.test(href) ? [{ tag: 'a', href, children: convertAll(tokens) }] : [raw]
 }
 
+/** Converts Markdown to text for a chat message. Code keeps its backticks, and links become `text (url)`. */
 export const toCardText = (markdown: string): string => flattenAll(parseMarkdown(markdown)).trim()
 
 const flattenAll = (nodes: readonly TextNode[]): string => nodes.map(flatten).join('')

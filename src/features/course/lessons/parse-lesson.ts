@@ -1,10 +1,14 @@
 /**
- * Parses the YAML text of a lesson, or lists its mistakes ("faults") with their lines, in both languages.
+ * Parses the YAML text of a course lesson. If the lesson has mistakes, we return them as "faults" instead, each with
+ * its line number and a message in English and Spanish.
  *
- * The challenge of a lesson has placeholders such as `${node}`, which are filled differently for each student, so it
- * can be validated only once they are filled. A teacher's challenge is validated with every value of every placeholder,
- * so that the teacher sees a mistake before a student does. The starting states are returned as trials, because only a
- * simulated cluster shows whether they work, and whether a challenge leaves anything to do.
+ * A lesson's challenge has placeholders such as `${node}`, which are filled with different values for each student (a
+ * "draw"), and it can only be validated once they are filled. We validate a teacher's challenge with every value of
+ * every placeholder, so that the teacher sees a mistake before a student does.
+ *
+ * Some things can't be checked from the text alone: whether a starting state works on a simulated cluster, whether a
+ * challenge leaves anything to do, and whether the commands that the lesson mentions exist. We return these as "trials"
+ * for the caller to run, along with the fault to report if a trial fails.
  */
 import type { z } from 'zod'
 import { type Path, pathText } from '../../../config/faults.ts'
@@ -32,25 +36,25 @@ import { describeLessonFault } from './values.ts'
 
 export interface LessonFault {
   line: number
-  /** Such as `checks[0].state`. It is empty for a fault of the whole file. */
+  /** The path of the invalid key, such as `checks[0].state`. Empty if the fault concerns the whole file. */
   path: string
   says: LessonText
 }
 
-/** A starting state, to be tried on a simulated cluster before students get it. */
+/** A starting state to try out on a simulated cluster before students get it. */
 export interface StartTrial {
   start: Start
-  /** @param path below `start` */
+  /** Builds the fault for a step that the simulator rejected. `path` is relative to the `start` key. */
   describeRefusal(path: Path, reason: string): LessonFault
 }
 
-/** One draw of the challenge, whose goal must not be met on its starting state. */
+/** One draw of the challenge. Its goal must not already be met in the starting state. */
 export interface ChallengeTrial {
   task: LessonTask
   faultIfMet: LessonFault
 }
 
-/** A command that the file names, to be looked up in the catalogue. */
+/** A command that the lesson mentions, to be looked up in Quorum's command catalogue. */
 export interface CommandTrial {
   line: string
   faultIfUnknown: LessonFault
@@ -64,51 +68,60 @@ export interface Trials {
 
 export type ParsedLesson = { lesson: Lesson; trials: Trials } | { faults: LessonFault[] }
 
-/** Each needs a simulated cluster. Three give each name of a pool of nodes each node. */
+/**
+ * How many draws become trials, each of which needs a simulated cluster. Three are enough for every placeholder in a
+ * pool of nodes to get each of the three nodes.
+ */
 const maxTriedDraws = 3
 
 type Identity = Pick<Lesson, 'id' | 'isBuiltIn'>
 
-/** People put curly quotes into prose on purpose, and emoji have invisible characters. */
+/**
+ * The YAML reader's errors that we ignore in prose, where curly quotes are intentional and emoji contain invisible
+ * characters.
+ */
 const allowedInProse: readonly string[] = ['curly-quotes', 'invisible-character', 'no-break-space']
+/** Matches the paths of keys that hold prose, such as `question.text` or `hints[0]`. */
 const proseKey = /(?:^|\.)(?:title|explanation|goal|steps|hints|text|feedback|says|clicks)\b/
 
+/** Returns the lesson and its trials, or the faults of the file if there are any. */
 export function parseLesson(text: string, identity: Identity): ParsedLesson {
   const { source, faults: yamlFaults } = readYaml(text)
   const syntaxFaults = yamlFaults.filter(({ code, path }) => !(allowedInProse.includes(code) && proseKey.test(path)))
   if (!source || syntaxFaults.length > 0) return { faults: syntaxFaults.map(toLessonFault) }
 
-  const reader = new FileReader(source)
-  const file = reader.parse(lessonSchema, source.data, [])
+  // Validate everything except the challenge, which is the only place where placeholders are allowed.
+  const validator = new LessonValidator(source)
+  const file = validator.parse(lessonSchema, source.data, [])
   const { challenge, ...guided } = source.data as Record<string, unknown>
-  reader.refuseUnknownPlaceholders(guided, [], [])
+  validator.refuseUnknownPlaceholders(guided, [], [])
 
-  // Tests try every draw of the built-in lessons, so a start of Quorum need not.
-  const pools = challenge === undefined ? [] : reader.readPools(challenge)
+  // Validate the challenge once per draw. Skip this for built-in lessons, whose draws are all covered by tests.
+  const pools = challenge === undefined ? [] : validator.readPools(challenge)
   const draws = challenge === undefined || identity.isBuiltIn || !pools ? [] : listCoveringDraws(pools)
   const filledChallenges = draws.map((drawn) => fillPlaceholders(challenge, drawn))
-  const challenges = filledChallenges.map((filled) => reader.parse(challengeSchema, filled, ['challenge']))
+  const challenges = filledChallenges.map((filled) => validator.parse(challengeSchema, filled, ['challenge']))
 
-  const faults = reader.listFaults()
+  const faults = validator.listFaults()
   if (!file || !pools || faults.length > 0) return { faults }
 
   const trials: Trials = {
-    starts: [reader.planTrial(file.start, ['start'])],
+    starts: [validator.planTrial(file.start, ['start'])],
     challenges: draws
       .slice(0, maxTriedDraws)
-      .map((drawn, index) => reader.planChallengeTrial(toTask(challenges[index]!, file.start), drawn)),
+      .map((drawn, index) => validator.planChallengeTrial(toTask(challenges[index]!, file.start), drawn)),
     commands: [
-      ...reader.planCommandTrials(guided, []),
-      ...filledChallenges.flatMap((filled) => reader.planCommandTrials(filled, ['challenge'])),
+      ...validator.planCommandTrials(guided, []),
+      ...filledChallenges.flatMap((filled) => validator.planCommandTrials(filled, ['challenge'])),
     ],
   }
   const challengeStart = challenges[0]?.start
-  if (challengeStart) trials.starts.push(reader.planTrial(challengeStart, ['challenge', 'start']))
+  if (challengeStart) trials.starts.push(validator.planTrial(challengeStart, ['challenge', 'start']))
   return { lesson: toLesson(file, pools, identity), trials }
 }
 
-/** Collects the faults of one file. */
-class FileReader {
+/** Validates the parts of one lesson file, and collects the faults with their line numbers. */
+class LessonValidator {
   readonly #source: Source
   readonly #faults: LessonFault[] = []
 
@@ -116,7 +129,7 @@ class FileReader {
     this.#source = source
   }
 
-  /** There is no result if the data has faults. @param path where the data is in the file */
+  /** Parses `data`, or records its faults and returns `undefined`. `path` is the data's location in the file. */
   parse<T>(schema: z.ZodType<T>, data: unknown, path: Path): T | undefined {
     const parsed = schema.safeParse(data, { reportInput: true })
     if (parsed.success) return parsed.data
@@ -128,7 +141,7 @@ class FileReader {
     return undefined
   }
 
-  /** There is no result if `draw` has faults, or lacks a name that the challenge uses. */
+  /** Parses the challenge's `draw` key. Returns `undefined` if it's invalid or lacks a name that the challenge uses. */
   readPools(challenge: unknown): DrawPool[] | undefined {
     const { draw = {} } = challenge as { draw?: unknown }
     const pools = this.parse(drawSchema, draw, ['challenge', 'draw'])
@@ -139,7 +152,7 @@ class FileReader {
     return this.#faults.length === faultCount ? pools : undefined
   }
 
-  /** Refuses each `${name}` that the pools do not draw. */
+  /** Records a fault for each `${name}` that isn't defined by the pools. */
   refuseUnknownPlaceholders(data: unknown, path: Path, pools: readonly DrawPool[]): void {
     const drawnNames = pools.flatMap(({ names }) => names)
     for (const place of listPlaceholders(data, path).filter(({ name }) => !drawnNames.includes(name))) {
@@ -175,13 +188,16 @@ class FileReader {
   }
 }
 
-/** A fault of the challenge is found once for each draw, and is listed once. */
+/** Deduplicates faults by position and sorts them by line. A fault in the challenge is found once for every draw. */
 export function listOncePerPlace(faults: readonly LessonFault[]): LessonFault[] {
   const byPlace = new Map(faults.map((fault) => [`${fault.line} ${fault.path}`, fault]))
   return [...byPlace.values()].sort((a, b) => a.line - b.line)
 }
 
-/** The schemas of a lesson put their own sentence into a fault. Those of a blueprint name it by its code. */
+/**
+ * Converts a validation error to a `LessonFault`. Errors from the lesson schemas already carry their message, while
+ * those from the schemas shared with blueprints only have a code.
+ */
 export function toLessonFault(fault: BlueprintFault & { says?: LessonText }): LessonFault {
   const says = fault.says ?? {
     en: describeBlueprintFault(fault, { blueprint: blueprintEn }),
@@ -198,12 +214,12 @@ function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identi
     const parsed = challengeSchema.safeParse(fillPlaceholders(challenge, drawn))
     if (parsed.success) return { ...shuffleAnswers(toTask(parsed.data, start), seed), drawn: Object.fromEntries(drawn) }
 
-    // An edit can give a name another meaning, so that its stored value no longer fits.
+    // After an edit of the lesson file, the stored values may no longer be valid. Draw new ones in that case.
     if (stored.size > 0) return drawTask(seed, new Map())
     throw parsed.error
   }
 
-  // Challenges are cached, because an open page asks for the student's challenge every second.
+  // Cache the drawn challenges, because an open page polls for the student's challenge every second.
   const taskByDraw = new Map<string, DrawnTask>()
   function drawChallenge(seed: number, stored: DrawnTask['drawn'] = {}): DrawnTask {
     const key = JSON.stringify([seed, stored])
@@ -219,7 +235,7 @@ function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identi
     explanation,
     picture,
     terms,
-    inProxmox: file.proxmox.map(toProxmoxWay),
+    inProxmox: file.proxmox.map(toManualSteps),
     guided: { ...toTask(file, start), steps },
     drawChallenge: challenge === undefined ? undefined : drawChallenge,
   }
@@ -235,7 +251,7 @@ function shuffleAnswers(task: LessonTask, seed: number): LessonTask {
   return { ...task, question: { ...task.question, answers: shuffle(task.question.answers, seed, 'answers') } }
 }
 
-function toProxmoxWay({ title, shell, clicks }: LessonFile['proxmox'][number]): ManualSteps {
+function toManualSteps({ title, shell, clicks }: LessonFile['proxmox'][number]): ManualSteps {
   const en = { shell, clicks: clicks.map((click) => click.en) }
   const es = { shell, clicks: clicks.map((click) => click.es) }
   return { title, explain: { en, es } }

@@ -1,4 +1,10 @@
-/** The keys of a lesson file. docs/guide/lesson-files.md describes them for teachers. */
+/**
+ * The zod schema of a lesson file, the YAML file that defines one lesson of the Proxmox course. The keys are documented
+ * for teachers in docs/guide/lesson-files.md.
+ *
+ * `lessonText(n)` is a text of up to `n` characters in one or both languages, `listOf(item, n)` is a list of 1 to `n`
+ * items, and `map` is an object that rejects unknown keys.
+ */
 import { z } from 'zod'
 import { map } from '../../../config/kinds.ts'
 import { scalar } from '../../blueprints/schema.ts'
@@ -22,12 +28,14 @@ const question: z.ZodType<Question> = map({
 
 const term = singleText(60).transform((name, context) => (findTerm(name) ? name : refuse(context, 'unknown-term')))
 
-const proxmoxWay = map({
+/** Instructions for doing something in Proxmox without Quorum, as shell commands and clicks. */
+const manualSteps = map({
   title: lessonText(100),
   shell: listOf(singleText(300), 5),
   clicks: listOf(lessonText(200), 8).default([]),
 })
 
+/** The keys that the guided part and the challenge have in common. */
 const taskKeys = {
   goal: lessonText(700),
   checks: listOf(checkSchema, 20),
@@ -35,7 +43,7 @@ const taskKeys = {
   question,
 }
 
-/** The challenge is read once for each draw, with `challengeSchema`. */
+/** `challenge` is left unparsed here. `challengeSchema` validates it once its placeholders have been filled in. */
 export const lessonSchema = map({
   title: lessonText(60),
   optional: scalar('boolean').default(false),
@@ -45,11 +53,11 @@ export const lessonSchema = map({
   start: startSchema.prefault({}),
   steps: listOf(lessonText(400), 10).default([]),
   ...taskKeys,
-  proxmox: listOf(proxmoxWay, 3).default([]),
+  proxmox: listOf(manualSteps, 3).default([]),
   challenge: z.record(z.string(), z.unknown()).optional(),
 })
 
-/** Without a `start` of its own, a challenge begins as the lesson does. */
+/** A challenge without its own `start` uses the lesson's starting state. */
 export const challengeSchema = map({ draw: z.unknown().optional(), start: startSchema.optional(), ...taskKeys })
 
 export type LessonFile = z.output<typeof lessonSchema>

@@ -1,9 +1,9 @@
 /**
- * The schema of the key `start` of a lesson file, which says how the student's simulated cluster begins.
+ * The zod schema of a lesson file's `start` key, which describes the initial state of the student's simulated cluster.
  *
- * It names a base cluster, a blueprint with the storages, guests and HA settings to add, and faults to cause in their
- * order. For example, the faults `{ power-cut: pve2 }` and `{ wait: 4m }` give the student a cluster in which HA has
- * had time to react.
+ * It consists of a base cluster, a blueprint (a description of the storages, guests and HA settings to add), and a list
+ * of faults to cause in order. For example, the faults `{ power-cut: pve2 }` and `{ wait: 4m }` give the student a
+ * cluster in which pve2 is down and HA has had time to react.
  */
 import type { z } from 'zod'
 import { map } from '../../../config/kinds.ts'
@@ -15,6 +15,7 @@ const maxGuests = 20
 
 const guestName = scalar('guestName')
 
+/** One entry of `faults`. Its `kind` is set to whichever of these keys it has. */
 const fault = byFirstKey({
   'power-cut': map({ 'power-cut': nodeName }),
   'network-cut': map({ 'network-cut': nodeName }),
@@ -41,7 +42,10 @@ const fields = map({
 
 export type Start = z.output<typeof fields>
 
-/** A transform, unlike a refinement, runs only when all fields are valid. */
+/**
+ * Adds the checks that involve several fields. We use a transform rather than a refinement, because a transform only
+ * runs if all fields are valid.
+ */
 export const startSchema: z.ZodType<Start> = fields.transform((start, context) => {
   const { blueprint, faults } = start
   for (const { path, ...params } of findCrossFaults(blueprint)) {
@@ -65,7 +69,7 @@ export const startSchema: z.ZodType<Start> = fields.transform((start, context) =
   return start
 })
 
-/** Finds the guest that a fault is about. Faults of nodes and storages have none. */
+/** Returns the name of the guest that a fault applies to, or `undefined` if it isn't about a guest. */
 export function findGuestName(entry: StartingFault): string | undefined {
   if (entry.kind === 'stopped') return entry.stopped
   if (entry.kind === 'crashed') return entry.crashed

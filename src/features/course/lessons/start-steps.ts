@@ -1,10 +1,10 @@
 /**
- * Turns the `start` of a lesson file into the steps that prepare a student's simulated cluster: Proxmox API calls,
- * hardware faults and waits.
+ * Converts the `start` key of a lesson file into the steps that prepare a student's simulated cluster: Proxmox API
+ * calls, hardware faults and waits. Waits are in simulated time, so the student doesn't have to sit through them.
  *
- * The order is that of the dependencies: the base cluster, storages, downloads, guests, HA, and the faults last. Waits
- * are in simulated time and cost none for the student. Each step keeps its position in the file, so that a call which
- * the simulator refuses can be reported to the teacher with its line.
+ * The steps are in dependency order: the base cluster, storages, downloads, guests, HA, and finally the faults. Each
+ * step remembers where in the file it came from, so that if the simulator rejects a call, we can show the teacher the
+ * line.
  */
 import { detectContentType } from '../../../cluster/storage/download.ts'
 import { storageParams } from '../../../cluster/storage/storage-params.ts'
@@ -15,15 +15,16 @@ import type { ApiCall, StartingState, StartingStep } from '../classroom/starting
 import { call, createVm, startVm, waitForStatistics } from '../starting-steps.ts'
 import { findGuestName, type Start, type StartingFault } from './start-schema.ts'
 
-/** A step, and where below `start` the file asks for it. */
+/** A step, with the path (relative to `start`) of the entry that it came from. */
 export interface LocatedStep {
   step: StartingStep
   path: Path
 }
 
+/** The shared storages that the simulator's `cluster` scenario starts with. */
 const sharedStorages = ['NASAccess', 'Storage']
 
-/** In this time the manager has taken every guest, and has started it on its preferred node. */
+/** Long enough for the HA manager to take over every guest and start it on its preferred node. */
 const waitForHa: StartingStep = { kind: 'wait', seconds: 60 }
 
 const locate = (path: Path, steps: readonly StartingStep[]): LocatedStep[] => steps.map((step) => ({ step, path }))
@@ -54,7 +55,7 @@ function prepareCluster({ cluster }: Start): StartingStep[] {
   return cluster === 'ceph' ? [{ kind: 'add-ceph' }] : []
 }
 
-/** An exported blueprint also lists the storages that the cluster begins with. */
+/** Returns the steps that add a storage. Skips the base cluster's storages, which an exported blueprint lists too. */
 function addStorage(storage: Blueprint['storage'][number], { cluster }: Start): StartingStep[] {
   const { id, type } = storage
   if (type === 'ceph') return cluster === 'ceph' ? [] : [{ kind: 'add-ceph' }]
@@ -111,6 +112,7 @@ function addHa({ prefer, guests }: Blueprint['ha']): LocatedStep[] {
 
 function causeFault(fault: StartingFault, { guests }: Blueprint): StartingStep[] {
   const guest = guests.find(({ name }) => name === findGuestName(fault))
+  // `guest` is defined for every fault that is about a guest, because the schema has checked its name.
   const configure = (settings: ApiCall['params']): StartingStep[] => [
     call('PUT', `/nodes/${guest!.node}/qemu/${guest!.id}/config`, settings),
     waitForStatistics,
@@ -142,7 +144,7 @@ function causeFault(fault: StartingFault, { guests }: Blueprint): StartingStep[]
     case 'wait':
       return [{ kind: 'wait', seconds: parseSeconds(fault.wait) }]
     case 'stopped':
-      // Such a guest was never started.
+      // Nothing to do, because `addGuest` didn't start this guest.
       return []
   }
 }

@@ -1,6 +1,7 @@
+/** The English and Spanish error messages for mistakes in a teacher's lesson files. */
 import { defineTexts } from '../../../core/language.ts'
 
-/** What is wrong with a value of a lesson file. Each text follows the name of its key. */
+/** Most messages continue a sentence that starts with the key, as in "title is missing". */
 const en = {
   missing: 'is missing',
   text: 'must be a text. If it has ": " in it, put it in quotes',

@@ -1,9 +1,9 @@
 /**
- * The zod schemas from which the schema of a lesson file is built, beyond those that blueprints have.
+ * The zod building blocks for lesson files, in addition to those that are shared with blueprints.
  *
- * Teachers write these files by hand, so the schemas are lenient about form: a single item needs no list, and a text
- * may have one language or two. Each mistake gets a sentence in both languages at its own line, which is why these use
- * transforms where zod's unions would report one vague error.
+ * Teachers write these files by hand, so the schemas are lenient: a single item doesn't have to be a list, and a text
+ * can be in one language or both. We want every mistake (a "fault") to get a specific message in both languages, at its
+ * own line. That's why these schemas use transforms instead of zod's unions, which would report a single vague error.
  */
 import { z } from 'zod'
 import { map } from '../../../config/kinds.ts'
@@ -16,7 +16,7 @@ import { type LessonFaultCode, lessonFaultTexts } from './texts.ts'
 
 type Context = Pick<z.RefinementCtx, 'addIssue' | 'issues'>
 
-/** The arguments that follow the code of a fault: the values that its text shows. */
+/** The arguments that follow a fault's code, which hold the values for the placeholders in its message. */
 export type FaultArguments<Code extends LessonFaultCode> = ValueArguments<(typeof lessonFaultTexts.en)[Code]>
 
 export function describeLessonFault<Code extends LessonFaultCode>(
@@ -29,21 +29,27 @@ export function describeLessonFault<Code extends LessonFaultCode>(
   }
 }
 
-/** Reports a fault of the value that is being parsed, or of the one at `path` below it. */
+/**
+ * Adds a zod issue for the value that is being parsed, or for the one at `path` inside it. Returns `z.NEVER`, so a
+ * transform can return the result.
+ */
 export function refuse<Code extends LessonFaultCode>(
   context: Context,
   code: Code,
   ...rest: [...FaultArguments<Code>, path?: PropertyKey[]]
 ): never
 export function refuse(context: Context, code: LessonFaultCode, values?: Values, path: PropertyKey[] = []): never {
-  // The signature has checked the values against the text of this code.
+  // No placeholder check is needed here, because the public signature has already done it.
   const describe = (language: Language) => interpolateUnchecked(lessonFaultTexts[language][code], values)
   const params = { code: 'wrong', says: { en: describe('en'), es: describe('es') } }
   context.addIssue({ code: 'custom', message: code, path, params })
   return z.NEVER
 }
 
-/** Parses a value with a schema that was chosen by looking at it. Unlike a union, this keeps each fault at its own line. */
+/**
+ * Parses a value with `schema` from inside a transform, forwarding any issues to `context`. Unlike a union, this keeps
+ * each issue at its own path, and therefore its own line.
+ */
 export function parseWith<T>(schema: z.ZodType<T>, value: unknown, context: Context): T {
   const parsed = schema.safeParse(value, { reportInput: true })
   if (parsed.success) return parsed.data
@@ -52,6 +58,7 @@ export function parseWith<T>(schema: z.ZodType<T>, value: unknown, context: Cont
   return z.NEVER
 }
 
+/** Accepts a non-empty string of limited length. Numbers and booleans are converted to strings. */
 export function singleText(maxLength: number): z.ZodType<string> {
   return z.unknown().transform((value, context) => {
     if (value === undefined) return refuse(context, 'missing')
@@ -63,7 +70,7 @@ export function singleText(maxLength: number): z.ZodType<string> {
   })
 }
 
-/** A text in one language, or `{ en: …, es: … }`. */
+/** Accepts a plain text or `{ en: …, es: … }`. If only one language is given, it's used for both. */
 export function lessonText(maxLength: number): z.ZodType<LessonText> {
   const inOneLanguage = singleText(maxLength).transform((written) => ({ en: written, es: written }))
   const byLanguage = map({ en: singleText(maxLength).optional(), es: singleText(maxLength).optional() }).transform(
@@ -71,11 +78,12 @@ export function lessonText(maxLength: number): z.ZodType<LessonText> {
   )
 
   return z.unknown().transform((value, context) => {
-    const namesLanguages = isMap(value) && languages.some((language) => language in value)
-    return parseWith<LessonText>(namesLanguages ? byLanguage : inOneLanguage, value, context)
+    const hasLanguageKeys = isMap(value) && languages.some((language) => language in value)
+    return parseWith<LessonText>(hasLanguageKeys ? byLanguage : inOneLanguage, value, context)
   })
 }
 
+/** Accepts one of `words`, ignoring case. */
 export function wordOf<const W extends string>(words: readonly W[]): z.ZodType<W> {
   return z.unknown().transform((value, context) => {
     const word = words.find((candidate) => candidate.toLowerCase() === String(value).toLowerCase())
@@ -83,7 +91,7 @@ export function wordOf<const W extends string>(words: readonly W[]): z.ZodType<W
   })
 }
 
-/** A list of 1 to `maxCount` items. A single item needs no brackets. */
+/** Accepts a list of 1 to `maxCount` items, or a single item without brackets. */
 export function listOf<T>(item: z.ZodType<T>, maxCount: number): z.ZodType<T[]> {
   return z.unknown().transform((value, context) => {
     if (value === undefined) return refuse(context, 'missing')
@@ -100,7 +108,10 @@ export const nodeList: z.ZodType<string[]> = listOf(nodeName, nodeNames.length)
 
 type Variant<S> = { [K in keyof S]: S[K] extends z.ZodType<infer T> ? T & { kind: K } : never }[keyof S]
 
-/** A map whose kind is the first key of `schemas` that it has, such as `guest` in `{ guest: web1, state: running }`. */
+/**
+ * Accepts one of several kinds of map. The kind is the first key of `schemas` that the map has, and is added to the
+ * result as `kind`. For example, `{ guest: web1, state: running }` is parsed with `schemas.guest`.
+ */
 export function byFirstKey<S extends Record<string, z.ZodType<object>>>(schemas: S): z.ZodType<Variant<S>> {
   const kinds = Object.keys(schemas)
   return z.unknown().transform((value, context) => {

@@ -1,5 +1,6 @@
 /**
- * The cards of a lesson's graded challenge: its goal, the question that follows when the goal is met, and the grade.
+ * Builds the chat messages (cards) for a lesson's graded challenge. A student sees three in turn: the goal, a
+ * multiple-choice question once the goal is met, and the grade.
  */
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
@@ -11,6 +12,7 @@ import { toCardText } from '../lessons/markdown.ts'
 import { courseTexts } from '../texts.ts'
 import { describePassMark, describeVerdict } from '../verdict.ts'
 
+/** One student's challenge: the lesson and its number, the task as drawn for them, and their result so far. */
 export interface Challenge {
   lesson: Lesson
   number: number
@@ -18,7 +20,7 @@ export interface Challenge {
   result: ChallengeResult
 }
 
-/** Writes the goal as Markdown. */
+/** Returns the goal as Markdown. */
 export const writeGoal = ({ task }: Challenge, language: Language): string => task.goal[language]
 
 export function challengeCard(challenge: Challenge, language: Language): Message {
@@ -38,7 +40,7 @@ export function challengeCard(challenge: Challenge, language: Language): Message
   }
 }
 
-/** Says how many points can still be reached, or that the grade is final, and what the pass mark is. */
+/** Describes the best grade that is still possible, or the final grade once there is one, and the pass mark. */
 export function describeStanding({ result }: Challenge, language: Language): string {
   const texts = courseTexts[language].challenge
   const grade = result.firstAnswer === undefined ? undefined : gradeChallenge(result)
@@ -54,6 +56,7 @@ export function challengeQuestionCard({ number, task }: Challenge, language: Lan
   return { title, state: 'ok', ...describeQuestion(task.question, `${number} challenge`, language) }
 }
 
+/** Shows the grade and how it adds up, below the given paragraphs. The challenge's goal must have been met. */
 export function gradeCard({ number, result }: Challenge, paragraphs: readonly string[], language: Language): Message {
   const texts = courseTexts[language].challenge
   const grade = gradeChallenge(result)!

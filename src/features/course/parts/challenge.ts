@@ -1,10 +1,14 @@
 /**
- * What the `learn` commands do in the challenge, the graded part of a lesson: a goal without steps on the student's
- * simulated cluster, followed by a question with one try.
+ * Implements the `learn` commands for a challenge, the graded part of a lesson. The student has to reach a goal on
+ * their simulated cluster without instructions, and then gets one try at a multiple-choice question. After that the
+ * grade is final, but they can repeat the challenge for practice.
  *
- * Its names and numbers are drawn from a seed. They, the seed and the hints taken are stored with the student's
- * progress, not with the cluster, so a reset gives the same challenge and returns no points. A hint that costs points
- * asks for a confirmation first. After the answer the grade is final, and the challenge can be repeated as practice.
+ * The challenge's names and numbers are drawn from a random seed. We store the seed, the values and the hints taken
+ * with the student's progress rather than with the cluster. A reset therefore gives them the same challenge, and
+ * doesn't refund any points.
+ *
+ * Each handler returns a plan: `answer` replies immediately, `changeLab` runs an action, and `afterConfirmation` asks
+ * the student first, which we do for every hint that costs points.
  */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -50,7 +54,7 @@ export const challengePart: CoursePart = {
   view,
 }
 
-/** Finds the challenge of a lesson, once the student has opened it. */
+/** Returns the student's challenge in this lesson, or `undefined` if there is none or they haven't opened it. */
 export function findChallenge(
   progress: Transcript,
   lessons: readonly Lesson[],
@@ -72,7 +76,10 @@ function requireOpenChallenge(student: Student): Challenge {
   return challenge
 }
 
-/** Changes the stored result, and returns the challenge with it. A result that has only its seed gets its values. */
+/**
+ * Merges `change` into the stored result and returns the updated challenge. Also stores the drawn values, in case the
+ * result only had the seed so far.
+ */
 async function saveChallenge(
   student: Student,
   challenge: Challenge,
@@ -84,7 +91,10 @@ async function saveChallenge(
   return { ...challenge, result }
 }
 
-/** Shows the challenge of a lesson, and opens it unless it is open. A student has one draw, whatever they reset. */
+/**
+ * Shows a lesson's challenge, and sets up the cluster for it unless it's already open. The seed is only generated the
+ * first time, so a student can't get a different challenge by resetting.
+ */
 export function planChallenge(lesson: Lesson, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const progress = student.progress()
@@ -115,7 +125,7 @@ function check({ caller: { language }, services }: PartContext): Plan {
   const { number, task, result } = challenge
   const texts = courseTexts[language]
 
-  // A goal that was met stays met, also if HA moves a guest while the student reads the question.
+  // Don't check again once the goal is met, because HA might move a guest while the student reads the question.
   const waitsForAnswer = result.isGoalMet && result.firstAnswer === undefined
   if (waitsForAnswer) return answer(challengeQuestionCard(challenge, language))
 
@@ -137,6 +147,7 @@ async function hint(context: PartContext): Promise<Plan> {
   const { task, result } = challenge
 
   const nextHint = task.hints[result.hintCount]
+  // Show the solution once the lesson's own hints are used up, or if the goal has already been met.
   if (!nextHint || result.isGoalMet) return planSolution(challenge, context)
 
   const texts = courseTexts[language]
@@ -153,7 +164,10 @@ async function hint(context: PartContext): Promise<Plan> {
   })
 }
 
-/** The last hint. Its commands count when they are shown, because each can be typed in many other ways. */
+/**
+ * Plans the last hint, which reveals the remaining commands. Each new command costs points when it's shown. We can't
+ * charge for using it instead, because there are many ways to type the same command.
+ */
 async function planSolution(challenge: Challenge, { caller: { language }, services }: PartContext): Promise<Plan> {
   const student = requireStudent(services)
   const { task, result } = challenge
@@ -165,6 +179,7 @@ async function planSolution(challenge: Challenge, { caller: { language }, servic
   const solution = describeSolution(findings, language)
   const card: Answer = { title, state: 'info', text: solution, actions: learnButtons(['check'], language) }
 
+  // Find the commands that the student hasn't paid for yet. `learn reset` is always free.
   const newLines = listCommands(findings)
     .filter((line) => line !== 'learn reset')
     .map((line) => normalizeLine(line, services.catalogue))
@@ -199,7 +214,10 @@ function reset({ caller: { language }, services }: PartContext): Plan {
   })
 }
 
-/** @throws UserError `task-not-done`, `already-answered` */
+/**
+ * Records the student's answer to the challenge's question, and shows the final grade.
+ * @throws UserError `task-not-done`, `already-answered`
+ */
 export function planChallengeAnswer(
   lesson: Lesson,
   letter: AnswerLetter,
@@ -224,11 +242,13 @@ export function planChallengeAnswer(
       paragraphs.push(interpolate(texts.challenge.rightAnswerWas, { answer: toCardText(right.text[language]) }))
     }
 
+    // Only explain the student's commands if the cluster is still the one for this challenge.
     const changes = isOpen(student.progress(), lesson, 'challenge') ? student.cluster.changes() : []
     return gradeCard(graded, [...paragraphs, describeInProxmox(lesson, changes, language)], language)
   })
 }
 
+/** Builds the view of the open challenge that the web page shows next to the chat. */
 function view(progress: Transcript, lessons: readonly Lesson[], language: Language): LessonView | undefined {
   const challenge = findChallenge(progress, lessons, findOpenLesson(progress, lessons))
   if (!challenge) return undefined

@@ -1,9 +1,12 @@
 /**
- * What the `learn` commands do in the guided part, the first part of a lesson: an explanation, steps to follow on the
- * student's simulated cluster, and a question.
+ * Implements the `learn` commands for the guided part, which is the first part of a lesson. It consists of an
+ * explanation, steps to follow on the student's simulated cluster, and a multiple-choice question.
  *
- * `learn check` reads the cluster, and shows the question once nothing is missing. A right answer passes the lesson.
- * Hints and wrong answers are counted for the teacher but cost nothing, since only the lesson's challenge is graded.
+ * `learn check` inspects the cluster and shows the question once nothing is missing. A correct answer passes the
+ * lesson. We count hints and wrong answers for the teacher, but they cost nothing, because only the lesson's challenge
+ * is graded.
+ *
+ * The handlers wrap their work in `changeLab`, which returns it as an action for the command framework to run.
  */
 import type { Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -53,17 +56,20 @@ export const guidedPart: CoursePart = {
 const findOpenOrFirst = (student: Student): Lesson =>
   findOpenLesson(student.progress(), student.lessons) ?? student.lessons[0]!
 
-/** Shows a lesson, and opens it unless it is open. Buttons and incidents use its language from then on. */
+/**
+ * Shows a lesson, and sets up the cluster for it unless it's already open. Also saves the student's current language,
+ * so that button clicks and incident messages use it from then on.
+ */
 export function planLesson(lesson: Lesson, { caller: { identity, language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   refuseDuringExam(student.progress())
 
-  const title = describeTitle(lesson, student.lessons, language)
+  const title = formatTitle(lesson, student.lessons, language)
   return changeLab(title, async () => {
     await services.preferences.setLanguage(identity, language)
     if (!isOpen(student.progress(), lesson, 'guided')) await openPart(student, lesson, 'guided', lesson.guided)
 
-    const paragraphs = [writeTopic(lesson, language), writeTask(lesson, language)].map(toCardText)
+    const paragraphs = [formatExplanation(lesson, language), formatTask(lesson, language)].map(toCardText)
     const card: Message = {
       title,
       state: 'info',
@@ -76,8 +82,11 @@ export function planLesson(lesson: Lesson, { caller: { identity, language }, ser
   })
 }
 
-/** The numbers of the lessons after the optional one can be beyond the count. */
-function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Language): string {
+/**
+ * Formats the title. Only built-in required lessons get "Lesson 3 of 13", and only if their number is within that
+ * total, which it may not be because optional lessons are numbered too.
+ */
+function formatTitle(lesson: Lesson, lessons: readonly Lesson[], language: Language): string {
   const texts = courseTexts[language]
   const count = listRequired(lessons).length
   const values = { number: lessonNumber(lesson, lessons), count, title: lesson.title[language] }
@@ -86,7 +95,8 @@ function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Lan
   return interpolate(lesson.isBuiltIn && values.number <= count ? texts.title : texts.ownTitle, values)
 }
 
-function writeTopic({ explanation, terms }: Lesson, language: Language): string {
+/** Formats the explanation as Markdown, followed by the lesson's new glossary terms. */
+function formatExplanation({ explanation, terms }: Lesson, language: Language): string {
   const names = terms.map((name) => findTerm(name)![language].name)
   if (names.length === 0) return explanation[language]
 
@@ -97,8 +107,8 @@ function writeTopic({ explanation, terms }: Lesson, language: Language): string 
   return `${explanation[language]}\n\n${termsLine}`
 }
 
-/** Writes the goal and the steps as Markdown. */
-function writeTask({ guided: { goal, steps } }: Lesson, language: Language): string {
+/** Formats the goal and the numbered steps as Markdown. */
+function formatTask({ guided: { goal, steps } }: Lesson, language: Language): string {
   const items = steps.map((step, index) => `${index + 1}. ${step[language].replaceAll('\n', '\n    ')}`)
   return [interpolate(courseTexts[language].goal, { goal: goal[language] }), '', ...items].join('\n')
 }
@@ -130,6 +140,7 @@ function hint({ caller: { language }, services }: PartContext): Plan {
   const lesson = requireOpenLesson(student)
 
   const { hints } = lesson.guided
+  // After the lesson's own hints comes one more, which reveals the commands. Asking again repeats that one.
   const hintCount = Math.min(resultOf(student.progress(), lesson).hintCount + 1, hints.length + 1)
   const title = interpolate(courseTexts[language].hintTitle, { number: hintCount, count: hints.length + 1 })
 
@@ -163,14 +174,17 @@ function reset({ caller: { language }, services }: PartContext): Plan {
     return {
       title: interpolate(texts.resetDone, { number }),
       state: 'ok',
-      text: toCardText(writeTask(lesson, language)),
+      text: toCardText(formatTask(lesson, language)),
       actions: learnButtons(['check', 'hint', 'start'], language),
       lesson: number,
     }
   })
 }
 
-/** @throws UserError `task-not-done` */
+/**
+ * Evaluates an answer to the question. A correct one passes the lesson, and a wrong one repeats the question.
+ * @throws UserError `task-not-done`
+ */
 export function planGuidedAnswer(
   lesson: Lesson,
   letter: AnswerLetter,
@@ -194,7 +208,7 @@ export function planGuidedAnswer(
 
     if (!passedAt) await saveResult(student, lesson, { passedAt: new Date().toISOString() })
 
-    // The button of an old card may answer while the cluster is that of another lesson.
+    // The student may have clicked an old card's button, in which case the cluster belongs to another lesson.
     const changes = isOpen(student.progress(), lesson, 'guided') ? student.cluster.changes() : []
     const nextStep = lesson.drawChallenge ? texts.goOnToChallenge : texts.goOn
     return {
@@ -209,13 +223,14 @@ export function planGuidedAnswer(
 const listButtonsAfterPassing = ({ drawChallenge }: Lesson): LearnButton[] =>
   drawChallenge ? ['challenge', 'next', 'progress'] : ['next', 'progress']
 
+/** Builds the view of the open lesson that the web page shows next to the chat. */
 function view(progress: Transcript, lessons: readonly Lesson[], language: Language): LessonView | undefined {
   const lesson = findOpenLesson(progress, lessons)
   if (!lesson) return undefined
 
   const isPassed = hasPassed(progress, lesson)
-  const topic = writeTopic(lesson, language)
-  const task = writeTask(lesson, language)
+  const topic = formatExplanation(lesson, language)
+  const task = formatTask(lesson, language)
   return {
     number: lessonNumber(lesson, lessons),
     title: lesson.title[language],

@@ -1,4 +1,7 @@
-/** Chooses what the `learn` commands act on: the guided part of the open lesson, its challenge, or the exam. */
+/**
+ * Selects the handlers for `learn start`, `check`, `hint` and `reset`. What these commands do depends on the part of
+ * the course that the student has open: a lesson's guided part, its challenge, or the exam.
+ */
 import type { Language } from '../../../core/language.ts'
 import type { Services } from '../../../core/services.ts'
 import type { LessonView, Transcript } from '../classroom/student.ts'
@@ -9,7 +12,7 @@ import { challengePart, findChallenge } from './challenge.ts'
 import { guidedPart } from './guided.ts'
 import type { CoursePart } from './part.ts'
 
-/** A challenge that the teacher has taken out of its file falls back to the guided part. */
+/** Falls back to the guided part if the teacher has removed the open challenge from the lesson file. */
 function choosePart(progress: Transcript, lessons: readonly Lesson[]): CoursePart {
   if (progress.part === 'exam') return examPart
 
@@ -17,13 +20,16 @@ function choosePart(progress: Transcript, lessons: readonly Lesson[]): CoursePar
   return progress.part === 'challenge' && hasChallenge ? challengePart : guidedPart
 }
 
-/** @throws UserError `course-off` */
+/**
+ * Returns the handlers for the part that the calling student has open.
+ * @throws UserError `course-off`
+ */
 export function requireOpenPart(services: Services): CoursePart {
   const student = requireStudent(services)
   return choosePart(student.progress(), student.lessons)
 }
 
-/** There is no view before the first lesson. */
+/** Returns the web page's view of the open part, or `undefined` if the student hasn't started anything yet. */
 export function viewOpenPart(
   progress: Transcript,
   lessons: readonly Lesson[],

@@ -1,4 +1,9 @@
-/** The lesson picture of how Ceph rebuilds the data of a lost disk. Coordinates are SVG units, 400 across. */
+/**
+ * The lesson illustration that shows how Ceph rebuilds the data of a lost disk. The top row has three healthy nodes
+ * with one copy each. In the bottom row a disk of pve2 is lost, and its copy is rebuilt on that node's other disk.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, and the picture is 400 wide.
+ */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { type DiskState, disk, node, verdict } from './shapes.ts'
 import { arrow, colors, type Drawing, heading, text } from './svg.ts'
@@ -30,6 +35,7 @@ export function layOutCeph(language: Language): Drawing {
 
     heading(strings.lost, 182),
     nodeRow(204, ['lost', 'filled']),
+    // From pve3's copy to pve2's second disk.
     arrow('M302 309V320Q302 334 288 334H241Q227 334 227 321V320', colors.green),
     text(strings.rebuilt, { x: 212, y: 329 }, { weight: 'bold', color: colors.green, anchor: 'end' }),
     verdict('good', strings.verdict, 350),
@@ -37,7 +43,7 @@ export function layOutCeph(language: Language): Drawing {
   return { alt: strings.alt, height: 398, shapes }
 }
 
-/** Three nodes with two disks each. "A" stands for one piece of data. */
+/** Draws three nodes with two disks each, at height `y`. The label "A" stands for one piece of data. */
 function nodeRow(y: number, disksOfPve2: DiskState[]): string {
   const nodes = [healthyDisks, disksOfPve2, healthyDisks].map((states, index) => {
     const x = 13 + index * 129

@@ -1,9 +1,12 @@
 /**
- * The faults of nodes and storages that the exam can put into a student's simulated cluster. fault.ts explains the
- * fields.
+ * The node and storage faults that the course's exam can hide in a student's simulated cluster. Each entry has the
+ * `steps` that cause the fault, the `causes` that a student may report it as, and the `symptoms` that must be gone for
+ * it to count as repaired. See fault.ts for all fields.
  *
- * From the cluster, a node without power looks like one without network, so `offline` is a right diagnosis of both. The
- * faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
+ * To the rest of the cluster, a node without power looks just like one without network, so `offline` is a correct
+ * diagnosis for both.
+ *
+ * Don't reorder the entries. Some stored attempts derive their faults from a random seed, by position in this list.
  */
 
 import { defineTexts } from '../../../../core/language.ts'

@@ -1,8 +1,9 @@
 /**
- * The faults that the exam can give to a VM outside Proxmox HA, which nothing restarts by itself. fault.ts explains the
- * fields.
+ * The faults that the course's exam can give to a VM that isn't managed by HA, so nothing restarts it automatically.
+ * Each entry has the `steps` that cause the fault, the `causes` that a student may report it as, and the `symptoms`
+ * that must be gone for it to count as repaired. See fault.ts for all fields.
  *
- * The faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
+ * Don't reorder the entries. Some stored attempts derive their faults from a random seed, by position in this list.
  */
 
 import { defineTexts } from '../../../../core/language.ts'

@@ -1,9 +1,11 @@
 /**
- * The faults that the exam can give to a critical VM, which Proxmox HA should restart on another node. fault.ts
- * explains the fields.
+ * The faults that the course's exam can give to a critical VM, which HA is supposed to restart on another node. Most of
+ * them do no harm until the VM's node fails, so the student only finds them by asking what would happen then.
  *
- * Most do no harm until the VM's node fails, so the student finds them only by asking what would happen then. The
- * faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
+ * Each entry has the `steps` that cause the fault, the `causes` that a student may report it as, and the `symptoms`
+ * that must be gone for it to count as repaired. See fault.ts for all fields.
+ *
+ * Don't reorder the entries. Some stored attempts derive their faults from a random seed, by position in this list.
  */
 
 import { defineTexts } from '../../../../core/language.ts'
@@ -14,7 +16,10 @@ import type { FaultRecipe } from './fault.ts'
 
 const localIso = 'local:iso/alpine-virt-3.22.iso'
 
-/** Every node begins with a copy of the image, and with one the VM would start there. */
+/**
+ * Inserts an ISO that only the VM's own node has. Every node starts with a copy, so we delete the other copies first.
+ * Otherwise the VM could still start on those nodes.
+ */
 function insertLocalIso({ vmid, node }: Service): StartingStep[] {
   const otherNodes = nodeNames.filter((name) => name !== node)
   return [
