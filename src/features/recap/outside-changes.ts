@@ -1,9 +1,11 @@
 /**
- * For a recap: finds the changes that were made outside of Quorum, from Proxmox's task list.
+ * Finds the changes that were made directly in Proxmox rather than through Quorum, using Proxmox's task list. They are
+ * listed in a recap, the summary of what happened during a period.
  *
- * One action often leaves several tasks. Starting a guest under high availability (HA) creates `hastart` by the person,
- * and then `qmstart` by `root@pam` when HA does the work. A migration or a reboot can stop and start its guest with
- * further tasks. Such follow-up tasks are merged into the change that caused them, and can change its outcome.
+ * One action often creates several tasks. For example, starting an HA guest creates a `hastart` task under the user's
+ * name, and then a `qmstart` task by `root@pam` when HA does the work. A migration or reboot can also stop and start
+ * its guest with separate tasks. We merge such follow-up tasks into the change that caused them, and they may alter its
+ * outcome.
  */
 
 import { isByRoot } from '../../core/evidence/node-boot.ts'
@@ -14,17 +16,20 @@ import { vmidOfTask } from './ordered-changes.ts'
 import { type Change, type Ending, type GuestVerb, guestVerbs } from './recap.ts'
 import { isHaRequest, mayBeByHa, TaskActors, type TaskSources } from './task-actors.ts'
 
-/** Consoles, and what Proxmox does by itself. Backups have a section of their own. */
+/** Task types that aren't changes: consoles and Proxmox's housekeeping. Backups have their own recap section. */
 const routineTypes =
   /^(?:vncproxy|vncshell|spiceproxy|spiceshell|termproxy|aptupdate|acmerenew|vzdump|auth-realm-sync)$/
 
-/** Each of these can stop and start its guest with further tasks. */
+/** Task types that may stop and start their guest with separate tasks. `igrate` also matches `qmigrate`. */
 const restartTypes = /(?:igrate|reboot|vzdump)$/
 
-/** These only start a task for each guest. */
+/** Bulk task types, such as `startall`. We skip them, because they only start a separate task for each guest. */
 const bulkTypes = /^(?:(?:start|stop|migrate|suspend)all|bulk-.*)$/
 
-/** By task type without its prefix `qm`, `vz` or `ha`, which leaves `igrate` of `qmigrate`. */
+/**
+ * The verbs for task types whose name differs from the verb. The keys are task types without the `qm`, `vz` or `ha`
+ * prefix, which turns `qmigrate` into `igrate`.
+ */
 const verbsByAction: Readonly<Record<string, GuestVerb>> = {
   destroy: 'delete',
   config: 'set',
@@ -33,7 +38,7 @@ const verbsByAction: Readonly<Record<string, GuestVerb>> = {
   move_volume: 'move',
 }
 
-/** What HA does with a guest. It stops one with a shutdown, so both are the same request. */
+/** Maps verbs to HA requests. HA stops a guest by shutting it down, so `stop` and `shutdown` are the same request. */
 const haActions: Partial<Record<GuestVerb, string>> = {
   start: 'start',
   stop: 'stop',
@@ -41,9 +46,11 @@ const haActions: Partial<Record<GuestVerb, string>> = {
   migrate: 'migrate',
 }
 
-/** HA acts within a few rounds of 10 s, or later when it has other guests to move first. */
+/**
+ * How long after a request HA may carry it out. It usually takes a few 10 s rounds, or more if other guests go first.
+ */
 const haDelayMs = 5 * 60_000
-/** A VM that reboots is started again just after the task of its reboot. */
+/** How long after its reboot task has finished a VM's start task may begin. */
 const restartDelayMs = 15_000
 
 function toGuestVerb({ type }: Task): GuestVerb | undefined {
@@ -56,9 +63,12 @@ function toOutcome(task: Task): Ending {
   return hasSucceeded(task) ? 'done' : 'failed'
 }
 
-/** @param ordered the changes through Quorum, whose tasks are left out */
+/**
+ * Returns the changes made outside Quorum, oldest first.
+ * @param ordered the changes made through Quorum, whose tasks are left out
+ */
 export function findOutsideChanges(sources: TaskSources, ordered: readonly Change[]): Change[] {
-  // A task can begin in the same second as the one that causes it, and a node does not list them in that order.
+  // Within the same second, sort tasks that can cause others first. Nodes don't list them in that order.
   const rank = ({ type }: Task): number => (bulkTypes.test(type) || restartTypes.test(type) ? 0 : 1)
   const tasks = sources.tasks.toSorted((a, b) => a.starttime - b.starttime || rank(a) - rank(b))
 
@@ -67,20 +77,23 @@ export function findOutsideChanges(sources: TaskSources, ordered: readonly Chang
   return reader.changes
 }
 
-/** A task that later tasks of its guest can be part of. A task of Quorum has no change here. */
-interface Cause {
+/**
+ * A task that later tasks for the same guest may belong to. `change` is undefined if we don't list the task, for
+ * example because it is part of a Quorum job.
+ */
+interface ParentTask {
   task: Task
   change: Change | undefined
 }
 
-/** Reads tasks from the oldest to the newest. */
+/** Collects `changes` from tasks, which must be passed to `read` from oldest to newest. */
 class TaskReader {
   readonly changes: Change[] = []
   readonly #actors: TaskActors
   /** Requests that HA has not carried out yet. */
-  readonly #haRequestsByVmid = new Map<number, Cause>()
+  readonly #haRequestsByVmid = new Map<number, ParentTask>()
   /** The last migration, reboot or backup of each guest. */
-  readonly #restartsByVmid = new Map<number, Cause>()
+  readonly #restartsByVmid = new Map<number, ParentTask>()
 
   constructor(actors: TaskActors) {
     this.#actors = actors
@@ -95,15 +108,19 @@ class TaskReader {
       return
     }
 
-    const cause = this.#addToRestart(task, vmid) ?? this.#addToHaRequest(task, vmid)
-    const change = cause ? cause.change : this.#addChange(task, vmid)
+    // Merge the task into an earlier one if possible, and otherwise treat it as a new change.
+    const parent = this.#addToRestart(task, vmid) ?? this.#addToHaRequest(task, vmid)
+    const change = parent ? parent.change : this.#addChange(task, vmid)
 
     if (isHaRequest(task)) this.#haRequestsByVmid.set(vmid, { task, change })
     else if (restartTypes.test(task.type)) this.#restartsByVmid.set(vmid, { task, change })
   }
 
-  /** Finds the migration, reboot or backup that the task is part of. The reboot of a VM under HA asks HA to start it. */
-  #addToRestart(task: Task, vmid: number): Cause | undefined {
+  /**
+   * Merges the task into the migration, reboot or backup that it is part of, and returns that parent, if any. `hastart`
+   * qualifies because rebooting an HA-managed VM asks HA to start it.
+   */
+  #addToRestart(task: Task, vmid: number): ParentTask | undefined {
     const restart = this.#restartsByVmid.get(vmid)
     if (!restart || !isByRoot(task) || !/^(?:hastart|(?:qm|vz)(?:start|resume|shutdown|stop))$/.test(task.type))
       return undefined
@@ -118,7 +135,7 @@ class TaskReader {
       change.error = task.exit
     }
 
-    // A migration starts the guest on its destination.
+    // A task on another node reveals the destination of a migration.
     if (change?.deed.kind === 'guests' && task.node !== restart.task.node) {
       change.deed.destination = task.node
       change.nodes.push(task.node)
@@ -126,8 +143,11 @@ class TaskReader {
     return restart
   }
 
-  /** Finds the request that HA carries out with this task. The request's own task ends with OK whatever comes of it. */
-  #addToHaRequest(task: Task, vmid: number): Cause | undefined {
+  /**
+   * Merges the task into the HA request that it carries out, and returns that request, if any. The real outcome comes
+   * from this task, since the request's own task always ends with OK.
+   */
+  #addToHaRequest(task: Task, vmid: number): ParentTask | undefined {
     const request = this.#haRequestsByVmid.get(vmid)
     if (!request || !mayBeByHa(task)) return undefined
 
@@ -140,12 +160,15 @@ class TaskReader {
     return request
   }
 
-  /** Routine tasks, and those that belong to a job of Quorum, make no change. */
+  /**
+   * Records the task as a new change. Returns `undefined` for routine tasks and those that are part of a Quorum job.
+   */
   #addChange(task: Task, vmid: number | undefined): Change | undefined {
     if (routineTypes.test(task.type)) return undefined
 
     const actor = this.#actors.find(task, vmid)
     if (actor.kind === 'job') {
+      // If the task comes from a Quorum job on the whole node, such as a reboot, note that the job affected this guest.
       if (vmid !== undefined) actor.nodeJob?.vmids.push(vmid)
       return undefined
     }

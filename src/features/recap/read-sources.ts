@@ -1,10 +1,10 @@
 /**
- * Reads everything that a recap ("what happened since…?") is made of: Proxmox's tasks, Quorum's audit trail and
- * incidents, and the times in which Quorum was not watching. The requests grow with the nodes, not with guests or
- * changes.
+ * Fetches all the data for a recap ("what happened since…?"): Proxmox's tasks, Quorum's audit trail and incidents, and
+ * the periods when Quorum wasn't watching the cluster. The number of requests grows with the number of nodes, not with
+ * guests or changes.
  *
- * Each source has limits: Proxmox drops old tasks, an offline node gives none, and lists are capped. Whatever may be
- * missing is returned as a `RecapGap`, so that the recap does not take missing data for a quiet night.
+ * Each source has limits: Proxmox drops old tasks, an offline node returns none, and lists are capped. Anything that
+ * may be missing is returned as a `RecapGap`, so that the recap doesn't mistake missing data for a quiet night.
  */
 
 import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
@@ -24,21 +24,22 @@ export interface Sources {
   cluster: string
   sinceMs: number
   nowMs: number
-  /** How far the cluster's clock is ahead of the one that dates the audit trail. */
+  /** How far the cluster's clock is ahead of the clock that timestamps the audit trail. */
   clockOffsetMs: number
-  /** Its lists are empty if the cluster does not answer. */
+  /** Both lists are empty if the cluster doesn't respond. */
   resources: Pick<Resources, 'guests' | 'nodes'>
-  /** These lists begin with the oldest, and somewhat before the period. */
+  /** `records`, `tasks` and `incidents` are sorted oldest first, and also reach back before `sinceMs`. */
   records: AuditRecord[]
   tasks: Task[]
   incidents: Incident[]
-  /** The ended backups among `tasks`, without those that Quorum has stopped on request. */
+  /** The finished backups among `tasks`, except those that Quorum stopped at a user's request. */
   backups?: Task[]
   backupLogs: BackupLogs
+  /** The IDs of Quorum's own Proxmox API tokens. */
   ownTokens: string[]
-  /** The nodes that are off on purpose. */
+  /** The nodes that are powered off on purpose. */
   spares?: readonly string[]
-  /** The ids of the drills that have failed. The job of one that could restore its node ends with a warning only. */
+  /** The IDs of failed HA drills. If such a drill managed to restore its node, its job only ends with a warning. */
   failedDrills?: readonly string[]
   signals?: ClusterSignals | undefined
   gaps: RecapGap[]
@@ -50,27 +51,30 @@ export interface RecapContext {
   cluster: string
 }
 
-/** The cluster as it is now. It has no `resources` if it does not answer. */
+/** The cluster's current time and resources. `resources` is undefined if the cluster doesn't respond. */
 export interface ClusterNow {
   nowMs: number
   clockOffsetMs: number
   resources: Resources | undefined
 }
 
-/** A smaller difference between the clocks is no more than the time of a request. */
+/** Clock differences below this are ignored, because they could just be request latency. */
 const clockToleranceMs = 5000
 
-/** What began this long before the period is read too, because it may have ended in it. */
+/** How far before the period we start reading, because something that began earlier may have ended within it. */
 const lookBehindMs = 6 * 3600_000
-/** More times in which Quorum was not watching do not fit on the card. */
+/** How many periods without monitoring we list. More wouldn't fit in the chat message. */
 const maxUnwatched = 3
 const maxAuditEntries = 20_000
 const maxTasksPerNode = 2000
-/** The nodes of a large cluster share this many, since time and memory grow with the tasks. */
+/** The task limit for all nodes together, which bounds the time and memory needed on a large cluster. */
 const maxTasks = 16_000
-/** The store of incidents lists no more than this, of all clusters together. */
+/** The most incidents that the incident store will list, across all clusters. */
 const maxIncidents = 500
-/** Proxmox keeps two files of 50 kB of tasks and drops the older one. With fewer tasks than this, it has dropped none. */
+/**
+ * If a node has fewer tasks than this, it hasn't dropped any. Proxmox keeps tasks in two 50 kB files and discards the
+ * older file.
+ */
 const minKeptTasks = 250
 
 export async function readClusterNow({ proxmox, services }: RecapContext): Promise<ClusterNow> {
@@ -80,12 +84,13 @@ export async function readClusterNow({ proxmox, services }: RecapContext): Promi
     bestEffort(proxmox.nodeTime('localhost', options), 'our own clock will do'),
   ])
 
-  // Proxmox tells whole seconds, and what happened in the current one belongs to the period.
+  // Proxmox reports whole seconds. Round up, so that the period includes what happened in the current second.
   const nowMs = clusterSeconds === undefined ? services.oncall.now() : clusterSeconds * 1000 + 999
   const offsetMs = nowMs - Date.now()
   return { nowMs, resources, clockOffsetMs: Math.abs(offsetMs) < clockToleranceMs ? 0 : offsetMs }
 }
 
+/** Fetches the data for the period since `sinceMs`. `present` is the result of `readClusterNow`. */
 export async function readSources(context: RecapContext, present: ClusterNow, sinceMs: number): Promise<Sources> {
   const { proxmox, services, cluster } = context
   const { nowMs, clockOffsetMs, resources = { guests: [], nodes: [] } } = present
@@ -102,6 +107,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
     (gap): RecapGap =>
       gap.kind === 'nodes' && gap.nodes.every((node) => spares.includes(node)) ? { ...gap, areSpares: true } : gap,
   )
+  // List the newest periods without monitoring individually, and summarize all older ones as a single gap.
   const unwatched = (await services.health.unwatched(cluster)).filter(({ untilMs }) => untilMs > sinceMs)
   const newestOmitted = unwatched.at(-maxUnwatched - 1)
   if (newestOmitted) gaps.push({ kind: 'oldUnwatched', beforeMs: newestOmitted.untilMs })
@@ -113,6 +119,7 @@ export async function readSources(context: RecapContext, present: ClusterNow, si
   const trailStartMs = trail.completeSinceMs + clockOffsetMs
   if (trailStartMs > sinceMs) gaps.push({ kind: 'oldTrail', beforeMs: trailStartMs })
 
+  // If the incident list is full, there may be older incidents that it doesn't include.
   const oldestListed = incidents[maxIncidents - 1]
   const incidentsStartMs = oldestListed ? Date.parse(oldestListed.openedAt) : 0
   if (incidentsStartMs > sinceMs) gaps.push({ kind: 'oldIncidents', beforeMs: incidentsStartMs })
@@ -149,7 +156,7 @@ async function readTaskHistory(
   const { tasks: newestFirst, unreadNodes } = await readTasks(proxmox, nodes, { since, limit })
   const tasks = newestFirst.toReversed()
 
-  const [backupLogs, starts] = await Promise.all([
+  const [backupLogs, historyStarts] = await Promise.all([
     readBackupLogs(proxmox, tasks, sinceMs),
     requestEach(nodes, async ({ name }) => {
       const nodeTasks = tasks.filter(({ node }) => node === name)
@@ -160,7 +167,7 @@ async function readTaskHistory(
   const gaps: RecapGap[] = []
   if (unreadNodes.length > 0) gaps.push({ kind: 'nodes', nodes: unreadNodes })
 
-  const truncatedNodes = starts.filter(({ startMs }) => startMs > sinceMs)
+  const truncatedNodes = historyStarts.filter(({ startMs }) => startMs > sinceMs)
   if (truncatedNodes.length > 0) {
     const beforeMs = Math.max(...truncatedNodes.map(({ startMs }) => startMs))
     gaps.push({ kind: 'oldTasks', nodes: truncatedNodes.map(({ name }) => name), beforeMs })
@@ -168,7 +175,10 @@ async function readTaskHistory(
   return { tasks, backupLogs, gaps }
 }
 
-/** From when on the tasks of one node, oldest first, are known to be all that it has run. */
+/**
+ * Returns the time from which one node's `tasks` (oldest first) are known to be complete. A result later than `sinceMs`
+ * means that tasks from the period may be missing.
+ */
 async function findHistoryStart(
   proxmox: Proxmox,
   tasks: readonly Task[],
@@ -180,6 +190,7 @@ async function findHistoryStart(
   const oldestMs = oldest.starttime * 1000
   if (oldestMs <= sinceMs || tasks.length >= limit) return oldestMs
 
+  // Proxmox may have discarded tasks from the period, unless it still has one from before the period.
   const filter = { until: Math.floor(sinceMs / 1000), limit: 1 }
   const earlier = await bestEffort(proxmox.tasks(oldest.node, filter, { wait: 'probe' }), 'the recap names the gap', [])
   return earlier.length > 0 ? sinceMs : oldestMs

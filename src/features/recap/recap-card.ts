@@ -1,9 +1,9 @@
 /**
- * Lays out a recap, the summary of what happened in a period, as one chat message that fits a phone.
+ * Lays out a recap, the summary of what happened during a period, as one chat message (a card) that fits on a phone.
  *
- * It has a section each for open incidents, past incidents, power, changes and failed backups. If the text is too long,
- * the fullest section loses its oldest lines, and a button offers everything as a file. What could not be read is
- * always named.
+ * There are sections for open incidents, past incidents, cluster shutdowns and starts, other changes, and failed
+ * backups. If the text is too long, we drop the oldest lines of the longest section and add a button that gets the full
+ * recap as a file. Any data that couldn't be read is always mentioned.
  */
 import { asDetail } from '../../core/cards/marks.ts'
 import { joinInSentence } from '../../core/cards/name-list.ts'
@@ -26,22 +26,24 @@ import { groupBackups, groupChanges } from './sum-up.ts'
 import { texts } from './texts.ts'
 
 export interface CardOptions {
-  /** The first line of the text. */
+  /** A paragraph to put at the top of the text. */
   opening?: string
-  /** Every sentence is attached as a file. */
+  /** Whether to attach the full recap as a text file. */
   hasFile?: boolean
 }
 
-/** Discord shows 1500 characters of a card's text. */
+/** Leaves a margin below the 1500 characters of a card's text that Discord shows. */
 const maxTextLength = 1400
+/** This limit and `maxLinesInFile` apply per section. */
 const maxLinesOnCard = 10
 const maxLinesInFile = 1000
 const weekMs = 7 * 86_400_000
 
 interface Section {
   name: 'open' | 'incidents' | 'power' | 'changes' | 'backups'
-  /** The newest of its lines, oldest first. */
+  /** The newest lines of the section, sorted oldest first. */
   lines: string[]
+  /** The number of lines before any were dropped. */
   totalCount: number
 }
 
@@ -50,17 +52,17 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   const { subject, cluster, sinceMs, gaps, silentGuests = [] } = recap
 
   const sections = listSections(recap, context, options.hasFile ? maxLinesInFile : maxLinesOnCard)
-  const shown = shorten(sections, maxTextLength - (options.opening?.length ?? 0), context)
-  const isShortened = shown.some(({ lines, totalCount }) => lines.length < totalCount)
+  const visibleSections = shorten(sections, maxTextLength - (options.opening?.length ?? 0), context)
+  const isShortened = visibleSections.some(({ lines, totalCount }) => lines.length < totalCount)
 
-  const paragraphs = shown.map((section) => writeSection(section, context))
+  const paragraphs = visibleSections.map((section) => formatSection(section, context))
   if (sections.length === 0) paragraphs.push(gaps.length === 0 ? strings.quiet : strings.nothingFound)
   else if (recap.openIncidents.length === 0) paragraphs.unshift(strings.nothingOpen)
   if (silentGuests.length > 0)
     paragraphs.unshift(interpolate(strings.silent, { guests: joinInSentence(silentGuests, context.language) }))
   if (options.opening !== undefined) paragraphs.unshift(options.opening)
 
-  const fullRecapCommand = `${writeRecapLine(recap, writeSince(sinceMs))} all:true`
+  const fullRecapCommand = `${buildRecapCommand(recap, formatSince(sinceMs))} all:true`
   const actions = listButtons(recap, sections, context)
   const notes = listNotes(recap, sections, context, options)
   if (isShortened && !options.hasFile) {
@@ -71,24 +73,24 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   const fields: Field[] = optionalField(strings.unknown, gaps.map((gap) => describeGap(gap, context)).join(' '))
   fields.push(...optionalField(strings.notListed, joinSentences(notes)).map(asDetail))
 
-  let name = cluster
-  if (subject.kind === 'guest') name = subject.name
-  if (subject.kind === 'node') name = subject.node
+  let subjectName = cluster
+  if (subject.kind === 'guest') subjectName = subject.name
+  if (subject.kind === 'node') subjectName = subject.node
 
   const title = interpolate(strings.title, {
-    subject: name,
+    subject: subjectName,
     since: timestampMarkup(sinceMs, context),
     verdict: sumUp(recap, context),
   })
   const card: Message = { title, state: chooseState(recap), text: paragraphs.join('\n\n'), fields, actions }
   if (options.hasFile) {
-    const fullText = [title, ...sections.map((section) => writeSection(section, context))].join('\n\n')
+    const fullText = [title, ...sections.map((section) => formatSection(section, context))].join('\n\n')
     card.files = [{ name: 'recap.txt', text: `${timestampsAsText(fullText)}\n` }]
   }
   return card
 }
 
-/** `1 incident still open, 4 changes`. */
+/** Returns a one-line summary, such as `1 incident still open, 4 changes`. */
 export function sumUp(recap: Recap, { language }: RenderContext): string {
   const { counts } = texts[language]
   const parts = [
@@ -106,6 +108,10 @@ export function sumUp(recap: Recap, { language }: RenderContext): string {
   return recap.gaps.length === 0 ? counts.quiet : counts.nothingFound
 }
 
+/**
+ * Returns `warning` if something still needs attention, `stale` if data is missing, and otherwise `info`. Problems that
+ * only concern spare nodes, which are off on purpose, are ignored.
+ */
 function chooseState(recap: Recap): State {
   const { failedBackups, gaps, silentGuests = [], spares = [] } = recap
   const openIncidents = recap.openIncidents.filter((incident) => !isOnlyAboutNodes(incident, spares))
@@ -114,11 +120,14 @@ function chooseState(recap: Recap): State {
   return gaps.some((gap) => gap.kind !== 'nodes' || !gap.areSpares) ? 'stale' : 'info'
 }
 
-/** These have a section of their own, since the starts of many guests would push them off the card. */
+/**
+ * Returns whether the change is a cluster shutdown, start or abort. These get their own section, because the many guest
+ * starts that follow would otherwise push them off the card.
+ */
 const isAboutPower = ({ deed, order }: Change): boolean =>
   deed.kind === 'abort' || order?.path === 'cluster shutdown' || order?.path === 'cluster start'
 
-/** Only the lines that can be shown are written, since formatting a time is slow. */
+/** Builds the non-empty sections. Only the last `maxLines` items are formatted, because formatting times is slow. */
 function listSections(recap: Recap, context: RenderContext, maxLines: number): Section[] {
   function toSection<T>(
     name: Section['name'],
@@ -139,25 +148,26 @@ function listSections(recap: Recap, context: RenderContext, maxLines: number): S
   return sections.filter(({ totalCount }) => totalCount > 0)
 }
 
-/** Drops the oldest line of the section with the most lines until all fit. Of two equal ones, the later section gives way. */
+/** Drops the oldest line of the section with the most lines until the text fits. On a tie, the later section loses. */
 function shorten(sections: readonly Section[], maxLength: number, context: RenderContext): Section[] {
-  const shown = sections.map((section) => ({ ...section, lines: section.lines.slice(-maxLinesOnCard) }))
-  const measure = (): number => shown.map((section) => writeSection(section, context)).join('\n\n').length
+  const shortened = sections.map((section) => ({ ...section, lines: section.lines.slice(-maxLinesOnCard) }))
+  const measure = (): number => shortened.map((section) => formatSection(section, context)).join('\n\n').length
 
   while (measure() > maxLength) {
-    const longest = shown.reduce((a, b) => (b.lines.length >= a.lines.length ? b : a))
+    const longest = shortened.reduce((a, b) => (b.lines.length >= a.lines.length ? b : a))
     longest.lines.shift()
   }
-  return shown
+  return shortened
 }
 
-function writeSection({ name, lines, totalCount }: Section, { language }: RenderContext): string {
+function formatSection({ name, lines, totalCount }: Section, { language }: RenderContext): string {
   const strings = texts[language]
   const outputLines = [`${strings.headings[name]}:`, ...lines.map((line) => `• ${line}`)]
   if (lines.length < totalCount) outputLines.push(interpolate(strings.earlier, { count: totalCount - lines.length }))
   return outputLines.join('\n')
 }
 
+/** Returns the sentences that explain what the recap doesn't list. */
 function listNotes(recap: Recap, sections: readonly Section[], context: RenderContext, options: CardOptions): string[] {
   const strings = texts[context.language]
   const { subject, sinceMs, routineBackupCount } = recap
@@ -178,7 +188,7 @@ function listNotes(recap: Recap, sections: readonly Section[], context: RenderCo
     notes.push(interpolate(plural(strings.routineBackups, routineBackupCount), { count: routineBackupCount }))
   }
 
-  // Somebody who looks for one change must not take its absence for proof.
+  // Point out that some changes leave no task, so that a user looking for one doesn't conclude it never happened.
   if (subject.kind !== 'cluster' || sections.length === 0) notes.push(strings.withoutTask)
   return notes
 }
@@ -193,13 +203,17 @@ function listButtons(recap: Recap, sections: readonly Section[], { language }: R
   if (second) actions.push(commandButton(listLine, buttons.incidents))
   else if (incident) actions.push(commandButton(`incident show ${incident.id}`, buttons.incident))
 
-  const mayLookFurther = sections.length === 0 && nowMs - sinceMs < weekMs
-  if (mayLookFurther) actions.push(commandButton(writeRecapLine(recap, '7d'), buttons.week))
+  // If a short period turned up nothing, offer the last seven days.
+  const shouldOfferWeek = sections.length === 0 && nowMs - sinceMs < weekMs
+  if (shouldOfferWeek) actions.push(commandButton(buildRecapCommand(recap, '7d'), buttons.week))
   return actions
 }
 
-/** A deleted guest is named by its name if it has one, because its VMID may be another guest's by now. */
-function writeRecapLine({ subject }: Recap, since: string): string {
+/**
+ * Builds a command such as `recap 100 since:7d`. A deleted guest is specified by name, because another guest may have
+ * its VMID by now. A name with a space is a placeholder such as `guest 100`, which can't be used.
+ */
+function buildRecapCommand({ subject }: Recap, since: string): string {
   const words = ['recap']
   if (subject.kind === 'node') words.push(subject.node)
   if (subject.kind === 'guest') {
@@ -209,5 +223,5 @@ function writeRecapLine({ subject }: Recap, since: string): string {
   return [...words, `since:${since}`].join(' ')
 }
 
-/** `2026-12-24T22:00Z`, which means the same moment whenever and wherever it is typed. */
-const writeSince = (sinceMs: number): string => `${new Date(sinceMs).toISOString().slice(0, 16)}Z`
+/** Formats a time like `2026-12-24T22:00Z`, which means the same moment whenever and wherever the command is run. */
+const formatSince = (sinceMs: number): string => `${new Date(sinceMs).toISOString().slice(0, 16)}Z`

@@ -1,13 +1,13 @@
 /**
- * The data model of a recap: what happened in a cluster, on a node or to a guest during a period, and who did it. It
- * combines incidents, changes made through Quorum or directly in Proxmox, and failed backups. Times are milliseconds on
- * the cluster's clock.
+ * The data model of a recap: what happened in a cluster, on a node or to a guest during a period, and who did it. A
+ * recap combines incidents, changes made through Quorum or directly in Proxmox, and failed backups. All times are in
+ * milliseconds on the cluster's clock.
  */
 import type { Who } from '../../core/audit.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 
-/** The changes that have a sentence of their own. */
+/** The guest changes for which we have a specific sentence, such as "Ana rebooted web1". */
 export const guestVerbs = [
   'start',
   'stop',
@@ -33,30 +33,35 @@ export const guestVerbs = [
 export type GuestVerb = (typeof guestVerbs)[number]
 export type NodeVerb = 'nodeReboot' | 'nodeShutdown' | 'wake' | 'drain' | 'undrain' | 'update' | 'drill' | 'maintenance'
 
+/** Who made a change. `person` is a user who made it through Quorum. */
 export type Actor =
   | { kind: 'person'; who: Who }
-  /** A user or token of Proxmox that acted outside Quorum. */
+  /** A Proxmox user or token that acted outside Quorum. */
   | { kind: 'proxmox'; user: string }
   | { kind: 'ha' }
-  /** HA and backups act as `root@pam`, so that a task alone does not tell them from a person. */
+  /** We can't tell which of the two it was, because HA and backup jobs also act as `root@pam`. */
   | { kind: 'haOrRoot' | 'backupOrRoot' }
-  /** Quorum's token, at a time for which the audit trail has no job. */
+  /** Quorum's API token, used at a time for which the audit trail has no job. */
   | { kind: 'ownToken' }
-  /** A node that starts or stops all its guests. */
+  /** A node that was starting or stopping all its guests, for example at boot. */
   | { kind: 'node'; node: string }
 
 export type ChangeAction =
   | { kind: 'guests'; verb: GuestVerb; destination?: string | undefined }
   | { kind: 'node'; verb: NodeVerb; node: string }
+  /** Any other Quorum command. The recap quotes its title. */
   | { kind: 'command' }
-  /** Somebody aborted the countdown to the shutdown in a power cut. */
+  /** A user aborted the shutdown countdown during a power cut. */
   | { kind: 'abort' }
+  /** Any other Proxmox task. */
   | { kind: 'task'; title: string }
 
-/** `mixed`: it has ended, and may have left out some of its guests. `unconfirmed`: no end is recorded. */
+/**
+ * How a change ended. `mixed`: it finished, but may have left out some guests. `unconfirmed`: no result is recorded.
+ */
 export type Ending = 'done' | 'mixed' | 'failed' | 'cancelled' | 'unconfirmed'
 
-/** Something that somebody did to the cluster, through Quorum or outside. */
+/** Something that was done to the cluster, either through Quorum or directly in Proxmox. */
 export interface Change {
   atMs: number
   endMs: number
@@ -64,19 +69,21 @@ export interface Change {
   deed: ChangeAction
   outcome: Ending
   cancelledBy?: Who | undefined
-  /** Proxmox's own words for a failure. */
+  /** Proxmox's error message, if the change failed. */
   error?: string | undefined
   vmids: number[]
   nodes: string[]
   approvers: Who[]
-  /** It exists for a change through Quorum. */
+  /** The user's request, if the change was a Quorum job. */
   order?: RecordedOrder
 }
 
 export interface RecordedOrder {
+  /** The command without its arguments, such as `vm start`. */
   path: string
-  /** The title of its plan, in the language in which it was ordered. */
+  /** The title of the planned change, in the language of the request. */
   title?: string | undefined
+  /** The IDs of the Proxmox tasks that the job started. */
   upids: string[]
 }
 
@@ -84,16 +91,19 @@ export interface FailedBackup {
   atMs: number
   node: string
   upid: string
-  /** A backup job has none if its log blames no guest, or was not read. */
+  /** Undefined for a backup job whose log wasn't read or doesn't attribute the failure to a guest. */
   vmid?: number
   error: string
-  /** When the guest was next backed up. */
+  /** When the guest was next backed up successfully. */
   laterSuccess: number | 'none' | 'unknown'
-  /** Who ordered it through Quorum. */
+  /** Who requested the backup, if it was started through Quorum. */
   requester?: Actor | undefined
 }
 
-/** Something that could not be read, so that the recap may lack what happened there. */
+/**
+ * Data that is unavailable, so the recap may be missing events. The `old…` kinds mean that a source has nothing from
+ * before `beforeMs`, and `unwatched` is a period when Quorum wasn't monitoring the cluster.
+ */
 export type RecapGap =
   | { kind: 'cluster' | 'modifiedTrail' | 'backupLogs' }
   | { kind: 'unwatched'; period: UnwatchedPeriod }
@@ -104,7 +114,7 @@ export type RecapGap =
 export type RecapSubject =
   | { kind: 'cluster' }
   | { kind: 'node'; node: string }
-  /** The guest had its VMID from `fromMs` until `untilMs`. Both are infinite unless a deletion is known. */
+  /** The guest had its VMID from `fromMs` until `untilMs`. Each bound is infinite unless a deletion is known. */
   | { kind: 'guest'; vmid: number; name: string; fromMs: number; untilMs: number }
 
 export interface Recap {
@@ -112,18 +122,18 @@ export interface Recap {
   subject: RecapSubject
   sinceMs: number
   nowMs: number
-  /** Each list begins with the oldest. */
+  /** The incidents, changes and failed backups are all sorted oldest first. */
   openIncidents: Incident[]
   pastIncidents: Incident[]
-  /** The names of the guests that do not answer now and have no open incident about that, because somebody resolved it. */
+  /** The names of guests that aren't responding now but have no open incident for it, because a user resolved it. */
   silentGuests?: string[]
   changes: Change[]
   failedBackups: FailedBackup[]
-  /** Backups that succeeded and were not ordered through Quorum. */
+  /** The number of successful backups that weren't requested through Quorum. */
   routineBackupCount: number
-  /** The nodes that are off on purpose. */
+  /** The nodes that are powered off on purpose. */
   spares?: readonly string[] | undefined
   gaps: RecapGap[]
-  /** The name of the guest that had a VMID at a time. */
+  /** Returns the name of the guest that had this VMID at the given time. */
   nameGuest(vmid: number, atMs: number): string
 }

@@ -1,9 +1,9 @@
 /**
- * Writes the lines of a recap: one for each incident, group of changes or group of failed backups, with its time and
- * the person behind it.
+ * Formats the lines of a recap, such as "At 02:14 Ana rebooted web1." There is one line for each incident, group of
+ * similar changes or group of failed backups. The sentence templates are in `texts.ts`.
  *
- * Error messages and job titles come from Proxmox or from people, so they are stripped of secrets and control
- * characters and shortened before they are quoted.
+ * Error messages and job titles come from Proxmox or from users, so we remove secrets and control characters and
+ * truncate them before quoting them.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { summarizeVerdict } from '../../cluster/nodes/logs/describe-verdict.ts'
@@ -33,7 +33,7 @@ import { texts } from './texts.ts'
 const dayMs = 86_400_000
 const maxQuoteLength = 100
 
-/** `At 02:14` for today, and with its date for any other day. */
+/** Formats a time to begin a sentence: `At 02:14` for today, or `On` with the date and time for any other day. */
 function describeTime(atMs: number, { nowMs }: Recap, context: RenderContext): string {
   const { at, on } = texts[context.language]
   const toDayNumber = (ms: number): number => Math.floor(toWallClock(ms, context.tz) / dayMs)
@@ -41,11 +41,11 @@ function describeTime(atMs: number, { nowMs }: Recap, context: RenderContext): s
   return interpolate(on, { time: timestampMarkup(atMs, context) })
 }
 
-/** The same inside a sentence. */
+/** Like `describeTime`, but in lowercase for use in the middle of a sentence. */
 export const describeTimeWithin = (atMs: number, recap: Recap, context: RenderContext): string =>
   describeTime(atMs, recap, context).replace(/^./, (letter) => letter.toLowerCase())
 
-/** Makes one short line of text from people or from Proxmox. */
+/** Turns text from a user or Proxmox into one short line that is safe to quote. */
 function toQuote(text: string): string {
   const line = redact(text)
     .replace(/[\s\p{C}]+/gu, ' ')
@@ -68,6 +68,7 @@ function nameActor(actor: Actor, context: RenderContext): string {
   return actor.kind === 'node' ? interpolate(actors.node, actor) : actors[actor.kind]
 }
 
+/** Describes a group of similar changes in one sentence, followed by who approved them, if anyone. */
 export function describeChangeGroup(group: NonEmpty<Change>, recap: Recap, context: RenderContext): string {
   const strings = texts[context.language]
   const [first] = group
@@ -75,15 +76,17 @@ export function describeChangeGroup(group: NonEmpty<Change>, recap: Recap, conte
 
   const guests = group.flatMap(({ vmids, atMs }) => vmids.map((vmid) => ({ vmid, atMs })))
   const isOfSeveralGuests = guests.some(({ vmid }) => vmid !== guests[0]?.vmid)
+  // Add "(3 times)" to a group, unless the sentence lists several guests instead.
   const isRepeated = group.length > 1 && !(deed.kind === 'guests' && isOfSeveralGuests)
 
   const what = describeObject(first, nameGuests(guests, recap, context), context)
-  const [did, toDo] = strings.verbs['verb' in deed ? deed.verb : deed.kind]
+  // Each verb has a past form ("started web1") and an infinitive for failures ("tried to start web1").
+  const [pastForm, infinitive] = strings.verbs['verb' in deed ? deed.verb : deed.kind]
   const sentence = interpolate(strings.outcomes[outcome], {
     when: describeTime(first.atMs, recap, context),
     who: nameActor(first.actor, context),
-    did: did ? interpolate(did, { what }) : '',
-    do: toDo ? interpolate(toDo, { what }) : '',
+    did: pastForm ? interpolate(pastForm, { what }) : '',
+    do: infinitive ? interpolate(infinitive, { what }) : '',
     times: isRepeated ? interpolate(strings.times, { count: group.length }) : '',
     reason: describeReason(first.error),
     canceller: first.cancelledBy ? getPersonName(first.cancelledBy, context) : 'Quorum',
@@ -94,7 +97,7 @@ export function describeChangeGroup(group: NonEmpty<Change>, recap: Recap, conte
   return `${sentence} ${interpolate(strings.approved, { people: joinInSentence(names, context.language) })}`
 }
 
-/** The guest that the recap is about comes first, so that it is never among the "12 more". */
+/** Lists the guests by name. The recap's subject comes first, so that it is never hidden in "12 more". */
 function nameGuests(guests: readonly { vmid: number; atMs: number }[], recap: Recap, context: RenderContext): string {
   const { subject } = recap
   const namesByVmid = new Map<number, string>()
@@ -103,6 +106,7 @@ function nameGuests(guests: readonly { vmid: number; atMs: number }[], recap: Re
   return joinInSentence([...namesByVmid.values()], context.language)
 }
 
+/** Returns the object of the sentence, such as "web1 to pve2" for a migration. */
 function describeObject({ deed, actor, nodes, order }: Change, guests: string, context: RenderContext): string {
   const strings = texts[context.language]
   if (deed.kind === 'abort') return ''
@@ -119,11 +123,13 @@ function describeObject({ deed, actor, nodes, order }: Change, guests: string, c
     return isStartByHa ? withNode(guests) : guests
   }
 
-  // The title is what `job list` shows to viewers. The typed line is for admins, in `audit list`.
+  // Quote the job's title, which viewers can also see in `job list`. The full command line is only shown to admins, in
+  // `audit list`.
   const { path = '', title } = order ?? {}
   return title === undefined ? `\`${path}\`` : interpolate(strings.quoted, { text: toQuote(title) })
 }
 
+/** Describes a group of failed backups, who requested them and whether a later backup succeeded. */
 export function describeBackups(group: NonEmpty<FailedBackup>, recap: Recap, context: RenderContext): string {
   const { backup } = texts[context.language]
   const [{ atMs, node, upid, vmid, error, laterSuccess, requester }] = group
@@ -146,6 +152,7 @@ export function describeBackups(group: NonEmpty<FailedBackup>, recap: Recap, con
 export function describeOpenIncident(incident: Incident, recap: Recap, context: RenderContext): string {
   const strings = texts[context.language].incident
   const openedMs = Date.parse(incident.openedAt)
+  // If Quorum didn't see the incident begin, say that instead of giving a start time.
   const unseenBeginning = describeUnseenBeginning(incident, context)
   const title = incidentTitle(incident, context)
   const when = describeTimeWithin(openedMs, recap, context)
@@ -181,6 +188,10 @@ export function describePastIncident(incident: Incident, recap: Recap, context: 
   ])
 }
 
+/**
+ * Says what went wrong in a resolved incident and for how long. The cases, in order: a node was offline, the incident
+ * has no problems or one that never ended, a power cut, and any other problem.
+ */
 function describeProblem(incident: Incident, recap: Recap, context: RenderContext): string {
   const strings = texts[context.language].incident
   const { openedAt, problems, node } = incident
@@ -192,7 +203,8 @@ function describeProblem(incident: Incident, recap: Recap, context: RenderContex
   if (node !== undefined && timeOffline !== undefined)
     return interpolate(strings.pastOfNode, { when, node, time: timeOffline })
 
-  // A person can resolve an incident long after its problems have ended, and also before.
+  // A user can resolve an incident long after its problems ended, or before. So use the incident's own duration only if
+  // we don't know when its problems ended.
   const title = nameProblem(incident, context)
   if (problems.length === 0 || problems.some(isActive)) {
     return interpolate(strings.closed, {
@@ -213,7 +225,7 @@ function describeProblem(incident: Incident, recap: Recap, context: RenderContex
   return interpolate(strings.past, { when, title, time })
 }
 
-/** What went wrong, whatever has become of it. For guests that died or froze, this has the cause. */
+/** Returns a title for what originally went wrong. For guests that crashed or froze, it includes the cause. */
 function nameProblem(incident: Incident, context: RenderContext): string {
   const faultsByGuest = new Map(faultsOf(incident).map((problem) => [problem.fault.guest, problem]))
   if (faultsByGuest.size > 0) return faultTitle([...faultsByGuest.values()], context)
@@ -222,7 +234,7 @@ function nameProblem(incident: Incident, context: RenderContext): string {
   return event ? eventText(event, incident, context) : incident.subject
 }
 
-/** The downtime of the guest that the recap is about, or else the longest one. */
+/** Describes the downtime of the recap's guest, or the longest downtime if the recap isn't about a guest. */
 function describeDowntime(incident: Incident, { subject }: Recap, context: RenderContext): string | undefined {
   const candidates = incident.affected.filter(
     ({ guest }) => subject.kind !== 'guest' || vmidOfSid(guest) === subject.vmid,
@@ -234,13 +246,17 @@ function describeDowntime(incident: Incident, { subject }: Recap, context: Rende
   return interpolate(texts[context.language].incident.downtime, values)
 }
 
-/** An outage has a verdict for each node. Of those that the recap is about, one that explains a reboot says the most. */
+/**
+ * Describes an incident's cause. An outage has a diagnosis (verdict) for each node. Among the nodes that the recap
+ * covers, we prefer one that explains a reboot, because it is the most informative.
+ */
 function describeCause(incident: Incident, { subject }: Recap, context: RenderContext): string | undefined {
   const verdicts = incident.verdicts?.filter(({ node }) => subject.kind !== 'node' || node === subject.node) ?? []
   const verdict = verdicts.findLast(hasRebooted) ?? verdicts.findLast(({ cause }) => cause === 'cut-off')
   return verdict ? `${summarizeVerdict(verdict, context)}.` : causeText(mainEvent(incident), context)
 }
 
+/** Explains which data is missing from the recap, and why. */
 export function describeGap(gap: RecapGap, context: RenderContext): string {
   if (gap.kind === 'unwatched') return describeUnwatched(gap.period, context).join(' ')
 

@@ -1,21 +1,22 @@
 /**
- * Decides whether the person on call has changed since a worker last checked. Times are milliseconds on the clock of
- * `Oncall.now`.
+ * Detects whether the on-call user has changed since a worker last checked. All times are in milliseconds on the clock
+ * of `Oncall.now`.
  *
- * The schedule is a weekly rotation plus swaps, in which somebody takes over for a time. Comparing it with the stored
- * shift gives a handover: "from Ana to Luis at 09:00". If no worker ran for a while, only the latest handover is
- * returned, and none if it is more than two hours old.
+ * The schedule is a weekly rotation plus swaps, in which someone takes over for a while. Comparing it with the stored
+ * shift yields a handover, such as "from Ana to Luis at 09:00". If no worker ran for a while, we only return the latest
+ * handover, and only if it is at most two hours old.
  */
 import type { OncallPlan } from '../../cluster/access/oncall-plan.ts'
 import type { Swap } from '../incidents/oncall/oncall.ts'
 import { listEscalationOrder, turnAt } from '../incidents/oncall/rotation.ts'
 
-/** The shift that a worker saw last. It is stored, because a rotation that was replaced no longer says who was on call. */
+/** The shift that a worker last saw. We store it because a replaced rotation can't tell us who was on call before. */
 export interface Shift {
   person: string
   sinceMs: number
+  /** When a worker last confirmed this shift. */
   seenAtMs: number
-  /** The shift before it, for as long as the person has not been told. */
+  /** The previous shift. Only set until `person` has been notified that they are on call. */
   untoldAfter?: Predecessor | undefined
 }
 
@@ -25,7 +26,7 @@ export interface Handover {
   from: string
   to: string
   atMs: number
-  /** When the shift that has ended began. */
+  /** When the outgoing shift began. */
   shiftSinceMs: number
 }
 
@@ -34,15 +35,18 @@ export interface ShiftSchedule {
   swaps: readonly Swap[]
 }
 
-/** A handover that no worker saw within this time is no news any more. */
+/** A handover that no worker noticed within this time is too old to announce. */
 const maxDelayMs = 2 * 3600_000
-/** Swaps are kept for a week after their end, so the schedule is not known further back. */
+/** How far back the schedule is known. Swaps are deleted a week after they end. */
 const knownPastMs = 7 * 86_400_000
 
 const findPersonOnCall = (atMs: number, { plan, swaps }: ShiftSchedule): string | undefined =>
   listEscalationOrder(atMs, plan, swaps)[0]
 
-/** The moments after `afterMs` and up to `nowMs` at which the schedule has another person than before, oldest first. */
+/**
+ * Returns the times after `afterMs` and up to `nowMs` at which the on-call user changes, oldest first. Besides swaps,
+ * it only considers the start of the rotation's current turn.
+ */
 function listChanges(afterMs: number, nowMs: number, schedule: ShiftSchedule): number[] {
   const { plan, swaps } = schedule
   const moments = swaps.flatMap(({ from, until }) => [from, until])
@@ -54,11 +58,11 @@ function listChanges(afterMs: number, nowMs: number, schedule: ShiftSchedule): n
   return changes.sort((a, b) => a - b)
 }
 
-/** The beginning of the shift that the schedule has at this time. */
+/** Returns when the shift at `atMs` began, going back at most a week. */
 const findShiftStart = (atMs: number, schedule: ShiftSchedule): number =>
   listChanges(atMs - knownPastMs, atMs, schedule).at(-1) ?? atMs - knownPastMs
 
-/** The shift of this moment, and the handover to post, if there is one. Without a rotation there is no shift. */
+/** Returns the current shift and, if one should be announced, the handover. Without a rotation it returns neither. */
 export function followShift(
   storedShift: Shift | undefined,
   nowMs: number,
@@ -68,7 +72,8 @@ export function followShift(
   if (person === undefined) return {}
   if (!storedShift) return { shift: { person, sinceMs: findShiftStart(nowMs, schedule), seenAtMs: nowMs } }
 
-  // The clock of this worker is a little behind that of another one, which may have seen a handoff already.
+  // If our clock is slightly behind another worker's, keep the stored shift. That worker may have seen a handover that
+  // is still in our future.
   const isClockBehind = nowMs < storedShift.seenAtMs && storedShift.seenAtMs - nowMs < maxDelayMs
   if (isClockBehind) return { shift: storedShift }
 
@@ -77,7 +82,8 @@ export function followShift(
   const endedShift = findEndedShift(storedShift, scheduledMs, schedule)
   if (endedShift.person === person) return { shift: { ...storedShift, ...endedShift, seenAtMs: nowMs } }
 
-  // If the schedule does not explain the change, the rotation was replaced at some time since the last check.
+  // The user has changed. If no scheduled change explains that, the rotation was replaced at some point since the last
+  // check, so the handover may be as old as that check.
   const shift: Shift = { person, sinceMs: atMs, seenAtMs: nowMs }
   const delayMs = Math.abs(nowMs - (scheduledMs ?? storedShift.seenAtMs))
   if (delayMs > maxDelayMs) return { shift }
@@ -86,7 +92,9 @@ export function followShift(
   return { shift: { ...shift, untoldAfter: { person: endedShift.person, sinceMs: endedShift.sinceMs } }, handover }
 }
 
-/** The ended shift is the stored one, unless whole shifts have passed while no worker ran. */
+/**
+ * Returns the shift that ended at `scheduledMs`. That is the stored one, unless whole shifts passed with no worker up.
+ */
 function findEndedShift(storedShift: Shift, scheduledMs: number | undefined, schedule: ShiftSchedule): Predecessor {
   if (scheduledMs === undefined) return storedShift
 

@@ -1,19 +1,20 @@
 /**
- * Groups similar entries of a recap, so that twenty guests which one person started together need one sentence.
+ * Groups similar entries of a recap, so that twenty guests that one user started together take only one sentence.
  *
- * The order must stay true for each guest: in "start web1, stop web1, start web1", the two starts are not merged.
+ * Grouping never reorders the events of a guest. In "start web1, stop web1, start web1", the two starts aren't merged.
  */
 import type { Change, FailedBackup } from './recap.ts'
 
-/** The first of a group stands for what all have in common. */
+/** A group of entries. The first one represents what they all have in common. */
 export type NonEmpty<T> = [T, ...T[]]
 
-/** Changes that are further apart are told apart, since their times matter. */
+/** The longest time between consecutive changes in a group. Beyond that, the individual times matter. */
 const maxPauseMs = 10 * 60_000
 
-/** Groups what one person did in the same way at about the same time. What happened to one guest stays in its order. */
+/** Groups changes that have the same actor, action and outcome and are close in time. Expects them oldest first. */
 export function groupChanges(changes: readonly Change[]): NonEmpty<Change>[] {
   const groups: NonEmpty<Change>[] = []
+  // Both maps hold indexes into `groups`: the latest group for each key, and the latest for each guest.
   const indexByKey = new Map<string, number>()
   const lastIndexByVmid = new Map<number, number>()
 
@@ -22,6 +23,7 @@ export function groupChanges(changes: readonly Change[]): NonEmpty<Change>[] {
     const index = indexByKey.get(key) ?? -1
     const group = groups[index]
     const isSoonAfter = group !== undefined && change.atMs - group.at(-1)!.atMs <= maxPauseMs
+    // Don't join the group if one of these guests already appears in a later group.
     const keepsOrder = change.vmids.every((vmid) => (lastIndexByVmid.get(vmid) ?? -1) <= index)
 
     if (isSoonAfter && keepsOrder) group.push(change)
@@ -32,6 +34,7 @@ export function groupChanges(changes: readonly Change[]): NonEmpty<Change>[] {
   return groups
 }
 
+/** Returns a key that is equal for changes that can share a sentence. */
 function getGroupKey({ actor, deed, outcome, cancelledBy, error, approvers, order, nodes }: Change): string {
   const reason = outcome === 'failed' ? error : undefined
   const quoted = deed.kind === 'command' ? (order?.title ?? order?.path) : undefined
@@ -39,7 +42,7 @@ function getGroupKey({ actor, deed, outcome, cancelledBy, error, approvers, orde
   return JSON.stringify([actor, deed, outcome, cancelledBy, reason, approvers, quoted, node])
 }
 
-/** Groups the failures of one task that have the same reason and the same sequel. */
+/** Groups the failures of one task that have the same error and the same `laterSuccess`. */
 export function groupBackups(failures: readonly FailedBackup[]): NonEmpty<FailedBackup>[] {
   const groupsByKey = new Map<string, NonEmpty<FailedBackup>>()
   for (const failure of failures) {

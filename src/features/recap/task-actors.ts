@@ -1,10 +1,12 @@
 /**
- * For a recap: decides who is behind a Proxmox task.
+ * Works out who is behind a Proxmox task, so that a recap of recent changes can say who did what.
  *
- * A task names a user, but `root@pam` can be a person, the high-availability (HA) manager, a backup, or a node that
- * starts its guests at boot. The context tells them apart: a `qmstart` by root during that node's `startall` belongs to
- * the boot, and one for a guest under HA to HA. Where that is not certain, the answer says so, as in `haOrRoot`. Tasks
- * that belong to a job of Quorum are recognised too, so that they are not listed twice.
+ * Every task has a user, but `root@pam` can be a human, the HA manager, a backup, or a node starting its guests at
+ * boot. We use the context to tell them apart. For example, a `qmstart` by root during that node's `startall` belongs
+ * to the boot, while one for an HA-managed guest belongs to HA. If we can't be sure, the result says so, as in
+ * `haOrRoot`.
+ *
+ * We also recognize tasks that belong to a Quorum job, so that the recap doesn't list them twice.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { isByRoot } from '../../core/evidence/node-boot.ts'
@@ -17,40 +19,49 @@ import type { Actor, Change } from './recap.ts'
 
 export type TaskSources = Pick<Sources, 'tasks' | 'resources' | 'incidents' | 'ownTokens' | 'nowMs'>
 
-/** The task belongs to a job of Quorum. `nodeJob` is the one for which a node has stopped or started all its guests. */
+/** Marks a task that belongs to a Quorum job. `nodeJob` is set if that job made a node stop or start all its guests. */
 interface JobActor {
   kind: 'job'
   nodeJob?: Change
 }
 
-/** Tasks are dated in whole seconds. */
+/** The tolerance when comparing times, because task timestamps are in whole seconds. */
 const roundingMs = 2000
-/** A node begins to start its guests a little after it answers again, which ends the job. */
+/** How long after a node job its `startall` may begin. The job ends as soon as the node responds again. */
 const bootDelayMs = 60_000
 
-/** For a guest under HA, the order of a person is only such a request. HA then does the work with a task of `root@pam`. */
+/**
+ * Returns whether the task only asks HA to do something, which is what a user's action on an HA-managed guest does. HA
+ * then does the work in a separate task as `root@pam`.
+ */
 export const isHaRequest = ({ type }: Task): boolean => /^ha(?:start|stop|migrate)$/.test(type)
 
 export const mayBeByHa = (task: Task): boolean =>
   isByRoot(task) && /^(?:qmigrate|vzmigrate|(?:qm|vz)(?:start|stop|shutdown))$/.test(task.type)
 
-/** A backup in the mode `stop` or `suspend` runs these for a VM. */
+/** Returns whether a backup could have run this task. In `stop` or `suspend` mode, it runs these types for a VM. */
 const mayBeByBackup = (task: Task): boolean => isByRoot(task) && /^qm(?:start|shutdown|pause|resume)$/.test(task.type)
 
-/** Pass every task to `learnFrom`, oldest first. `find` is valid only for the task that was passed last. */
+/**
+ * Attributes tasks to actors. Pass every task to `learnFrom`, oldest first. `find` is only valid for the task that was
+ * passed last.
+ */
 export class TaskActors {
   readonly #sources: TaskSources
+  /** The IDs of the tasks that Quorum's jobs started directly. */
   readonly #orderedUpids: ReadonlySet<string>
   readonly #nodeJobs: readonly Change[]
   readonly #jobsByVmid = new Map<number, Change[]>()
-  /** The jobs that begin after the current task, the next one last. */
+  /** The jobs that begin after the current task, newest first so that `pop` returns the next one. */
   readonly #laterJobs: Change[]
+  /** The latest end time among the jobs that have begun so far. */
   #jobsRunUntilMs = 0
 
+  /** The guests that are managed by HA now. */
   readonly #haVmids = new Set<number>()
-  /** The first time at which each guest is known to have been under HA. Proxmox does not record when it was added. */
+  /** The earliest time at which we know each guest was managed by HA. Proxmox doesn't record when it was added. */
   readonly #haSeenMsByVmid = new Map<number, number>()
-  /** The last `startall` or `stopall` of `root@pam`, and the last backup job. */
+  /** Each node's latest `startall` or `stopall` task by `root@pam`. */
   readonly #bulkTasksByNode = new Map<string, Task>()
   readonly #backupJobsByNode = new Map<string, Task>()
 
@@ -82,15 +93,21 @@ export class TaskActors {
     if (/^(?:start|stop)all$/.test(task.type) && isByRoot(task)) this.#bulkTasksByNode.set(task.node, task)
     if (task.type === 'vzdump' && vmid === undefined) this.#backupJobsByNode.set(task.node, task)
 
+    // Advance through the jobs that had begun by the time of this task.
     while ((this.#laterJobs.at(-1)?.atMs ?? Number.POSITIVE_INFINITY) <= startMs + roundingMs) {
       this.#jobsRunUntilMs = Math.max(this.#jobsRunUntilMs, this.#endOfJobMs(this.#laterJobs.pop()!))
     }
   }
 
+  /**
+   * Returns who ran the task. Tries Quorum's jobs and tokens, HA, a node's bulk action and a backup, in that order, and
+   * falls back to the task's own user.
+   */
   find(task: Task, vmid: number | undefined): Actor | JobActor {
     if (this.#orderedUpids.has(task.upid)) return { kind: 'job' }
 
-    // A task of a job can start further ones, which the audit trail does not name.
+    // A job's task can start further tasks that aren't in the audit trail. So attribute any task by Quorum's token to a
+    // job if one was running at the time.
     const user = taskUser(task)
     if (this.#sources.ownTokens.includes(user)) {
       return task.starttime * 1000 <= this.#jobsRunUntilMs + roundingMs ? { kind: 'job' } : { kind: 'ownToken' }
@@ -105,11 +122,15 @@ export class TaskActors {
     return isDuringBackup && mayBeByBackup(task) ? { kind: 'backupOrRoot' } : { kind: 'proxmox', user }
   }
 
+  /** Returns when the task ended, or the current time if it is still running. */
   endMs(task: Task): number {
     return task.exit === undefined ? this.#sources.nowMs : endOfTaskMs(task)
   }
 
-  /** It is HA for sure only if the guest was under HA before the task, and still is. */
+  /**
+   * Attributes a task to HA, or to the Quorum job that was acting on the guest at the time. We are only sure that it
+   * was HA if the guest was managed by HA before the task and still is.
+   */
   #findHa(task: Task, vmid: number): Actor | JobActor | undefined {
     const wasUnderHa =
       (this.#haSeenMsByVmid.get(vmid) ?? Number.POSITIVE_INFINITY) <= task.starttime * 1000 + roundingMs
@@ -120,7 +141,10 @@ export class TaskActors {
     return wasUnderHa && isUnderHa ? { kind: 'ha' } : { kind: 'haOrRoot' }
   }
 
-  /** A guest that fails to stop or start with its node is news, also if a job of Quorum has rebooted the node. */
+  /**
+   * Attributes a task to its node's `startall` or `stopall`, or to the Quorum job behind that. A failed task always
+   * goes to the node, so that the recap lists it even if a Quorum job rebooted the node.
+   */
   #findNode(task: Task): Actor | JobActor | undefined {
     const { node, exit } = task
     const bulk = this.#bulkTasksByNode.get(node)

@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts of the recap and the on-call handover messages. A pair of strings is the singular and
+ * plural form, except in `verbs`.
+ */
 import { defineTexts } from '../../core/language.ts'
 
 const en = {
@@ -48,7 +52,7 @@ const en = {
   approved: 'Approved by {people}.',
   toNode: '{guests} to {node}',
   onNode: '{guests} on {node}',
-  /** A verb has two forms: what somebody did, and what they tried to do. */
+  /** Each verb has two forms: what someone did, and what they tried or asked to do. */
   verbs: {
     start: ['started {what}', 'start {what}'],
     stop: ['stopped {what}', 'stop {what}'],

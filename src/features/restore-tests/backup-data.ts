@@ -1,9 +1,11 @@
 /**
- * Finds out how much a restore writes to a thin storage, which stores no zeros.
+ * Estimates how much space restoring a backup takes on thin storage, which doesn't store zeros. A restore test uses
+ * this to check whether its temporary copy of the guest will fit.
  *
- * The size of a backup does not tell: a file is compressed, and a backup server lists a VM's whole disks. Nor does the
- * original, which may have shrunk since. But the log of the task that made the backup names the zeros in a VM's disks, or
- * the size of a container's files. An incremental backup counts only the zeros that it has read, which errs on the safe side.
+ * The backup's size doesn't tell us: backup files are compressed, and Proxmox Backup Server lists a VM's full disk
+ * sizes. Nor does the original guest, which may have shrunk since. But the log of the backup task reports the amount of
+ * zeros in a VM's disks, or the size of a container's files. An incremental backup only counts the zeros that it has
+ * read, so we overestimate, which is safe.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -13,18 +15,25 @@ import type { TestSubject } from './restore-tests.ts'
 
 type NamedBackup = Pick<TestSubject, 'vmid' | 'kind' | 'volid' | 'backupAtSeconds'>
 
-/** A job for many guests may have begun this long before it reached one of them. */
+/** How far back we search for the backup's task. A job for many guests may run this long before it reaches ours. */
 const maxJobSeconds = 2 * 86_400
-/** The share of a container's volume that its empty file system may take. */
+/** The fraction of a container's volume that we allow for file system overhead. */
 const fileSystemShare = 0.02
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
+/** Matches `INFO: backup is sparse: 90.00 GiB (90%) total zero data`. */
 const zerosLine = /^INFO: backup is sparse: ([\d.]+) (B|[KMGT]iB) /
+/**
+ * Captures the size of a container's files from either of these log lines:
+ *
+ *     INFO: Total bytes written: 3221225472 (3.0GiB, 140MiB/s)
+ *     INFO: root.pxar: had to backup 47.3 MiB of 3 GiB (compressed 12.9 MiB) in 5.54 s
+ */
 const filesLine = /^INFO: (?:Total bytes written:|\S+pxar: had to backup \S+ \S+ of) ([\d.]+) (?:\(|(B|[KMGT]iB) )/
 
-/** Returns `diskBytes`, the full size of the disks, unless a log shows that they hold less. */
+/** Returns how much data the backup holds, or `diskBytes` (the full size of its disks) if no log shows less. */
 export async function readDataBytes(proxmox: Proxmox, backup: NamedBackup, diskBytes: number): Promise<number> {
-  // The guest may have migrated since.
+  // Search all online nodes, because the guest may have migrated since the backup.
   const { nodes } = await proxmox.resources()
   const logs = await requestEach(listUpNodes(nodes), (node) =>
     bestEffort(readLogs(proxmox, node, backup), 'without a log, the disks count at their full size', []),
@@ -32,6 +41,7 @@ export async function readDataBytes(proxmox: Proxmox, backup: NamedBackup, diskB
   return Math.min(diskBytes, ...logs.flat().map((lines) => parseDataBytes(lines, backup, diskBytes)))
 }
 
+/** Fetches the logs of the node's backup tasks that could have made this backup. An empty `id` is a multi-guest job. */
 async function readLogs(proxmox: Proxmox, node: string, { vmid, backupAtSeconds }: NamedBackup): Promise<string[][]> {
   const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: backupAtSeconds - maxJobSeconds, limit: 1000 })
   const candidates = tasks.filter(
@@ -41,7 +51,7 @@ async function readLogs(proxmox: Proxmox, node: string, { vmid, backupAtSeconds 
   return requestEach(candidates, async ({ upid }) => (await proxmox.taskLog(upid, { start: 0, limit: 0 })).lines)
 }
 
-/** Reads only the part of a log that is about this backup. */
+/** Computes the data size from the part of a task log that covers this backup. Returns `diskBytes` if it can't. */
 export function parseDataBytes(log: readonly string[], { vmid, kind, volid }: NamedBackup, diskBytes: number): number {
   const archive = volid.replace(/^[^:]+:backup\//, '')
   const start = log.findIndex((line) => line.startsWith('INFO: creating ') && line.includes(`${archive}'`))

@@ -1,12 +1,13 @@
 /**
- * The job steps that delete the temporary copy of a restore test, and nothing else.
+ * A restore test restores a backup as a temporary guest, "the copy". These job steps delete that copy afterwards, and
+ * make sure that they never delete anything else.
  *
- * Nobody approves this deletion, and Proxmox gives a free VMID to the next guest. So a guest is stopped or deleted only
- * right after a reading has proved it to be the copy: it has the job's id in its description, or it is the empty VM that
- * the job's own failed restore has left.
+ * Nobody approves this deletion, and Proxmox hands a free VMID to the next new guest. So immediately before stopping or
+ * deleting a guest, we check that it really is the copy: either its description contains the job's ID, or it is the
+ * empty VM left by the job's own failed restore.
  *
- * Each copy is noted in Redis until it is deleted. If its job cannot delete it, for example because the node is offline,
- * src/app/features/restore-tests/left-copies.ts orders another job later.
+ * Each copy is recorded in Redis until it has been deleted. If its job can't delete it, for example because the node is
+ * offline, `src/app/features/restore-tests/left-copies.ts` queues another job later.
  */
 
 import { isLeftByTask } from '../../cluster/guests/create/left-guests.ts'
@@ -20,11 +21,15 @@ import type { TestCopy } from './restore-tests.ts'
 
 type Context = WithSteps<'stop' | 'delete'> & Pick<RunServices, 'restoreTests'>
 
-/** `run` uses the iterations from 1, so a clean-up does not get the results that it has stored. */
+/**
+ * Step results are stored per iteration. A job's `run` counts from 1, so using 0 keeps the clean-up from reusing the
+ * results that `run` stored.
+ */
 const cleanUpIteration = 0
 
 export const deletePermissions = [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt', 'VM.Allocate'] }]
 
+/** Records in Redis the copy that the restore task `upid` creates, and returns it. */
 export async function noteCopy({ job, restoreTests }: Context, upid: string): Promise<TestCopy> {
   const { node, type, id } = parseUpid(upid)
   const kind = type === 'qmrestore' ? 'qemu' : 'lxc'
@@ -35,24 +40,26 @@ export async function noteCopy({ job, restoreTests }: Context, upid: string): Pr
   return copy
 }
 
-/** The `cleanUp` of the jobs that test backups. They have one copy at a time, so only the last one can be left. */
+/** The `cleanUp` hook of restore test jobs. They only have one copy at a time, so only the last can be left over. */
 export async function cleanUpCopy(context: Context, upids: readonly string[]): Promise<void> {
   const restores = upids.filter((upid) => /^(?:qm|vz)restore$/.test(parseUpid(upid).type))
   const lastRestore = restores.sort((a, b) => parseUpid(a).starttime - parseUpid(b).starttime).at(-1)
   if (lastRestore) await deleteCopy(context, await noteCopy(context, lastRestore), cleanUpIteration)
 }
 
+/** What has the copy's VMID now: nothing, an unrelated guest, or the copy itself (with its node and status). */
 type CopyState = 'gone' | 'other-guest' | { node: string; isRunning: boolean }
 
 /**
- * Stops and deletes the copy, and forgets it once it no longer exists. With `other-guest`, the guest that has its VMID is not touched.
- * @throws UserError `still-set` if it exists afterwards, or why a task has failed
+ * Stops and deletes the copy, and removes its record from Redis once it no longer exists. Returns `other-guest` if an
+ * unrelated guest now has the VMID, in which case that guest isn't touched.
+ * @throws UserError `still-set` if the copy still exists afterwards, or the error of a failed task
  */
 export async function deleteCopy(context: Context, copy: TestCopy, iteration: number): Promise<'gone' | 'other-guest'> {
   const { proxmox, job, runStep, restoreTests } = context
   const { vmid, kind } = copy
 
-  // Earlier releases have stored only whether the copy runs.
+  // A job begun by an earlier release stored only a boolean, which says whether the copy is running.
   const stored = await runStep<CopyState | boolean>('stop', () => readCopyState(proxmox, copy), iteration)
   const state = typeof stored === 'boolean' ? { node: copy.node, isRunning: stored } : stored
 
@@ -81,7 +88,7 @@ export async function readCopyState(proxmox: Proxmox, copy: TestCopy): Promise<C
   const { vmid } = copy
   if ((await proxmox.nextId(vmid)).free) return 'gone'
 
-  // Somebody may have migrated the copy, for example by draining its node.
+  // Look up the current node, since the copy may have been migrated, for example when its node was drained.
   const { node, kind } = (await proxmox.resources()).guests.find((guest) => guest.vmid === vmid) ?? copy
   const guest = { node, kind, vmid }
   if (kind !== copy.kind || !(await isCopy(proxmox, guest, copy))) return 'other-guest'
@@ -93,6 +100,6 @@ async function isCopy(proxmox: Proxmox, guest: GuestRef, { job, upid }: TestCopy
   const config = await proxmox.guestConfig(guest)
   if (config.description?.includes(jobMarker(job))) return true
 
-  // A restore that fails or is interrupted leaves a VM without any settings.
+  // A failed or interrupted restore leaves a VM with no settings, and thus no description to check.
   return isEmpty(config) && isLeftByTask(proxmox, guest, upid)
 }

@@ -1,4 +1,7 @@
-/** Says for `health` how many guests have a proved backup, since "no findings" is also true where nothing was tested. */
+/**
+ * Adds to the `health` command's output how many guests have a backup that a restore test has booted (a "proof").
+ * Without that, "no findings" could also mean that nothing was ever tested.
+ */
 
 import { amendButtons, amendText } from '../../core/cards/amend.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
@@ -21,7 +24,11 @@ const texts = defineTexts({
   },
 })
 
-/** The whole report mentions restore tests only where some have run. Their own card always does, and is green only if all guests are proved. */
+/**
+ * Appends the coverage sentence to a health message. The full report (`whole-report`) only gets it if there are stored
+ * restore tests. The message that is only about restore tests (`own-card`) always gets it, and stays green only if
+ * every guest has a proof.
+ */
 export async function withProofCoverage(
   card: Message,
   scope: 'whole-report' | 'own-card',
@@ -31,6 +38,7 @@ export async function withProofCoverage(
   if (scope === 'whole-report' && histories.length === 0) return card
 
   const resources = await readResources(proxmox, signal)
+  // An empty filter matches every guest except templates and the temporary copies made by tests.
   const guestCount = resources.guests.filter((guest) => isCovered(guest, { filter: {} })).length
   const testsByVmid = await readOwnTests(proxmox, resources, histories)
   const proofs = [...testsByVmid.values()].flatMap((tests) => findLastProof(tests) ?? [])

@@ -1,4 +1,7 @@
-/** All results of restore tests as one CSV file. Its columns and codes are the same in every language, and its times are UTC. */
+/**
+ * Formats the results of restore tests as a CSV file for `backup test export`. Column names and codes are the same in
+ * every language, and times are in UTC.
+ */
 import { escapeFormulas, quoteCell } from '../../core/spreadsheet.ts'
 import { wholeJobId } from '../../core/worker.ts'
 import type { RestoreTest } from './restore-tests.ts'
@@ -19,11 +22,13 @@ const columns: Record<string, (test: RestoreTest) => string | number | undefined
   boot_seconds: ({ bootSeconds }) => bootSeconds,
   missing_disks: ({ missingDisks }) => missingDisks.join(' '),
   screen: ({ screen }) => screen,
+  // Each test in a scheduled run has an ID like `j-1.002`, while a manual test has the plain job ID.
   trigger: ({ id }) => (wholeJobId(id) === id ? 'manual' : 'schedule'),
   requester: ({ requester }) => requester,
   job: ({ id }) => wholeJobId(id),
 }
 
+/** Formats a CSV cell on one line, and escapes text that a spreadsheet would run as a formula. */
 function toCell(value: string | number | undefined): string {
   if (typeof value !== 'string') return String(value ?? '')
 

@@ -1,4 +1,7 @@
-/** Answers "when did we last prove this backup?" on the cards about one guest. */
+/**
+ * Builds the message fields with which `vm show` and `backup list` answer "when did we last prove that this guest's
+ * backup works?". A proof is a restore test in which the restored guest booted.
+ */
 import type { OwnedBackups } from '../../cluster/backups/ownership.ts'
 import { cellToField } from '../../core/cards/marks.ts'
 import type { CommonPlanContext } from '../../core/command.ts'
@@ -7,7 +10,10 @@ import type { Resources } from '../../proxmox/port.ts'
 import { findTestOfBackup, isFinished, isProof, readOwnTests } from './history.ts'
 import { datedResultCell, describeLastProof, restoreTestTexts } from './texts.ts'
 
-/** The test of the guest's newest backup. Unless that is a proof, also the last proof of an older one. */
+/**
+ * Returns a field with the test result of the guest's newest undamaged backup. If that isn't a proof but the VMID's
+ * history has one, a second field shows the guest's last proof.
+ */
 export async function readTestFields(
   { proxmox, services, cluster, caller }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'caller'>,
   resources: Resources,
@@ -22,11 +28,14 @@ export async function readTestFields(
   const fields = [cellToField(texts.test, datedResultCell(test, caller))]
   if ((test && isProof(test)) || !history.tests.some(isProof)) return fields
 
-  // The list of backups knows better whose a backup is, but has only those that still exist.
-  const byHistory = (await readOwnTests(proxmox, resources, [history])).get(newest.vmid) ?? []
+  // VMIDs get reused, so keep only this guest's tests. The backup list is the better source for who owns a backup, but
+  // it only has backups that still exist. For the rest, rely on the test history.
+  const ownTestsByHistory = (await readOwnTests(proxmox, resources, [history])).get(newest.vmid) ?? []
   const ownTests = history.tests.filter(isFinished).filter((candidate) => {
-    const isOfIt = ({ volid }: { volid: string }): boolean => volid === candidate.volid
-    return backups.some(isOfIt) || (byHistory.includes(candidate) && !ofEarlierGuests.some(isOfIt))
+    const isTestedBackup = ({ volid }: { volid: string }): boolean => volid === candidate.volid
+    return (
+      backups.some(isTestedBackup) || (ownTestsByHistory.includes(candidate) && !ofEarlierGuests.some(isTestedBackup))
+    )
   })
   return [...fields, { name: texts.lastProof, value: describeLastProof(ownTests, caller) }]
 }

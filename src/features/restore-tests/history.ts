@@ -1,8 +1,9 @@
 /**
- * Reads the stored restore tests: which belong to a guest, what they say of a backup, and whose turn is next.
+ * Helpers for querying stored restore tests: which tests belong to a guest, what they show about a backup, and which
+ * guest should be tested next. A test in which the restored guest booted is called a proof.
  *
- * A test is evidence for the one backup that it restored. Results are stored by VMID, which Proxmox gives to a new guest
- * once it is free, so those of an earlier guest are left out.
+ * A test is only evidence for the specific backup that it restored. Results are stored by VMID, and Proxmox reuses
+ * VMIDs, so we have to filter out the results of earlier guests.
  */
 import type { Backup } from '../../cluster/backups/backups.ts'
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
@@ -11,26 +12,29 @@ import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-histor
 import type { Guest, Proxmox, Resources } from '../../proxmox/port.ts'
 import type { RestoreTest, TestHistory, TestSchedule } from './restore-tests.ts'
 
-/** A test that did not finish says nothing about its backup. */
+/** Returns whether the test ran to completion. An unfinished test says nothing about its backup. */
 export const isFinished = ({ reason }: RestoreTest): boolean => reason !== 'unfinished'
 
 export const isProof = ({ level }: RestoreTest): boolean => level === 'booted'
 
-/** Whether the backup is shown not to work, as opposed to not being proved. */
+/** Returns whether the test showed that the backup doesn't work, as opposed to merely failing to prove it. */
 export const isFailure = ({ reason }: RestoreTest): boolean =>
   reason === 'restore-failed' || reason === 'start-failed' || reason === 'not-running'
 
-/** The newest proof of a backup that no later test has put in doubt. */
+/** Returns the newest proof that is also the latest test of its backup. `tests` must be sorted newest first. */
 export const findLastProof = (tests: readonly RestoreTest[]): RestoreTest | undefined =>
   tests.find((test) => isProof(test) && tests.find(({ volid }) => volid === test.volid) === test)
 
-/** The newest finished test of this very backup. */
+/** Returns the newest finished test of exactly this backup. */
 export const findTestOfBackup = (tests: readonly RestoreTest[], { volid, madeAt }: Backup): RestoreTest | undefined =>
   tests.find((test) => isFinished(test) && test.volid === volid && test.backupAtSeconds === madeAt)
 
 /**
- * The finished tests of each guest that has any, newest first, with one request for each node. Task lists reach back only
- * so far, so the name must be the same too. A guest that was renamed therefore counts as untested.
+ * Returns the finished tests of the current guests by VMID, newest first, leaving out the tests of earlier guests with
+ * the same VMID. It makes one request per node.
+ *
+ * We detect a reused VMID from the task lists. Those only go back so far, so the name must match as well. As a result,
+ * a renamed guest counts as untested.
  */
 export async function readOwnTests(
   proxmox: Proxmox,
@@ -54,10 +58,14 @@ export async function readOwnTests(
   )
 }
 
+/** Returns whether a schedule with this filter tests the guest. Templates and temporary test copies never are. */
 export const isCovered = (guest: Guest, { filter }: Pick<TestSchedule, 'filter'>): boolean =>
   !guest.template && !isTestCopy(guest) && matchesFilters(guest, filter)
 
-/** Every attempt counts, so that a guest that keeps failing or never fits does not stay at the front. */
+/**
+ * Sorts guests by their last test attempt, oldest first. Failures and skips count as attempts, so that a guest that
+ * keeps failing or never fits doesn't stay at the front.
+ */
 export function sortByLongestUntested(guests: readonly Guest[], histories: readonly TestHistory[]): Guest[] {
   const triedAtByVmid = new Map(
     histories.map(({ vmid, tests, skip }) => [vmid, Math.max(tests[0]?.atSeconds ?? 0, skip?.atSeconds ?? 0)]),
