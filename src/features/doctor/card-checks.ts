@@ -1,6 +1,6 @@
 /**
- * The check of `doctor` that Slack accepts Quorum's cards. It has one of each kind validated, so that a layout which
- * Slack refuses is noticed before a real message needs it.
+ * The part of `doctor`, Quorum's self-test, that checks whether Slack accepts our message layouts (cards). We have
+ * Slack validate one sample of each kind, so that a rejected layout is noticed before a real message needs it.
  */
 import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 import type { DoctorTextKey } from './texts.ts'
@@ -16,7 +16,7 @@ const kindStrings = {
   home: 'kindHome',
 } as const satisfies Record<string, DoctorTextKey>
 
-/** What Slack says about one kind of card. */
+/** Slack's verdict on one kind of card. */
 interface Validation {
   kind: keyof typeof kindStrings
   outcome: 'accepted' | 'refused' | 'unchecked'
@@ -25,7 +25,10 @@ interface Validation {
 
 export type ValidateCards = () => Promise<Validation[]>
 
-/** Checks that Slack accepts each kind of card. Without Slack there is nothing to check. */
+/**
+ * Returns a failing row for each kind that Slack rejects, and one `unknown` row for all kinds that couldn't be checked.
+ * If all are accepted, returns a single passing row. `validate` is undefined if Slack isn't configured.
+ */
 export async function cardChecks(validate: ValidateCards | undefined, translate: DoctorTexts): Promise<CheckResult[]> {
   if (!validate) return []
   const what = translate('slackCards')

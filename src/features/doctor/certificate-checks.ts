@@ -1,29 +1,33 @@
-/** The checks of `doctor` for the certificate and key files that the settings name. Only a problem gets a row. */
+/**
+ * The part of `doctor`, Quorum's self-test, that reports problems with the certificate and key files in the
+ * configuration. The caller inspects the files, and this turns each problem into a row of the report, with advice on
+ * fixing it. Files without a problem get no row.
+ */
 import { shellLine } from '../../core/shell.ts'
 import { type CheckResult, type DoctorTexts, result } from './say.ts'
 
 export type PemProblem =
-  /** The file is missing, or cannot be read for another reason than its permissions. */
+  /** The file is missing, or can't be read for a reason other than its permissions. */
   | { kind: 'unreadable'; code: string }
-  /** `untested`: `doctor` runs as another user than Quorum, and cannot tell what that user may read. */
+  /** `untested` means that `doctor` is running as a different user than Quorum, so it can't test the permissions. */
   | { kind: 'denied' | 'untested' }
-  /** `other-key`: the key does not belong to the certificate. */
+  /** `other-key` means that the key doesn't match the certificate. */
   | { kind: 'no-certificate' | 'no-key' | 'other-key' }
 
 export type CertificateProblem = PemProblem & {
   setting: string
   path: string
-  /** The user of the operating system as whom Quorum runs. */
+  /** The operating system user that Quorum runs as. */
   user: string
 }
 
 export function checkCertificateFile(problem: CertificateProblem, translate: DoctorTexts): CheckResult {
   const { setting, path, user } = problem
-  const replace = translate('certificateReplace', { setting })
+  const replaceAdvice = translate('certificateReplace', { setting })
 
   switch (problem.kind) {
     case 'unreadable':
-      return result('fail', setting, translate('certificateUnreadable', { path, why: problem.code }), replace)
+      return result('fail', setting, translate('certificateUnreadable', { path, why: problem.code }), replaceAdvice)
     case 'denied':
       return result(
         'fail',
@@ -40,10 +44,10 @@ export function checkCertificateFile(problem: CertificateProblem, translate: Doc
         translate('certificateRunAs', { user }),
       )
     case 'no-certificate':
-      return result('fail', setting, translate('certificateInvalid', { path }), replace)
+      return result('fail', setting, translate('certificateInvalid', { path }), replaceAdvice)
     case 'no-key':
-      return result('fail', setting, translate('certificateNoKey', { path }), replace)
+      return result('fail', setting, translate('certificateNoKey', { path }), replaceAdvice)
     case 'other-key':
-      return result('fail', setting, translate('certificateOtherKey', { path }), replace)
+      return result('fail', setting, translate('certificateOtherKey', { path }), replaceAdvice)
   }
 }

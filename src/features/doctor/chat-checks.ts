@@ -1,20 +1,23 @@
 /**
- * The checks of `doctor`, Quorum's self-test, for Slack and Discord: whether the bot's token works and has every
- * permission that the bot uses. A platform that is not configured passes.
+ * The part of `doctor`, Quorum's self-test, that checks Slack and Discord: whether the bot's token works, and whether
+ * it has every permission that the bot needs. A platform that isn't configured passes.
+ *
+ * Each `result(verdict, what, found, ...next)` is one row of the report, with the steps that fix the problem.
  */
 import { formatDuration } from '../../core/time.ts'
 import { type CheckResult, type DoctorTexts, result, summarizeError } from './say.ts'
 
+/** The permissions that the bot has (`held`) and needs (`wanted`) on a chat platform. */
 export interface ChatRights {
   held: readonly string[]
   wanted: readonly string[]
-  /** Only the token of a Slack app with token rotation expires. */
+  /** Only set for a Slack app with token rotation, since other tokens don't expire. */
   expiresInSeconds?: number | undefined
-  /** Slack accepts the app-level token, but sends nothing through its sockets. */
+  /** Whether Slack accepts the app-level token but won't deliver any events, because Socket Mode is disabled. */
   isSocketModeOff?: boolean
 }
 
-/** `off`: no token is configured. */
+/** Fetches the bot's permissions from the platform. `off` means that no token is configured. */
 export type ChatInspector = 'off' | (() => Promise<ChatRights>)
 
 export interface ChatInspectors {
@@ -60,7 +63,7 @@ function checkRights(platform: Platform, { held, wanted }: ChatRights, translate
   const missing = wanted.filter((permission) => !held.includes(permission))
   if (missing.length === 0) return result('pass', what, translate('chatPass', { count: wanted.length }))
 
-  // This scope belongs to Slack's app-level token, which a manifest does not change.
+  // This scope belongs to Slack's app-level token. Updating the app manifest doesn't add it, so it needs its own fix.
   const appTokenScope = 'connections:write'
   const repairs: string[] = []
   if (missing.some((permission) => permission !== appTokenScope)) repairs.push(translate(`${platform}Fix`))

@@ -1,11 +1,11 @@
 /**
- * The checks of `doctor`, Quorum's self-test, for one Proxmox cluster: its endpoints and their certificates, quorum (a
- * majority of the nodes' votes), clocks, and API tokens. A bad result comes with the commands that fix it, where there
- * are any.
+ * The part of `doctor`, Quorum's self-test, that checks one Proxmox cluster: its API endpoints and their certificates,
+ * its quorum, the nodes' clocks, and our API tokens. Each check builds a row of the report with
+ * `result(verdict, what, found, ...next)`, where `next` lists the commands or advice that fix the problem.
  *
- * Quorum trusts an endpoint either through a certificate authority or by a pinned fingerprint. It uses the token `read`
- * for watching and planning, and the token `act` for changes. Only workers have the latter, so its check may rest on a
- * worker's report.
+ * Quorum trusts an endpoint either through a certificate authority or by a pinned fingerprint. It uses the `read` token
+ * for monitoring and planning, and the `act` token for changes. Only worker processes have the `act` token, so its
+ * check may rely on what a worker has reported.
  */
 import { describeConsoleGrantTo, hasConsolePrivilege } from '../../cluster/access/console.ts'
 import { getPrivilegeCoverage, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
@@ -26,7 +26,7 @@ export interface EndpointPorts {
   endpoint: string
   isPinned: boolean
   certificate(): Promise<CertificateInspection>
-  /** A client for this endpoint only. Absent without the token `read`. */
+  /** A client for just this endpoint. Undefined if this process doesn't have the `read` token. */
   proxmox: Proxmox | undefined
   now(): number
   signal: AbortSignal
@@ -34,16 +34,22 @@ export interface EndpointPorts {
 
 const dayMs = 24 * 60 * 60_000
 /**
- * Proxmox renews its built-in certificate 14 days before it expires, and one from ACME 30 days before. A pin stops working
- * at the renewal, so its warning comes earlier than both.
+ * How many days before a certificate expires we start to warn. Proxmox renews its built-in certificate 14 days before
+ * expiry, and an ACME one 30 days before. A pinned fingerprint stops matching at the renewal, so we warn about those
+ * earlier than either.
  */
 const warningDays = { trusted: 14, pinned: 45 }
 const builtInIssuer = 'PVE Cluster Manager CA'
 
+/**
+ * Checks one API endpoint, in this order: whether it responds, whether we trust its certificate, whether its Proxmox
+ * version is supported, and whether the certificate expires soon.
+ */
 export async function endpointCheck(ports: EndpointPorts, translate: DoctorTexts): Promise<EndpointResult> {
   const { endpoint, isPinned } = ports
   const certificate = await ports.certificate()
 
+  // `silent` means that we got no response. With `isLate`, the endpoint did accept the connection.
   if (certificate.kind === 'silent') {
     if (certificate.isLate) return result('fail', endpoint, translate('endpointLate'), 'systemctl status pveproxy')
 
@@ -81,6 +87,7 @@ export async function endpointCheck(ports: EndpointPorts, translate: DoctorTexts
   return result(verdict, endpoint, `${check.found}; ${expiry}`, ...check.next, ...renewalSteps)
 }
 
+/** Checks the endpoint's Proxmox version. `certificate` is a description to include in the row. */
 async function checkVersion(ports: EndpointPorts, certificate: string, translate: DoctorTexts): Promise<CheckResult> {
   const { endpoint, proxmox, signal } = ports
   const cannotRead = (why: string) => result('unknown', endpoint, translate('versionRead', { certificate, why }))
@@ -102,6 +109,7 @@ async function checkVersion(ports: EndpointPorts, certificate: string, translate
   }
 }
 
+/** Returns whether this Proxmox VE version is older than 7.2, the oldest that Quorum supports. */
 export const isOld = ({ major, minor }: Version): boolean => major < 7 || (major === 7 && minor < 2)
 
 function isTested({ major, minor }: Version): boolean {
@@ -110,6 +118,10 @@ function isTested({ major, minor }: Version): boolean {
   return major === 9
 }
 
+/**
+ * Checks that the cluster has quorum, and warns if nodes are offline.
+ * @param spares Nodes that are switched off on purpose, and so don't cause a warning.
+ */
 export function quorumCheck(
   status: ClusterStatus | Error,
   translate: DoctorTexts,
@@ -131,7 +143,7 @@ export function quorumCheck(
   return online === count ? result('pass', what, message) : result('warn', what, message, 'pvecm status')
 }
 
-/** There is a row only if a node lacks the vote of a QDevice, or cannot be asked for it. */
+/** Returns a row only if a node is missing the QDevice's vote or can't be queried about it. */
 export async function qdeviceChecks(
   proxmox: Proxmox,
   nodeCount: number,
@@ -142,10 +154,13 @@ export async function qdeviceChecks(
   return note ? [result(note.state === 'warning' ? 'warn' : 'unknown', 'QDevice', note.summary, note.text)] : []
 }
 
-/** Proxmox reports whole seconds; HA and Ceph have problems above this difference. */
+/** HA and Ceph run into problems if the clocks differ by more than this. Proxmox only reports whole seconds. */
 const maxClockDifferenceSeconds = 2
 
-/** Compares the clocks of the nodes with each other. The local clock only measures how long the requests took. */
+/**
+ * Compares the nodes' clocks with each other. We only use the local clock to measure how long the requests took, which
+ * is added to the tolerance.
+ */
 export async function clockCheck(
   proxmox: Proxmox,
   nodes: readonly string[],
@@ -174,9 +189,13 @@ export async function clockCheck(
   }
 }
 
-/** `none`: this process has no such token. `nobody`: no process that has it has reported. */
+/**
+ * What we know about an API token. `none` means that this process doesn't have the token, and `nobody` that no process
+ * that has it has reported yet.
+ */
 export type TokenReport = TokenInspection | 'none' | 'nobody'
 
+/** Checks that Proxmox accepts the token, and that it isn't about to expire. */
 export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate: DoctorTexts): CheckResult {
   const what = translate(kind === 'read' ? 'readToken' : 'actToken')
   if (report === 'none') return result('fail', what, translate('tokenNone'), translate('giveSecret'))
@@ -188,8 +207,9 @@ export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate:
     return result('fail', what, translate('tokenUnreachable', { token, raw: report.raw }), translate('tokenRetry'))
   }
 
+  // A token ID has the form `user@realm!name`.
   const [user = '', name = ''] = token.split('!')
-  // The token `read` has permissions of its own; the token `act` has those of its user.
+  // The `read` token has its own permissions (`privsep` 1), while the `act` token inherits those of its user.
   const createAgain = translate('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
   return result('fail', what, translate('tokenRefused', { token }), extendTokenLine(token), createAgain)
 }
@@ -208,21 +228,22 @@ function checkTokenExpiry(
   return endsSoon ? result('warn', what, message, expiry.line) : result('pass', what, message)
 }
 
-const audits = [
+/** The privileges that a token needs in order to see the whole cluster. */
+const auditPrivileges = [
   { path: '/', privilege: 'Sys.Audit' },
   { path: '/nodes/{node}', privilege: 'Sys.Audit' },
   { path: '/vms/{vmid}', privilege: 'VM.Audit' },
   { path: '/storage/{storage}', privilege: 'Datastore.Audit' },
 ]
 
-/** What a token lacks to see the whole cluster. */
-export const missingAudits = (permissions: TokenRights['permissions']): typeof audits =>
-  audits.filter(({ path, privilege }) => getPrivilegeCoverage(permissions, path, privilege) !== 'everywhere')
+/** Returns the audit privileges that the token doesn't have everywhere. */
+export const missingAudits = (permissions: TokenRights['permissions']): typeof auditPrivileges =>
+  auditPrivileges.filter(({ path, privilege }) => getPrivilegeCoverage(permissions, path, privilege) !== 'everywhere')
 
-/** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
+/** Like `tokenCheck`, but also checks that the token can see everything. Proxmox silently omits what it can't. */
 export function readTokenCheck(report: TokenReport, translate: DoctorTexts): CheckResult {
   const check = tokenCheck('read', report, translate)
-  if (!isRead(report)) return check
+  if (!hasKnownRights(report)) return check
 
   const missing = missingAudits(report.permissions)
   if (missing.length === 0) return check
@@ -234,18 +255,22 @@ export function readTokenCheck(report: TokenReport, translate: DoctorTexts): Che
   return result('fail', check.what, translate('tokenLow', { token: report.token, missing: names }), ...new Set(lines))
 }
 
-/** Screens are optional, so both on and off pass. The bot faces the chat, and its token must not be able to type into a VM. */
+/**
+ * Checks "screens", the optional feature that needs access to VM consoles. It passes whether it's on or off. We only
+ * warn if the `read` token has console access, because the bot is exposed to the chat and must not be able to type into
+ * a VM.
+ */
 export function screenChecks(read: TokenReport, act: TokenReport, translate: DoctorTexts): CheckResult[] {
   const what = translate('screens')
 
-  // One token for everything is a choice that gives the bot far more than a console.
-  const isSharedWithBot = isRead(read) && isRead(act) && read.token === act.token
-  if (isRead(read) && !isSharedWithBot && hasConsolePrivilege(read.permissions)) {
+  // Don't warn if one token is used for everything. That's a choice that gives the bot far more than a console.
+  const isSharedWithBot = hasKnownRights(read) && hasKnownRights(act) && read.token === act.token
+  if (hasKnownRights(read) && !isSharedWithBot && hasConsolePrivilege(read.permissions)) {
     return [result('warn', what, translate('screensOnBot', { token: read.token }), translate('screensOnBotFix'))]
   }
 
-  // The check of the token `act` already says why its rights are unknown.
-  if (!isRead(act)) return []
+  // Add no row, because the check of the `act` token already explains why its permissions are unknown.
+  if (!hasKnownRights(act)) return []
 
   const { token } = act
   if (hasConsolePrivilege(act.permissions)) return [result('pass', what, translate('screensOn', { token }))]
@@ -254,9 +279,11 @@ export function screenChecks(read: TokenReport, act: TokenReport, translate: Doc
   return [result('pass', what, translate('screensOff', { token }), ...lines)]
 }
 
-const isRead = (report: TokenReport): report is TokenRights => typeof report !== 'string' && 'permissions' in report
+/** Returns whether we were able to fetch the token's permissions. */
+const hasKnownRights = (report: TokenReport): report is TokenRights =>
+  typeof report !== 'string' && 'permissions' in report
 
-/** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
+/** Checks that a worker is running with `--root`, which is needed for the API calls that only root@pam may make. */
 export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: DoctorTexts): CheckResult {
   if (hasRoot) return result('pass', 'root@pam', translate('rootPass'))
   return result('unknown', 'root@pam', `${translate('rootUnknown')}. ${translate('rootAsked')}`, 'quorum worker --root')
@@ -265,8 +292,10 @@ export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: DoctorTe
 type EndpointResult = CheckResult & { isSilent?: true }
 
 /**
- * Passes the silent endpoints of nodes that are off on purpose. An endpoint is such a node's by its address or name, or
- * because there is one for each node and only as many are silent as there are spares.
+ * Turns the failures of unresponsive endpoints into passes if their nodes are `spares`, i.e. switched off on purpose.
+ *
+ * We match an endpoint to its node by IP address or host name. Failing that, we assume that it belongs to a spare if
+ * there is one endpoint per node and exactly as many are unresponsive as there are spares.
  */
 export function excuseSpares(
   endpoints: readonly EndpointResult[],

@@ -1,10 +1,10 @@
 /**
- * The checks of `doctor` that say, for each of Quorum's commands, whether its API tokens have the Proxmox privileges
- * that it needs.
+ * The part of `doctor`, Quorum's self-test, that checks for each chat command whether our API tokens have the Proxmox
+ * privileges that it needs. Commands declare their privileges, so we don't have to run them.
  *
- * Commands declare their privileges, so nothing is tried out. Proxmox grants a privilege on a path such as `/vms`, so a
- * token can have it everywhere (pass), on some objects only (warning), or nowhere (failure). A result includes the
- * `pveum` commands that grant what is missing.
+ * Proxmox grants a privilege on a path such as `/vms`, so a token can have it everywhere (pass), only on some objects
+ * (warning), or nowhere (failure). For example, `vm start` gets a warning if the token may only start VM 100. Each row
+ * of the report includes the `pveum` commands that grant what's missing.
  */
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
 import { collectionOf, getPrivilegeCoverage, keepKnownPrivileges } from '../../cluster/access/rights.ts'
@@ -18,19 +18,23 @@ import { type CheckResult, type DoctorTexts, result } from './say.ts'
 const maxListedPaths = 5
 
 export interface TokenReports extends Record<TokenKind, TokenReport> {
-  /** Whether a worker with --root has reported. */
+  /** Whether a worker that was started with `--root` has reported. */
   root: boolean
   /** The major version of Proxmox VE. */
   major: number
 }
 
-/** Checks for every command whether the tokens have its privileges, with the lines that add missing ones. */
+/** Returns one row per command, with the shell commands that grant any missing privileges. */
 export function commandChecks(catalogue: Catalogue, reports: TokenReports, translate: DoctorTexts): CheckResult[] {
+  // Check each command once, even if it's in several groups. For example, `ct start` is the same as `vm start`.
   const entries = catalogue.entries.filter(({ path, file }) => path === file)
   return entries.map((entry) => checkCommand(entry, catalogue, reports, translate))
 }
 
-/** Privileges were renamed in Proxmox VE 9. Without the version, only a verdict that holds before and after stands. */
+/**
+ * Like `commandChecks`, for when the Proxmox version is unknown. Privileges were renamed in Proxmox VE 9, so we check
+ * against both 8 and 9, and report `unknown` where the verdicts differ.
+ */
 export function commandChecksWithoutVersion(
   catalogue: Catalogue,
   reports: Omit<TokenReports, 'major'>,
@@ -45,24 +49,25 @@ export function commandChecksWithoutVersion(
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 
+/** Combines all of a command's privilege problems into one row, which gets the worst of their verdicts. */
 function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: DoctorTexts): CheckResult {
   const { path: what } = entry
   const permissions = permissionsOf(entry, catalogue)
-  const missing = tokenKinds.flatMap((kind) =>
+  const problems = tokenKinds.flatMap((kind) =>
     findMissingPrivileges(kind, permissions[kind], catalogue, reports, translate),
   )
-  if (!reports.root) missing.push(...checkRootOnlyCalls(permissions.act, translate))
+  if (!reports.root) problems.push(...checkRootOnlyCalls(permissions.act, translate))
 
-  if (missing.length === 0) {
+  if (problems.length === 0) {
     const privileges = listPrivileges(Object.values(permissions).flat(), reports.major)
     return result('pass', what, privileges ? translate('commandPass', { privileges }) : translate('commandNothing'))
   }
 
-  const verdicts = missing.map(({ verdict }) => verdict)
+  const verdicts = problems.map(({ verdict }) => verdict)
   const worst = worstFirst.find((verdict) => verdicts.includes(verdict))!
-  const next = new Set(missing.flatMap((check) => check.next))
-  const combined = result(worst, what, missing.map(({ found }) => found).join('; '), ...next)
-  return worst === 'unknown' ? { ...combined, causes: missing.flatMap(({ causes = [] }) => causes) } : combined
+  const next = new Set(problems.flatMap((check) => check.next))
+  const combined = result(worst, what, problems.map(({ found }) => found).join('; '), ...next)
+  return worst === 'unknown' ? { ...combined, causes: problems.flatMap(({ causes = [] }) => causes) } : combined
 }
 
 const listPrivileges = (permissions: readonly Permission[], major: number): string =>
@@ -70,7 +75,10 @@ const listPrivileges = (permissions: readonly Permission[], major: number): stri
 
 const tokenStrings = { read: 'theReading', act: 'theActing', access: 'theAccess' } as const
 
-/** A result for each privilege that a token does not have everywhere. */
+/**
+ * Returns a result for each privilege that the token doesn't have everywhere, or a single `unknown` result if we
+ * couldn't fetch its permissions. The results have no `what`, because `checkCommand` merges them.
+ */
 function findMissingPrivileges(
   kind: TokenKind,
   permissions: readonly Permission[],
@@ -92,25 +100,26 @@ function findMissingPrivileges(
   const { token } = report
   return privilegesByPath(permissions, reports.major).flatMap(({ path, privileges }) =>
     keepKnownPrivileges(privileges, report.roles).flatMap((privilege) => {
-      const reach = getPrivilegeCoverage(report.permissions, path, privilege)
-      if (reach === 'everywhere') return []
+      const coverage = getPrivilegeCoverage(report.permissions, path, privilege)
+      if (coverage === 'everywhere') return []
 
-      // The tokens of earlier releases lack it, and an upgrade must not make an installation fail.
+      // Only warn, because tokens from earlier releases don't have this privilege and an upgrade must not fail them.
       if (privilege === logPrivilege) {
         return result('warn', '', translate('logsMissing', { token }), ...listLogGrantLines(token, report.roles))
       }
 
       const allPrivileges = keepKnownPrivileges(listAllPrivileges(catalogue, kind, reports.major), report.roles)
       const next = grantLines(report, { path, privileges: [privilege] }, kind, allPrivileges)
-      if (reach === 'nowhere') {
+      if (coverage === 'nowhere') {
         return result('fail', '', translate('commandMissing', { token, privilege, path: collectionOf(path) }), ...next)
       }
-      const only = reach.only.slice(0, maxListedPaths).join(', ')
+      const only = coverage.only.slice(0, maxListedPaths).join(', ')
       return result('warn', '', translate('commandPartly', { token, privilege, only }), ...next)
     }),
   )
 }
 
+/** Returns an `unknown` result for each API call that needs root@pam. Used if no root worker has reported. */
 const checkRootOnlyCalls = (permissions: readonly Permission[], translate: DoctorTexts): CheckResult[] =>
   permissions.flatMap((permission) => {
     if (!('rootOnly' in permission)) return []

@@ -1,10 +1,13 @@
 /**
- * `doctor`, Quorum's self-test: checks the configuration, Redis, the chat platforms and each cluster, and says how to
- * fix what is wrong.
+ * Runs `doctor`, Quorum's self-test. It checks the configuration, Redis, the chat platforms and each cluster, and
+ * returns a list of rows that say what was found and how to fix it. This file only orchestrates; the checks themselves
+ * are in the other files of this folder.
  *
- * It is needed most when something is broken, so a part that cannot be reached gives a result (`fail` or `unknown`)
- * instead of an error, and the other checks still run. Everything external comes in through `DoctorPorts`, so that the
- * command line and a running bot can share it.
+ * `doctor` is needed most when something is broken. So if a part can't be reached, it gets a `fail` or `unknown` row
+ * instead of throwing, and the other checks still run.
+ *
+ * All access to the outside world is injected through `DoctorPorts`, so that both the CLI and a running bot can use
+ * this.
  */
 
 import { setMaxListeners } from 'node:events'
@@ -47,14 +50,17 @@ import { redisChecks } from './redis-checks.ts'
 import { assignArea, type CheckResult, createTranslator, type DoctorTexts, result } from './say.ts'
 import { type UpsFacts, upsChecks } from './ups-check.ts'
 
+/** Access to one configured cluster. */
 export interface WatchedCluster {
   name: string
   endpoints: readonly string[]
   isPinned: boolean
+  /** The node or guest of this cluster that Quorum itself runs on, according to the `runsQuorumOn` setting. */
   ownPlace: OwnPlace
   certificate(endpoint: string): Promise<CertificateInspection>
-  /** Clients with the token `read`, if this process has it: for all endpoints, and for one of them. */
+  /** A client for all endpoints that uses the `read` token. Undefined if this process doesn't have that token. */
   read: Proxmox | undefined
+  /** Like `read`, but for a single endpoint. */
   at(endpoint: string): Proxmox | undefined
   rights(kind: TokenKind, signal: AbortSignal): Promise<TokenReport>
   hasRoot(): Promise<boolean>
@@ -63,34 +69,38 @@ export interface WatchedCluster {
 
 export interface DoctorPorts extends Locations {
   catalogue: Catalogue
-  /** With errors in the configuration there are no clusters to check. */
+  /**
+   * Returns facts about the installation, or the configuration's errors. With errors there are no clusters to check.
+   */
   installation(): InstallationFacts | { faults: readonly Fault[] }
   redis: Locations['redis'] & { look(): Promise<RedisInfo> }
   clusters: readonly WatchedCluster[]
-  /** The names of the clusters for which no client could be opened, because their CA file cannot be read. */
+  /** The clusters for which we couldn't create a client, because their CA file is unreadable. */
   unopenedClusters?: readonly string[]
-  /** Absent without Redis or the key. */
+  /** Undefined if Redis or Quorum's key is unavailable. */
   shutdowns?: ShutdownStore | undefined
-  /** Absent without Redis or the key. */
+  /** Undefined if Redis or Quorum's key is unavailable. */
   oncall?: WindowSource | undefined
-  /** Absent without Redis or the key. */
+  /** Undefined if Redis or Quorum's key is unavailable. */
   processReports?: ProcessReports | undefined
-  /** Left out by a running bot, which reads no file of another process. */
+  /**
+   * Secrets that a process has but doesn't need. Omitted by a running bot, which doesn't read other processes' files.
+   */
   misplacedSecrets?: readonly SecretsOfProcess[] | undefined
   entries?: ConfiguredEntries | undefined
   chat: ChatInspectors
-  /** Absent without Slack. */
+  /** Undefined if Slack isn't configured. */
   validateCards?: ValidateCards | undefined
-  /** Left out by a running bot, which has checked its key at the start. */
+  /** Checks that our key matches the data in Redis. Omitted by a running bot, which has done so at startup. */
   keyFit?(): Promise<KeyFit | 'unknown'>
   now(): number
 }
 
-/** Runs all checks in parallel. Each check has its own timeout. */
+/** Creates the `Doctor` service. It runs the checks in parallel, each with its own timeout. */
 export function createDoctor(ports: DoctorPorts): Doctor {
   return {
     async examine({ language, clusters, signal }) {
-      // Dozens of requests listen to this signal; Node.js would print a warning.
+      // Dozens of requests listen to this signal, so lift the limit at which Node.js prints a leak warning.
       setMaxListeners(0, signal)
       const translate = createTranslator(language)
       const selectedClusters = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
@@ -105,9 +115,9 @@ export function createDoctor(ports: DoctorPorts): Doctor {
         entryChecks(ports.entries, ports.clusters, signal, translate),
         Promise.all(
           selectedClusters.map((cluster) => {
-            // The caller's limit does not know how fast this cluster answers.
-            const limit = cluster.read?.pace.signal('plan') ?? signal
-            return examineCluster(cluster, { ...ports, signal: limit, language }, translate)
+            // Use a timeout that suits this cluster's response times, which the caller's `signal` knows nothing about.
+            const clusterSignal = cluster.read?.pace.signal('plan') ?? signal
+            return examineCluster(cluster, { ...ports, signal: clusterSignal, language }, translate)
           }),
         ),
       ])
@@ -122,6 +132,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       const unchecked = (ports.unopenedClusters ?? []).flatMap((cluster) =>
         assignArea({ area: 'cluster', cluster }, [result('unknown', 'API', translate('clusterUnchecked'))]),
       )
+      // `assignArea` tags each row with the section of the report that it belongs to.
       return [
         ...assignArea({ area: 'installation' }, [...processes, ...installation, ...entries]),
         ...assignArea({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
@@ -139,12 +150,17 @@ interface ExamineContext extends Pick<DoctorPorts, 'catalogue' | 'now' | 'networ
   language: Language
 }
 
+/**
+ * Runs all checks of one cluster. Also returns the cluster's addresses as `site`, which `locationChecks` uses to work
+ * out where Quorum and Redis run.
+ */
 async function examineCluster(
   cluster: WatchedCluster,
   { catalogue, now, network, shutdowns, oncall, signal, language }: ExamineContext,
   translate: DoctorTexts,
 ): Promise<{ checks: DoctorCheck[]; site: ClusterAddresses }> {
   const { read, name, isPinned } = cluster
+  // Fetch everything in parallel. `observe` and `bestEffort` turn a failure into an unknown value.
   const [status, version, readReport, actReport, accessReport, rootReport, ups, resources, endpoints, spares] =
     await Promise.all([
       read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
@@ -191,6 +207,7 @@ async function examineCluster(
     ...assignArea({ area: 'command', cluster: name }, commands),
   ]
   const nodes = await resolveNodeAddresses(cluster, members, network)
+  // Pass no addresses, so that `locateBot` goes only by the `runsQuorumOn` setting.
   const setting = { findOwnPlace: () => cluster.ownPlace, listOwnAddresses: () => [] }
   const stated = locateBot(setting, name, { members, guests: resources?.guests ?? [] })
   return { checks, site: { cluster: name, nodes, stated, isPartial: members.length === 0 } }
@@ -214,12 +231,14 @@ const needsRoot = (catalogue: Catalogue): boolean =>
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 
+/** Returns the IP addresses of the cluster's endpoints and members, or none if `network` is unavailable. */
 async function resolveNodeAddresses(
   { endpoints }: WatchedCluster,
   members: ClusterStatus['members'],
   network: Locations['network'],
 ): Promise<string[]> {
   if (!network) return []
+  // Strip the brackets around an IPv6 address.
   const hosts = endpoints.map((endpoint) => new URL(endpoint).hostname.replace(/^\[|\]$/g, ''))
   const resolved = await Promise.all(hosts.map((host) => network.resolve(host)))
   return [...new Set([...resolved.flat(), ...members.flatMap(({ ip }) => ip ?? [])])]

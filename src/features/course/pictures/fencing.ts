@@ -1,8 +1,12 @@
 /**
- * The lesson picture that compares a VM's downtime after a migration, a shutdown and a sudden loss of its node.
+ * The lesson illustration that compares a VM's downtime after a live migration, an orderly shutdown of its node, and a
+ * sudden loss of its node. Each case is drawn as a time bar.
  *
- * The last is the longest because of fencing: HA must be sure that the lost node has stopped the VM before it starts it
- * elsewhere. Coordinates are SVG units, 400 across, and one second is 2.2 units.
+ * The sudden loss takes longest because of fencing: HA has to be sure that the lost node has stopped the VM before
+ * starting it elsewhere. Numbered markers on that bar show the phases.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, the picture is 400 wide, and one second is 2.2
+ * units.
  */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { box, centerX, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
@@ -37,8 +41,9 @@ const texts = defineTexts({
 })
 
 /**
- * Measured on three nodes with Proxmox VE 9.2. The shutdown counts from when the node was offline. The cut was one of
- * the network, which the other nodes cannot tell from a power cut: HA said `starting` at 128 s and `started` at 147 s.
+ * Measured on three nodes with Proxmox VE 9.2. The shutdown is timed from when the node went offline. For `cut` we cut
+ * the network, which the other nodes can't distinguish from a power cut. HA reported `starting` after 128 s and
+ * `started` after 147 s.
  */
 const downtimes = [
   { cause: 'migration', label: '7–26 ms', seconds: 0.026, y: 58 },
@@ -46,7 +51,7 @@ const downtimes = [
   { cause: 'cut', label: '128–147 s', seconds: 147, y: 182 },
 ] as const
 
-/** The time-outs of the watchdog and of the lock are constants of Proxmox. */
+/** The phases of recovering from a cut. The watchdog and lock timeouts are constants in Proxmox. */
 const cutSteps = [
   { step: 'watchdog', seconds: 60, label: '60 s' },
   { step: 'lock', seconds: 120, label: '120 s' },
@@ -69,12 +74,14 @@ export function layOutFencing(language: Language): Drawing {
     )
   }
 
+  // Label the two colors once, on the shutdown bar.
   const shutdownBarY = downtimes[1].y + 28
   shapes.push(
     text(strings.down, { x: toX(32), y: shutdownBarY }, { weight: 'bold', color: colors.white }),
     text(strings.running, { x: toX(84), y: shutdownBarY }, { weight: 'bold', color: colors.green, anchor: 'start' }),
   )
 
+  // Draw each phase's number twice: on the last bar, and in the legend below it.
   for (const [index, { step, seconds, label }] of cutSteps.entries()) {
     const legendY = 270 + index * 30
     shapes.push(
@@ -92,7 +99,7 @@ export function layOutFencing(language: Language): Drawing {
   return { alt: strings.alt, height: 390, shapes }
 }
 
-/** Dark while the VM is down, and pale with the sign of a running VM from then on. */
+/** Draws a bar that is red while the VM is down, and pale green with a "play" triangle once it's running. */
 function timeBar(downSeconds: number, y: number): string {
   const downWidth = Math.max(toX(downSeconds) - left, 2)
   return (

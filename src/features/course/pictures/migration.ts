@@ -1,4 +1,8 @@
-/** The lesson picture of a live migration. Coordinates are SVG units, 400 across. */
+/**
+ * The lesson illustration of a live migration: the VM web1 moves from pve1 to pve2 while it keeps running.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, and the picture is 400 wide.
+ */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { node, verdict, vm } from './shapes.ts'
 import { arrow, centerX, colors, type Drawing, heading, text } from './svg.ts'

@@ -1,6 +1,8 @@
 /**
- * The lesson picture of three nodes with separate networks for the cluster and for the VMs. Coordinates are SVG units,
- * 400 across.
+ * The lesson illustration of three nodes with two separate networks: one on the left for the nodes and Corosync, and
+ * one on the right for the VMs.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, and the picture is 400 wide.
  */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { node } from './shapes.ts'
@@ -31,7 +33,7 @@ const nodes = [
   { name: 'pve3', address: '172.16.1.105', y: 278 },
 ]
 
-/** From the top of a node to the height of its cables. */
+/** The vertical distance from the top of a node to its cables. */
 const cableOffset = 63
 
 export function layOutNetwork(language: Language): Drawing {
@@ -63,6 +65,7 @@ function networkCard(name: string, x: number, cableY: number, color: string): st
   return box(area, { fill: color, radius: 4 }) + text(name, centerOf(area), { weight: 'bold', color: colors.white })
 }
 
+/** Draws a bridge as a box with a name and a caption. `x` is its left edge and `y` its vertical center. */
 function bridge(
   name: string,
   caption: string,

@@ -1,8 +1,8 @@
 /**
- * Renders the pictures that a lesson can name in its key `picture`.
+ * Renders the illustrations that a lesson file can select with its `picture` key.
  *
- * They are drawn from code, because their labels exist in two languages. Each is laid out as SVG, and converted to a
- * PNG with a small palette, which is sent in the chat message as a `data:` URL.
+ * We draw them in code instead of shipping image files, because their labels come in two languages. Each is laid out as
+ * SVG, converted to a PNG with a small palette, and sent in the chat message as a `data:` URL.
  */
 import type { Language } from '../../../core/language.ts'
 import { toDataUrl } from '../../png/data-url.ts'
@@ -35,18 +35,18 @@ const layouts: Record<PictureName, (language: Language) => Drawing> = {
   ceph: layOutCeph,
 }
 
-/** Promises are kept, so that a class that opens a lesson at once waits for the same drawing. */
-const pictures = new Map<string, Promise<LessonPicture>>()
+/** Caches promises rather than results, so that a whole class opening a lesson together shares one rendering. */
+const pictureCache = new Map<string, Promise<LessonPicture>>()
 
-/** The picture of a lesson as `Message.image` takes it. It is drawn once for each language. */
+/** Returns the picture in the format of `Message.image`. It's only rendered once per language, unless that fails. */
 export function drawPicture(name: PictureName, language: Language): Promise<LessonPicture> {
   const key = `${name}/${language}`
-  const cached = pictures.get(key)
+  const cached = pictureCache.get(key)
   if (cached) return cached
 
   const picture = render(layouts[name](language))
-  pictures.set(key, picture)
-  picture.catch(() => pictures.delete(key))
+  pictureCache.set(key, picture)
+  picture.catch(() => pictureCache.delete(key))
   return picture
 }
 

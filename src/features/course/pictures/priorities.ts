@@ -1,4 +1,9 @@
-/** The lesson picture of how HA chooses a node by its priority. Coordinates are SVG units, 400 across. */
+/**
+ * The lesson illustration of how HA picks a node by priority: pve1 fails, and web1 fails over to pve2, which has the
+ * highest remaining priority.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, and the picture is 400 wide.
+ */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { type DrawnNodeState, node, verdict, vm } from './shapes.ts'
 import { arrow, box, colors, type Drawing, heading, text } from './svg.ts'
@@ -27,7 +32,7 @@ const nodes: { name: string; priority: number; state: DrawnNodeState; x: number 
 const floorY = 304
 const stepHeight = 50
 
-/** The nodes stand on steps that are as high as their priorities. */
+/** Draws the nodes on a podium, where a higher priority means a higher step. */
 export function layOutPriorities(language: Language): Drawing {
   const strings = texts[language]
   const shapes = [heading(strings.heading, 24)]

@@ -1,4 +1,7 @@
-/** The things that several pictures show. Each state has a sign or an outline of its own, as well as a colour. */
+/**
+ * The shapes that several lesson illustrations share: nodes, VMs, disks and result banners. Each function returns SVG
+ * markup. States differ by a symbol or an outline as well as by color.
+ */
 import { type Area, box, centerOf, circle, colors, type Paint, type Point, path, text } from './svg.ts'
 
 export type DrawnOutcome = 'good' | 'bad'
@@ -21,7 +24,7 @@ const diskPaints: Record<DiskState, Paint> = {
   lost: { fill: colors.white, stroke: colors.red, line: 'dashed' },
 }
 
-/** A tick or a cross in a circle. */
+/** Draws a check mark (`good`) or a cross (`bad`) in a circle. */
 export function badge(outcome: DrawnOutcome, center: Point): string {
   const sign = outcome === 'good' ? 'm-6 0l4 5l8 -9' : 'm-5 -5l10 10m0 -10l-10 10'
   return (
@@ -30,20 +33,20 @@ export function badge(outcome: DrawnOutcome, center: Point): string {
   )
 }
 
-/** A server. Its name takes the top 28 units. */
+/** Draws a server, with its name and a status light in a title bar that takes up the top 28 units. */
 export function node(name: string, area: Area, state: DrawnNodeState = 'online'): string {
   const { x, y, width } = area
   const body = box(area, nodePaints[state])
   const color = state === 'online' ? colors.slate : colors.red
-  const front = path(`M${x} ${y + 28}v-20q0 -8 8 -8h${width - 16}q8 0 8 8v20z`, { fill: color, stroke: color })
+  const titleBar = path(`M${x} ${y + 28}v-20q0 -8 8 -8h${width - 16}q8 0 8 8v20z`, { fill: color, stroke: color })
   const label = text(name, { x: x + 10, y: y + 13 }, { size: 17, weight: 'bold', color: colors.white, anchor: 'start' })
 
   const lightAt = { x: x + width - 16, y: y + 14 }
   const light = state === 'online' ? circle(lightAt, 5, { fill: colors.light }) : badge('bad', lightAt)
-  return body + front + label + light
+  return body + titleBar + label + light
 }
 
-/** A VM that runs, or the outline of where it was. */
+/** Draws a running VM centered on the point, or a dashed outline where the VM is absent. */
 export function vm(name: string, { x, y }: Point, state: 'running' | 'absent'): string {
   const area = { x: x - 45, y: y - 20, width: 90, height: 40 }
   if (state === 'absent') {
@@ -58,7 +61,7 @@ export function vm(name: string, { x, y }: Point, state: 'running' | 'absent'): 
   )
 }
 
-/** A cylinder, with the name of the data that it holds. */
+/** Draws a disk as a cylinder. A `filled` disk shows `label`, the name of the data that it holds. */
 export function disk(area: Area, state: DiskState, label: string): string {
   const { x, y, width, height } = area
   const paint = diskPaints[state]
@@ -73,7 +76,7 @@ export function disk(area: Area, state: DiskState, label: string): string {
   return side + lid + text(label, front, { size: 17, weight: 'bold', color: colors.white })
 }
 
-/** A band across the picture, 36 units high, that says how things end. */
+/** Draws a banner across the picture that states the outcome, such as "The website stays up". It's 36 units high. */
 export function verdict(outcome: DrawnOutcome, words: string, y: number): string {
   const area = { x: 12, y, width: 376, height: 36 }
   const { strong, pale } = outcomeColors[outcome]

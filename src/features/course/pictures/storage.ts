@@ -1,4 +1,9 @@
-/** The lesson picture of why failover needs shared storage. Coordinates are SVG units, 400 across. */
+/**
+ * The lesson illustration of why failover needs shared storage. In both halves pve1 fails. At the top, web1's disk is
+ * local and goes down with the node. At the bottom the disk is on a NAS, so web1 can start on pve2.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, and the picture is 400 wide.
+ */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { badge, disk, node, verdict, vm } from './shapes.ts'
 import { arrow, centerX, colors, type Drawing, heading, path, text } from './svg.ts'

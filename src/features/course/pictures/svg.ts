@@ -1,11 +1,14 @@
-/** Text, boxes and lines as SVG. A picture is 400 units wide, and is shown as narrow as 300 pixels. */
+/**
+ * Minimal SVG helpers for the course's lesson illustrations. Each shape function returns a string of SVG markup, and
+ * `toSvg` joins them into a document. A picture is 400 units wide, and may be displayed as small as 300 pixels.
+ */
 
-/** A picture in one language. */
+/** A picture that has been laid out in one language. */
 export interface Drawing {
-  /** What the picture teaches, for people who cannot see it. */
+  /** The alt text, which describes what the picture teaches. */
   alt: string
   height: number
-  /** Elements of SVG, from back to front. */
+  /** SVG elements, from back to front. */
   shapes: string[]
 }
 
@@ -14,7 +17,7 @@ export interface Point {
   y: number
 }
 
-/** `x` and `y` are the top left corner. */
+/** A rectangle whose top left corner is at `x` and `y`. */
 export interface Area extends Point {
   width: number
   height: number
@@ -54,15 +57,18 @@ export const colors = {
   paleAmber: '#fdecc8',
 }
 
-/** The white ground keeps the picture legible in a dark chat. */
+/** Builds the SVG document. It has a white background, so that it's legible in a chat with a dark theme. */
 export function toSvg({ height, shapes }: Drawing): string {
-  const ground = box({ x: 0, y: 0, width: pictureWidth, height }, { fill: colors.white, radius: 0 })
-  return `<svg xmlns="http://www.w3.org/2000/svg" width="${pictureWidth}" height="${height}">${ground}${shapes.join('')}</svg>`
+  const background = box({ x: 0, y: 0, width: pictureWidth, height }, { fill: colors.white, radius: 0 })
+  return `<svg xmlns="http://www.w3.org/2000/svg" width="${pictureWidth}" height="${height}">${background}${shapes.join('')}</svg>`
 }
 
 export const centerOf = ({ x, y, width, height }: Area): Point => ({ x: x + width / 2, y: y + height / 2 })
 
-/** One line of the pictures' own words, which contain no markup. `y` is the middle of its capital letters. */
+/**
+ * Draws one line of text, with `y` at the vertical center of its capital letters. `words` isn't escaped, so only pass
+ * the pictures' own labels.
+ */
 export function text(words: string, { x, y }: Point, style: TextStyle = {}): string {
   const { size = 16, weight = 'normal', color = colors.ink, anchor = 'middle' } = style
   const baseline = Math.round(y + size * 0.36)
@@ -80,12 +86,12 @@ export function circle({ x, y }: Point, radius: number, paint: Paint): string {
   return `<circle cx="${x}" cy="${y}" r="${radius}" ${toAttributes(paint, 2)}/>`
 }
 
-/** @param route the `d` of an SVG path */
+/** Draws an SVG path. `route` is its `d` attribute. */
 export function path(route: string, paint: Paint, thickness = 2): string {
   return `<path d="${route}" stroke-linecap="round" stroke-linejoin="round" ${toAttributes(paint, thickness)}/>`
 }
 
-/** The head reaches 10 units beyond the end of the route. */
+/** Draws a path with an arrowhead, which extends 10 units beyond the end of `route`. */
 export function arrow(route: string, color: string): string {
   const id = `head-${color.slice(1)}`
   const head = `<marker id="${id}" orient="auto" overflow="visible"><path d="M-1 -2L2.5 0L-1 2Z" fill="${color}"/></marker>`

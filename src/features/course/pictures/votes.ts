@@ -1,4 +1,9 @@
-/** The lesson picture of which clusters have quorum, one per row. Coordinates are SVG units, 400 across. */
+/**
+ * The lesson illustration of quorum. Each row shows a cluster with some nodes online, and whether those have more than
+ * half of the votes.
+ *
+ * The shape helpers return SVG markup. Coordinates are in SVG units, and the picture is 400 wide.
+ */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { badge, type DrawnNodeState, nodePaints, outcomeColors } from './shapes.ts'
 import { box, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
@@ -47,7 +52,7 @@ export function layOutVotes(language: Language): Drawing {
   return { alt: strings.alt, height: 356, shapes }
 }
 
-/** A small server, or a crossed-out place where one is missing. */
+/** Draws a small server, or a crossed-out placeholder for a failed one. */
 function voter(state: DrawnNodeState, { x, y }: Point): string {
   const area = { x, y, width: 46, height: 48 }
   if (state === 'failed') {

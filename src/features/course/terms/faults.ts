@@ -1,6 +1,10 @@
+/**
+ * The glossary entries for the causes that a student can report in the course's exam, such as `locked` or `no-ha`. Each
+ * has a `name`, optional synonyms (`also`), a definition (`means`) and a related chat `command`.
+ */
 import type { GlossaryTerm } from '../glossary.ts'
 
-/** The causes of the exam, each under the word with which it is reported. `quorum` and `iso` are among the other terms. */
+/** Each entry can be found by the word used to report it. `quorum` and `iso` are defined with the other topics. */
 export const faultTerms: readonly GlossaryTerm[] = [
   {
     command: 'status',

@@ -1,3 +1,7 @@
+/**
+ * The glossary entries about quorum and high availability, which students look up with the `glossary` command. Each has
+ * a `name`, optional synonyms (`also`), a definition (`means`) and a related chat `command`.
+ */
 import type { GlossaryTerm } from '../glossary.ts'
 
 export const haTerms: readonly GlossaryTerm[] = [
