@@ -1,23 +1,31 @@
 /**
- * What people do to an incident (acknowledge, hand over, take over, add a note, resolve), as pure functions that
- * return its next version.
+ * Implements what users can do to an incident: acknowledge it, hand it over, take it over, add a note or resolve it.
+ * These are pure functions that return the incident's next version.
  *
- * An acknowledgement means "I am working on it": it stops the escalation until it expires, after an hour by default, or
- * until the incident alerts again (alerts.ts). A click can be delivered again after a crash, so each action carries an
- * id, `once`, which is stored in the timeline. An action whose id is already there changes nothing.
+ * An acknowledgement means "I'm working on it". It stops the escalation until it expires, after an hour by default, or
+ * until the incident alerts again (see alerts.ts).
+ *
+ * A button click can be redelivered after a crash, so each action carries an ID, `once`, which we store in the
+ * timeline. An action whose ID is already there changes nothing.
  */
 import type { Identity } from '../../core/roles.ts'
 import { findPendingHandover } from './handover.ts'
 import type { Act, ActionResult, Incident, IncidentHandover, Notification, PersonAction } from './incidents.ts'
 import { appendToTimeline, raiseVersion } from './timeline.ts'
 
-/** How long an acknowledgement is valid unless the person says otherwise. */
+/** How long an acknowledgement lasts unless the user specifies a duration. */
 const defaultAckDurationMs = 60 * 60_000
 
 /**
- * Applies what a person does. Notes are always accepted. The first acknowledgement and the first resolution win; others
- * learn whose it was. A person can renew their own acknowledgement, or take over a colleague's. A click that is
- * delivered twice counts once.
+ * Applies a user's action, or returns `done: false` with the reason if it isn't allowed. The actions are:
+ *
+ * - `note` adds a note. It is the only action that a resolved incident accepts.
+ * - `resolve` resolves the incident.
+ * - `offer` offers the incident to a colleague, unless another user has acknowledged it.
+ * - `accept` acknowledges it, but only if that offer is still pending for this user.
+ * - `ack` acknowledges it, or renews the user's own acknowledgement. It is rejected if another user has acknowledged
+ *   the incident, unless the incident has been offered to this user.
+ * - `take` acknowledges it even if another user has.
  */
 export function applyAction(
   incident: Incident,
@@ -39,9 +47,10 @@ export function applyAction(
 
   const { ack, firstAckAt = at } = incident
   const hasValidAck = incident.state === 'acknowledged' && ack !== undefined && Date.parse(ack.until) > now
+  // The other user who currently holds the acknowledgement, if any.
   const colleague = hasValidAck && !samePerson(ack.by, by) ? ack.by : undefined
-  const pending = findPendingHandover(incident)
-  const outcome = pending && judgeAnswer(pending, action, samePerson)
+  const pendingHandover = findPendingHandover(incident)
+  const outcome = pendingHandover && getHandoverOutcome(pendingHandover, action, samePerson)
 
   if (action.kind === 'offer') {
     if (colleague !== undefined) return { done: false, why: 'acknowledged', incident }
@@ -49,24 +58,29 @@ export function applyAction(
     const handover: IncidentHandover = { page, from: by, to, accounts, at }
     return { done: true, incident: { ...record({ kind: 'offer', to }), handover } }
   }
-  if (action.kind === 'accept' && (outcome !== 'accepted' || pending?.page !== action.page)) {
+  if (action.kind === 'accept' && (outcome !== 'accepted' || pendingHandover?.page !== action.page)) {
     return { done: false, why: 'not-offered', incident }
   }
   if (action.kind === 'ack' && colleague !== undefined && outcome !== 'accepted') {
     return { done: false, why: 'acknowledged', incident }
   }
 
+  // Only `ack`, `take` and `accept` get here, and all three acknowledge the incident.
   const forMs = action.kind === 'accept' ? undefined : action.forMs
   const until = new Date(now + (forMs ?? defaultAckDurationMs)).toISOString()
-  const from = outcome === 'accepted' ? pending?.from : colleague
+  const from = outcome === 'accepted' ? pendingHandover?.from : colleague
   const recorded = record({ kind: 'ack', until, from, handover: outcome })
   const acknowledged: Incident = { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt }
-  if (pending && outcome) acknowledged.handover = { ...pending, outcome }
+  if (pendingHandover && outcome) acknowledged.handover = { ...pendingHandover, outcome }
   return { done: true, incident: acknowledged }
 }
 
-/** Returns how an acknowledgement ends a pending handover. The sender can renew their own without ending it. */
-function judgeAnswer(
+/**
+ * Returns how an acknowledgement ends a pending handover: the recipient has `accepted` it, a third user has `taken` the
+ * incident, or the sender has `withdrawn` the offer. Returns `undefined` if the sender only renews their
+ * acknowledgement.
+ */
+function getHandoverOutcome(
   { from, accounts }: IncidentHandover,
   { kind, by }: PersonAction,
   samePerson: (a: Identity, b: Identity) => boolean,
@@ -76,11 +90,11 @@ function judgeAnswer(
   return kind === 'take' ? 'withdrawn' : undefined
 }
 
-/** Whether the same click or command was applied before, by a process that crashed afterwards. */
+/** Returns whether this click or command has already been applied, by a process that crashed afterwards. */
 const isApplied = ({ timeline }: Incident, { once }: PersonAction): boolean =>
   once !== undefined && timeline.some(({ act }) => act?.once === once)
 
-/** Adds to the timeline that somebody was notified, or could not be; once per notification. */
+/** Records in the timeline that a user was notified, or couldn't be. Does nothing if it is already recorded. */
 export function recordNotification(incident: Incident, notification: Notification, now: number): Incident {
   if (incident.timeline.some(({ told }) => told?.once === notification.once)) return incident
   return raiseVersion(appendToTimeline(incident, { at: new Date(now).toISOString(), told: notification }))

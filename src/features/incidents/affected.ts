@@ -1,11 +1,12 @@
 /**
- * Tracks the guests (VMs and containers) that an incident affects: which are down, since when, and for how long in
- * total.
+ * Tracks the guests that an incident affects: which are down, since when, and for how long in total.
  *
- * Two inputs meet here. An `ObservedGuest` is what the cluster shows at this moment; an `AffectedGuest` is the
- * incident's own record, with the state `down`, `running`, or `off` (stopped on purpose). For example, when pve1 fails,
- * its running VM 100 is added as `down`. It stays so when Proxmox's high availability (HA) assigns it to pve2, and
- * becomes `running`, with its downtime, when it has started there.
+ * For example, when pve1 fails, its running VM 100 is added to the incident as `down`. It stays `down` when HA assigns
+ * it to pve2. Once it has started there, it becomes `running` and we record its downtime.
+ *
+ * Two types describe a guest here. An `ObservedGuest` is what the cluster shows right now. An `AffectedGuest` is the
+ * incident's own record, whose state is `down`, `running` or `off` (stopped on purpose). The events that update this
+ * record come from the watcher, which monitors the cluster.
  */
 
 import { isManagedState } from '../../cluster/ha/prediction/forecast.ts'
@@ -17,36 +18,38 @@ import type { AffectedGuest, Failover, Incident, Trouble } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
-  /** Its HA id, such as `vm:100`. */
+  /** The guest's HA service ID, such as `vm:100`. */
   guest: string
   name: string
   node: string
-  /** Whether it works. This is unknown while its node does not answer, and while it starts or is held for a moment. */
+  /**
+   * Whether the guest is working. Undefined while its node isn't responding, or while it is starting or briefly paused.
+   */
   running: boolean | undefined
-  /** The result of `judgeGuest`, from which `running` follows. Absent if the cluster could not be read. */
+  /** The result of `judgeGuest`, from which `running` is derived. Omitted if the cluster couldn't be read. */
   condition?: SignalledCondition
-  /** What its guest agent or probe shows, if it has a process that works. */
+  /** What its guest agent or network probe shows. Only set if the guest has a working process. */
   signal?: GuestSignal | undefined
-  /** It is the temporary copy of a restore test, which nobody misses. */
+  /** Whether the guest is a restore test's temporary copy, whose loss doesn't matter. */
   isTestCopy?: boolean
-  /** A task is migrating this VM. */
+  /** Whether a task is migrating this VM. */
   isMigrating?: boolean
   /** Seconds since it was started. */
   uptime?: number | undefined
   /** Proxmox's HA state, if HA manages the guest. */
   haState?: string | undefined
-  /** Its status in `/cluster/resources`, which for a failed node is the last one from before the failure. */
+  /** Its status in `/cluster/resources`. On a failed node, this is the last status from before the failure. */
   listedStatus?: string
-  /** Its node is not among those that answer. */
+  /** Whether its node isn't responding. */
   isUnreachable?: boolean
-  /** What its node says of it while that is cut off from the cluster. */
+  /** What its node reports about it while that node is cut off from the cluster. */
   cutOff?: { state: 'running' | 'stopped'; uptime: number } | undefined
   failover?: Failover | undefined
-  /** It was running before the events that are being applied. */
+  /** Whether the guest was running before the events that are being applied. */
   ranBefore?: boolean
-  /** When somebody stopped it, if a recent task says so, in milliseconds on Proxmox's clock. */
+  /** When a user stopped the guest, if a recent task shows it. In milliseconds, on Proxmox's clock. */
   stopRequestedAt?: number | undefined
-  /** When a guest with its VMID was deleted or created, if a recent task says so, on the same clock. */
+  /** When a guest with this VMID was deleted or created, if a recent task shows it. Same unit and clock. */
   replacedAt?: number | undefined
 }
 
@@ -56,7 +59,7 @@ const stoppedHaStates = new Set(['stopped', 'request_stop', 'stopping', 'disable
 
 export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stoppedHaStates.has(haState)
 
-/** Why a guest does not work although it has a process. */
+/** Returns why a guest isn't working although it has a process, or `undefined` if that isn't the case. */
 export function findTrouble({ running, condition = 'stopped', listedStatus = '' }: ObservedGuest): Trouble | undefined {
   if (running !== false || condition === 'stopped') return undefined
   if (condition === 'silent') return { kind: 'silent' }
@@ -64,8 +67,9 @@ export function findTrouble({ running, condition = 'stopped', listedStatus = '' 
 }
 
 /**
- * Adds the guests that ran before a failure to its incident, or updates them.
- * @param update gives the state of each after the failure
+ * Adds the guests that were running before a failure to its incident, or updates their records.
+ *
+ * @param update Returns a guest's record after the failure.
  */
 export function addGuests(
   incident: Incident,
@@ -86,23 +90,28 @@ export function addGuests(
   return { ...incident, affected: [...affected.values()] }
 }
 
-/** The guest is no longer seen running. A downtime that has begun earlier goes on. */
+/** Marks a guest as down since `since`. If it is already down, its earlier downtime continues. */
 export function markDown(guest: AffectedGuest, since: string): AffectedGuest {
-  const unconfirmed = { ...guest, signal: undefined, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
-  if (guest.state !== 'down') return { ...unconfirmed, state: 'down', downSince: since, cutOff: undefined }
-  if (guest.cutOff !== 'runs') return unconfirmed
+  const cleared = { ...guest, signal: undefined, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
+  if (guest.state !== 'down') return { ...cleared, state: 'down', downSince: since, cutOff: undefined }
+  if (guest.cutOff !== 'runs') return cleared
 
+  // The guest was still running on a cut-off node, so its downtime only begins now. But if HA manages it, the node must
+  // have reset itself by `resetAtMs`, even if we noticed later.
   const resetAtMs = Date.parse(guest.cutOffSince ?? since) + resetWithinMs
   const isNoticedLate = isManagedState(guest.haState) && resetAtMs < Date.parse(since)
-  return { ...unconfirmed, cutOff: 'ended', downSince: isNoticedLate ? new Date(resetAtMs).toISOString() : since }
+  return { ...cleared, cutOff: 'ended', downSince: isNoticedLate ? new Date(resetAtMs).toISOString() : since }
 }
 
-/** A node that runs an HA guest resets itself within this time after it was cut off. */
+/** A node with HA guests resets itself within this time of being cut off from the cluster. */
 const resetWithinMs = 70_000
 
-/** A guest that was started before it went down was only unreachable, and has had no downtime. */
+/**
+ * Marks a guest as running and adds the outage to its total downtime. If it started before it went down, it was only
+ * unreachable, so there is no downtime to add.
+ */
 export function markRunning(before: AffectedGuest, startedAtMs: number, { openedAt }: Incident): AffectedGuest {
-  // HA has recovered it from a node that was cut off, and no reading has seen the end of its old process.
+  // If HA has recovered the guest from a cut-off node, we may never have seen its old process end. Record that first.
   const hasEndedUnseen = before.state === 'down' && before.cutOff === 'runs' && isManagedState(before.haState)
   const isNewProcess = startedAtMs > Date.parse(before.downSince ?? openedAt)
   const guest = hasEndedUnseen && isNewProcess ? markDown(before, new Date(startedAtMs).toISOString()) : before
@@ -119,7 +128,7 @@ export function markRunning(before: AffectedGuest, startedAtMs: number, { opened
   return { ...running, downSeconds: (guest.downSeconds ?? 0) + seconds }
 }
 
-/** The state of the guest after an event. Events that are not listed do not change it. */
+/** The guest's state after each kind of event. Other events don't change it. */
 const stateAfterEvent: Partial<Record<EventKind, { state: AffectedGuest['state']; haState?: string }>> = {
   'guest.recovered': { state: 'down', haState: 'started' },
   'guest.error': { state: 'down', haState: 'error' },
@@ -132,11 +141,11 @@ const stateAfterEvent: Partial<Record<EventKind, { state: AffectedGuest['state']
   'guest.moved': { state: 'running', haState: 'started' },
   'guest.restarted': { state: 'running' },
   'task.done': { state: 'running' },
-  // A live migration that fails leaves the guest running where it was.
+  // A failed live migration leaves the guest running on its original node.
   'guest.move-failed': { state: 'running' },
 }
 
-/** Updates the guest that the event is about, or adds it to the incident. */
+/** Updates the guest that the event is about, or adds it to the incident if it is new and there is room. */
 export function updateGuest(incident: Incident, event: ClusterEvent, guests: readonly ObservedGuest[] = []): Incident {
   const sid = event.guest
   if (sid === undefined || !tellsWhetherGuestRuns(event)) return incident
@@ -151,13 +160,13 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
 
   const recorded = before ?? {
     guest: sid,
-    state: toState(observed),
+    state: getInitialState(observed),
     downSince: event.at,
     createdAtMs: observed?.replacedAt,
   }
   const after = applyEvent(recorded, event, observed, incident)
 
-  // A resolved incident no longer reads its guests, so a guest marked as down now would stay down forever.
+  // We no longer check the guests of a resolved incident, so a guest marked as down now would stay down forever.
   const isNewlyNotRunning = after.state !== 'running' && before?.state !== 'down'
   if (incident.state === 'resolved' && isNewlyNotRunning) return incident
 
@@ -165,14 +174,20 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   return { ...incident, affected: [...others, after] }
 }
 
-/** A failed backup, replication or shutdown does not tell whether the guest runs. Guests that died or froze are problems of their own. */
+/**
+ * Returns whether the event is relevant to the guest's state. A failed backup, replication or shutdown says nothing
+ * about whether the guest runs, and faults such as a guest dying or freezing are tracked as separate problems.
+ */
 function tellsWhetherGuestRuns({ kind, values }: ClusterEvent): boolean {
   const isBackupOrReplication = /^(backup|replication)\./.test(kind)
   const isAboutStopTask = /(shutdown|stop)$/.test(String(values?.type))
   return !isBackupOrReplication && !isAboutStopTask && !isFaultEvent({ kind })
 }
 
-/** After a worker's restart, a reading can show that a guest runs again before the events of its failure are applied. */
+/**
+ * Returns whether the event reports a failure from which the guest has already recovered. After a worker restarts, we
+ * may see the guest running again before we apply the events of its failure.
+ */
 function isFailureOver(recorded: AffectedGuest, event: ClusterEvent, observed: ObservedGuest | undefined): boolean {
   const { state = 'running' } = stateAfterEvent[event.kind] ?? {}
   if (state === 'running' || recorded.state !== 'running') return false
@@ -201,10 +216,13 @@ function applyEvent(
   }
 }
 
-/** A downtime by the guest's uptime and one by its start task differ by up to this much, as uptimes are listed late. */
+/**
+ * Two downtimes within this many seconds of each other are the same outage. One that is computed from the guest's
+ * uptime can differ this much from one based on its start task, because Proxmox's uptimes lag behind.
+ */
 const sameDowntimeSeconds = 15
 
-/** Takes the downtime that the guest's line in the thread gives, if that measures the same outage more exactly. */
+/** Replaces the guest's downtime with the more exact one from the timeline, if both measure the same outage. */
 export function adoptReportedDowntime(guest: AffectedGuest, { timeline }: Incident): AffectedGuest {
   const report = timeline.findLast(({ event }) => event?.guest === guest.guest && event.downSeconds !== undefined)
   const downSeconds = report?.event?.downSeconds
@@ -215,8 +233,8 @@ export function adoptReportedDowntime(guest: AffectedGuest, { timeline }: Incide
 }
 
 /**
- * Writes the incident's own downtime of a guest into the newest line of the timeline, where the watcher's differs. The
- * watcher knows only the last of several downtimes, and not that a guest was down before its node failed.
+ * Overwrites the downtime in the newest timeline entry with the incident's own total for that guest. The watcher only
+ * knows the last of several downtimes, and doesn't know whether a guest was already down before its node failed.
  */
 export function alignReportedDowntime(incident: Incident): Incident {
   const entry = incident.timeline.at(-1)
@@ -240,12 +258,13 @@ function applyState(
     case 'off':
       return { ...markDown(guest, event.at), state: 'off' }
     case 'down': {
-      // HA also freezes guests that keep running, while its service on their node restarts.
+      // HA also "freezes" guests that keep running, while the HA service on their node restarts.
       const runsWhileFrozen = event.kind === 'guest.frozen' && observed?.running === true
       return runsWhileFrozen ? guest : markDown(guest, event.at)
     }
     case 'running': {
-      // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
+      // Check that the guest really runs. HA also moves stopped guests, and a guest can fail again before its start is
+      // reported.
       const isNotSeenRunning = observed !== undefined && observed.running !== true
       const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
       return isNotSeenRunning || isOutdated ? guest : applyStart(guest, event, incident)
@@ -263,28 +282,29 @@ function applyStart(
   const running = markRunning(guest, Date.parse(at), incident)
   if (downSeconds === undefined) return running
 
-  // Only the watcher knows when a planned shutdown stopped the guest.
+  // After a planned shutdown, use the event's downtime, because only the watcher knows when the guest was stopped.
   return planned ? { ...running, downSeconds } : adoptReportedDowntime(running, incident)
 }
 
-function toState(observed: ObservedGuest | undefined): AffectedGuest['state'] {
+/** Returns the initial state for a guest that joins an incident. A guest whose state is unknown counts as `down`. */
+function getInitialState(observed: ObservedGuest | undefined): AffectedGuest['state'] {
   if (observed?.condition === 'in-backup') return 'off'
   if (observed?.running === undefined || observed.condition === 'start-failed') return 'down'
   if (observed.condition === 'silent') return 'down'
   return observed.running ? 'running' : 'off'
 }
 
-/** The guests that ran before the incident and do not run again yet. */
+/** Returns the guests that were running before the incident and aren't running again yet. */
 export const guestsStillDown = ({ affected }: Incident): AffectedGuest[] =>
   affected.filter(({ state }) => state === 'down')
 
-/** Whether a drill has left this guest off, and it has not run since. */
+/** Returns whether a drill (a deliberate node failure) left this guest off, and it hasn't run since. */
 export const isLeftOffByDrill = (incident: Incident, sid: string): boolean =>
   incident.timeline.some(({ event }) => event?.kind === 'guest.left-off') &&
   guestsStillDown(incident).some(({ guest, haState }) => guest === sid && haState === undefined)
 
 const settledStates = ['started', 'ignored', undefined]
 
-/** It runs, and HA is not about to do anything with it. */
+/** Returns whether the guest is running and HA isn't about to do anything with it. */
 export const isSettled = ({ running, haState }: ObservedGuest): boolean =>
   running === true && settledStates.includes(haState)

@@ -1,9 +1,11 @@
 /**
- * Decides when an existing incident alerts people again, without waking them for every repetition.
+ * Decides when an existing incident should alert users again, without waking them for every repetition.
  *
- * Nothing is sent from here. An incident counts its `alerts`, and the on-call notifier starts its escalation afresh
- * whenever that number rises. For example, a warning that turns critical alerts again even if it was acknowledged. A
- * node that drops out again a minute after its return does not alert the person who has acknowledged its loss.
+ * For example, a warning that turns critical alerts again even if it was acknowledged. But a node that drops out again
+ * a minute after it came back doesn't alert the user who acknowledged its loss.
+ *
+ * Nothing is sent from here. Each incident has an `alerts` counter, and the on-call notifier restarts its escalation
+ * whenever that number goes up.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { bootLimitMs } from '../../core/evidence/node-boot.ts'
@@ -18,51 +20,56 @@ import { isOutage } from './outage.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { appendToTimeline, msBetween } from './timeline.ts'
 
-/** The person who acknowledged an incident is not alerted again about a problem that returns this soon. */
+/** An acknowledged incident doesn't alert again for a problem that returns within this time. */
 const returnsSoonMs = 2 * 60_000
-/** Of a problem that comes and goes within this time, only the first return alerts people. */
+/** If a problem keeps coming and going within this time, only its first return causes an alert. */
 const flappingMs = 5 * 60_000
-/** If a problem stays for this long after it returned, an acknowledgement from before no longer counts. */
+/** If a problem returns and then lasts this long, an acknowledgement from before its return expires. */
 const lastingReturnMs = flappingMs
 
 const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
   ack !== undefined && Date.parse(ack.until) > now
 
 /**
- * Whether an event alerts people again about an incident that exists already.
- * @param incident as it was before the event. If it is resolved, the event opens it again.
- * @param problem the new problem that the event brings, if any
+ * Returns whether an event should make an existing incident alert again. Special cases come first: power cuts, a rise
+ * in severity, expected Ceph events and guest faults. Otherwise it depends on the incident's state.
+ *
+ * @param incident The incident before the event. If it is resolved, the event reopens it.
+ * @param problem The new problem that the event brings, if any.
  */
 export function mustAlert(incident: Incident, event: ClusterEvent, problem: Problem | undefined, now: number): boolean {
   if (isHarmless(event)) return false
 
-  // The person who acknowledged a power cut did not know of a deadline yet.
+  // Always alert for a UPS that is counting down or has gone silent. Whoever acknowledged the power cut didn't know of
+  // a deadline yet.
   if (isUrgentPowerEvent(event)) return true
   if (isPowerCut(incident)) return event.kind === 'ups.still-on-battery' && incident.state === 'open'
 
   if (isWorse(event.severity, incident.severity)) return true
 
   const { state, problems, reopenedAt, node } = incident
-  // A person who knows of a failed node expects that its copies of the data are missing.
+  // A user who knows that a node has failed expects its copies of Ceph's data to be missing.
   if (event.kind === 'ceph.degraded' && node !== undefined) return false
 
-  // What remains when Ceph serves data again, or has room again, is no news.
+  // Don't alert for the milder problem that remains of a known one, such as "degraded" after "unavailable".
   if (problems.some((known) => isActive(known) && milderKinds[known.kind] === event.kind)) return false
 
-  // The person who knows that a guest is silent or frozen does not know that it has stopped.
+  // Alert if a guest that was unresponsive or frozen has now died, since users don't know that yet.
   const hasDiedOfFault = isDeath(event) && activeFaultsOf(incident).some(({ fault }) => fault.guest === event.guest)
   if (hasDiedOfFault && problem && !isAmongFaults(incident, event)) return true
 
-  // Whether a guest that died or is silent is worth an alert is known only with its diagnosis.
+  // Whether a dead or unresponsive guest is worth an alert is decided later, once it has been diagnosed.
   if (dependsOnGuest(event) && event.severity !== 'critical' && state !== 'resolved') return false
 
   switch (state) {
     case 'open':
+      // Only alert for a new guest fault, and not if it closely follows another of the same kind.
       return beginsFault(event) && !isAmongFaults(incident, event)
     case 'acknowledged': {
       if (problem === undefined) return false
 
-      // After a power cut of the whole cluster, the first node that has booted answers without quorum.
+      // Treat lost quorum as the return of an unreachable (`unseen`) cluster. After the whole cluster loses power, the
+      // first node to boot responds without quorum.
       const knownKeys = problem.key === 'quorum' ? ['quorum', 'unseen'] : [problem.key]
       const hasReturnedSoon = problems.some(
         ({ key, over }) => knownKeys.includes(key) && over && msBetween(over, event.at) <= returnsSoonMs,
@@ -71,22 +78,25 @@ export function mustAlert(incident: Incident, event: ClusterEvent, problem: Prob
     }
     case 'resolved': {
       if (hasValidAcknowledgement(incident, now)) return false
+      // Don't alert if the incident is flapping, that is, if it was already reopened recently.
       return !reopenedAt || Math.abs(now - Date.parse(reopenedAt)) >= flappingMs
     }
   }
 }
 
-/** Opens the incident again for everybody: on-call notifies people whenever `alerts` has risen. */
+/** Sets the incident back to `open` and increments `alerts`, which makes the on-call notifier alert users again. */
 export function alertAgain(incident: Incident, now: number): Incident {
   const alertedAt = new Date(now).toISOString()
-  // The acknowledgement ends here: it was about the earlier problems only.
+  // End the acknowledgement now, since it only covered the earlier problems.
   const ack = incident.ack && { ...incident.ack, until: alertedAt }
   return { ...incident, state: 'open', alerts: incident.alerts + 1, alertedAt, ack }
 }
 
 /**
- * After an outage, quorum returns before the last node does. That node gets an incident of its own, but the person who
- * has acknowledged the outage knows of it, so nobody is alerted unless it takes longer than a boot.
+ * Copies the acknowledgement of a cluster outage to the incident of a node that was lost in that outage.
+ *
+ * The cluster regains quorum before its last node is back, so that node gets its own incident. The user who
+ * acknowledged the outage already knows about it, so we only alert if the node takes longer than a normal boot.
  */
 export function inheritAcknowledgement(
   incident: Incident,
@@ -104,13 +114,15 @@ export function inheritAcknowledgement(
   return { ...incident, state: 'acknowledged', ack: { ...ack, until } }
 }
 
-/** After the clock was set back, escalation counts from now, instead of waiting for the time of the alert to come again. */
+/**
+ * Resets `alertedAt` to now if it is in the future because the clock was set back. Escalation would otherwise stall.
+ */
 export function redateFutureAlert(incident: Incident, now: number): Incident {
   const isInFuture = Date.parse(incident.alertedAt) > now + clockSlackMs
   return isInFuture ? { ...incident, alertedAt: new Date(now).toISOString() } : incident
 }
 
-/** Opens an incident again that was resolved automatically. An acknowledgement goes on for a while. */
+/** Reopens an incident that was resolved automatically. An acknowledgement that hasn't expired still applies. */
 export const reopen = (incident: Incident, now: number): Incident => ({
   ...incident,
   state: hasValidAcknowledgement(incident, now) ? 'acknowledged' : 'open',
@@ -118,7 +130,7 @@ export const reopen = (incident: Incident, now: number): Incident => ({
   reopenedAt: new Date(now).toISOString(),
 })
 
-/** Alerts people again if the acknowledgement has ended. */
+/** Alerts again if the acknowledgement has expired, or if the problem has since returned and lasted. */
 export function expireAcknowledgement(incident: Incident, now: number): Incident {
   const { state, ack, reopenedAt } = incident
   if (state !== 'acknowledged' || !ack) return incident

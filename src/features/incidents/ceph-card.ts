@@ -1,10 +1,11 @@
 /**
- * Writes what an incident's chat card says about Ceph, the cluster's distributed storage.
+ * Builds the text about Ceph in an incident's chat message (its card): the title, and the "outlook", which says what is
+ * broken, what happens next and what to do.
  *
- * One incident can collect several Ceph problems, and its card leads with the worst one that is not over. Ceph also
- * appears on the card of a failed node, whose disks held copies of the data. Normally the node's advice comes first
- * there; while Ceph serves no data at all, Ceph's does. An "outlook" is the card's summary: what is broken, what
- * happens next, and what to do.
+ * One incident can collect several Ceph problems, and its message leads with the worst one that is still open.
+ *
+ * Ceph also appears in the incident of a failed node whose disks held copies of the data. There the advice about the
+ * node normally comes first, unless Ceph isn't serving any data at all.
  */
 
 import { shortenList } from '../../core/cards/name-list.ts'
@@ -24,24 +25,26 @@ const maxSentences = 5
 
 export const isCephIncident = ({ kind }: Incident): boolean => kind in endKinds
 
-/** The events whose problems are not over, the worst first. */
+/** Returns the events that began a Ceph problem which hasn't ended yet, worst first. */
 function listOpenEvents({ timeline }: Incident): IncidentEvent[] {
   const events = timeline.flatMap(({ event }) => event ?? [])
   return Object.entries(endKinds).flatMap(([beginKind, endKind]) => {
     const related = events.filter(({ kind }) => kind === beginKind || kind === endKind)
+    // Track each item, such as an OSD, separately. Its problem is open if its newest event is a beginning.
     const newestByItem = new Map(related.map((event) => [event.values?.item, event]))
     return [...newestByItem.values()].filter(({ kind }) => kind === beginKind)
   })
 }
 
+/** Returns the title of a Ceph incident: its worst open problem or, if there is none, an event that ended one. */
 export function cephTitle(incident: Incident, context: RenderContext): string {
-  const ends = Object.values(endKinds).flatMap((kind) => newestEvent(incident, kind) ?? [])
-  const event = listOpenEvents(incident)[0] ?? newestEvent(incident, 'ceph.recovered') ?? ends[0]
+  const endEvents = Object.values(endKinds).flatMap((kind) => newestEvent(incident, kind) ?? [])
+  const event = listOpenEvents(incident)[0] ?? newestEvent(incident, 'ceph.recovered') ?? endEvents[0]
   const line = event ? eventText(event, incident, context) : 'Ceph'
   return incident.state === 'resolved' ? interpolate(context.strings.incidents.resolvedTitle, { line }) : line
 }
 
-/** For how long data was degraded; empty if it was not, or still is. */
+/** Returns a sentence about how long the data was degraded, or an empty string if it never was or still is. */
 export function describeDegradedTime(incident: Incident, { language }: RenderContext): string {
   const since = newestEvent(incident, 'ceph.degraded')?.since
   const until = newestEvent(incident, 'ceph.recovered')?.at
@@ -49,7 +52,7 @@ export function describeDegradedTime(incident: Incident, { language }: RenderCon
   return interpolate(cephEventTexts[language].degradedFor, { time: formatDuration(msBetween(since, until) / 1000) })
 }
 
-/** Adds the problems that a failed node has caused in Ceph to the outlook of its incident. */
+/** Adds the Ceph problems that a failed node has caused to the outlook of the node's incident. */
 export function withCeph(outlook: IncidentOutlook, incident: Incident, context: RenderContext): IncidentOutlook {
   const outage = cephOutageOf(incident)
   if (outage) return leadWithOutage(outlook, outage, incident, context)
@@ -60,12 +63,12 @@ export function withCeph(outlook: IncidentOutlook, incident: Incident, context: 
   const ceph = cephOutlook(incident, context)
   const broken = joinSentences([outlook.broken, `${eventText(worst, incident, context)}.`, ceph.broken])
   const commands = [...outlook.commands, ...ceph.commands]
-  // The remedy is to bring the node back. Only after that does Ceph need advice of its own.
+  // The fix is to bring the node back, so only give Ceph's advice once the node and its guests are up again.
   const isOnlyCephLeft = !hasProblem(incident, `node ${incident.node}`) && guestsStillDown(incident).length === 0
   return isOnlyCephLeft ? { ...ceph, broken } : { ...outlook, broken, commands }
 }
 
-/** While Ceph serves no data, no restart brings a guest on it back, so Ceph comes first. */
+/** Puts a Ceph outage first in the outlook. While Ceph serves no data, no restart can bring its guests back. */
 function leadWithOutage(
   outlook: IncidentOutlook,
   outage: IncidentEvent,
@@ -73,11 +76,11 @@ function leadWithOutage(
   context: RenderContext,
 ): IncidentOutlook {
   const { next, action } = chooseAdvice(outage, context)
-  const hasOwnAction = outlook.action !== context.strings.ha.outlook.nothingToDo
+  const hasNodeAction = outlook.action !== context.strings.ha.outlook.nothingToDo
   return {
     broken: joinSentences([`${eventText(outage, incident, context)}.`, outlook.broken]),
     next: outlook.next || next,
-    action: joinSentences([action, hasOwnAction && outlook.action]),
+    action: joinSentences([action, hasNodeAction && outlook.action]),
     commands: [{ line: 'ceph status', label: cephEventTexts[context.language].statusButton }, ...outlook.commands],
   }
 }
@@ -88,6 +91,7 @@ function chooseAdvice({ kind, values }: IncidentEvent, { language }: RenderConte
   return values?.monitors === 'no-quorum' ? { ...defaultAdvice, action: startMonitors } : defaultAdvice
 }
 
+/** Builds the outlook for an incident's Ceph problems. It advises on the worst one and lists the others. */
 export function cephOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
   const texts = cephEventTexts[context.language]
   const commands = [{ line: 'ceph status', label: texts.statusButton }]

@@ -1,10 +1,12 @@
 /**
- * Shows colleagues what somebody changes from a direct message during an incident.
+ * Lets the team see the changes that a user makes from a direct message during an incident.
  *
- * A person who is paged may type `vm start web1` in their private chat with the bot, where nobody else sees it. Each
- * such order gets a trace: a message in the incident's thread, in every channel of the cluster, that says who asked for
- * what and is edited as the job goes on. A trace's key is made from the order's card and the channel, so repeating
- * `begin` after a crash posts no second one.
+ * A user who is paged may type `vm start web1` in their private chat with the bot, where nobody else sees it. For each
+ * such request (an `Order`), we post a "trace" in the incident's thread in each of the cluster's channels. The trace
+ * says who asked for what, and we edit it as the job progresses.
+ *
+ * A trace's key is derived from the channel and the key of the request's own chat message (its card), so repeating
+ * `begin` after a crash doesn't post a duplicate.
  */
 
 import { isOrderCardKey } from '../../core/cards/card-keys.ts'
@@ -24,7 +26,7 @@ interface Options extends Pick<DispatchServices, 'catalogue' | 'channels' | 'out
   threads: Pick<AlertThreads, 'incidentOfChange'>
 }
 
-/** The title of a card in any other state tells the outcome by itself. */
+/** How a trace shows each state of the original card. For other states, the card's title already says what happened. */
 type Outcomes = Partial<Record<State, Template<'title'>>>
 
 const strings = defineTexts({
@@ -54,7 +56,7 @@ const strings = defineTexts({
 
 const traceKey = (card: string, target: Target): string => `trace-${card}.${target.replace(':', '.')}`
 
-/** `begin` posts the traces of an order, and `follow` keeps them up to date. */
+/** Posts the traces of a request (`begin`) and keeps them up to date (`follow`). */
 export class ChangeTraces {
   readonly #options: Options
 
@@ -62,7 +64,7 @@ export class ChangeTraces {
     this.#options = options
   }
 
-  /** Posts the trace of an order, if it comes from a direct message and its cluster has an incident. Can be repeated. */
+  /** Posts the traces if the request came from a direct message and its cluster has an incident. Safe to repeat. */
   async begin(order: Order): Promise<void> {
     const { channels, outbox, threads } = this.#options
     const conversation = { identity: order.requester, target: order.target, thread: order.thread }
@@ -81,7 +83,10 @@ export class ChangeTraces {
     }
   }
 
-  /** Shows the state of a card in its traces. Call it for each card that is delivered, since workers write cards too. */
+  /**
+   * Copies a card's state to its traces, if it has any. Call this for every card that is delivered, because workers
+   * update cards too.
+   */
   async follow({ key, target, message, version }: StoredCard): Promise<void> {
     const { channels, outbox } = this.#options
     const allChannels = channels.taken() ?? []
@@ -104,8 +109,8 @@ export class ChangeTraces {
   }
 
   /**
-   * Changes to the incident itself are in its thread anyway, and commands that need no role change only personal
-   * settings.
+   * Returns whether the request is worth tracing. Changes to the incident itself already appear in its thread, and
+   * commands that require no role only change personal settings.
    */
   #needsTrace({ path, cluster }: Order): boolean {
     const { role } = this.#options.catalogue.commandAt(path)

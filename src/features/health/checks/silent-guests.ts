@@ -1,8 +1,11 @@
 /**
- * Health check: lists the guests that run and do not answer, and the probes that cannot be used.
+ * Health check that lists guests that are running but not responding, and probes that can't be used. A probe is a
+ * network check of a guest, such as a TCP connection, that is configured in quorum.yaml.
  *
- * The watcher asks the guests far more often than a report is made. So this check sends no request, and its findings are
- * not stored: each card takes them from the newest signals. None is posted, because those that matter have an incident.
+ * The cluster watcher runs the probes and pings the guest agents far more often than we run the health checks, and
+ * stores the results as "signals". So this check sends no requests and stores no findings. Instead, each report calls
+ * `findSilentGuests` with the latest signals. We never announce these findings, because the important ones already open
+ * an incident.
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { affectedTitle } from '../../incidents/cards/incident-lines.ts'
@@ -26,7 +29,7 @@ const agentSilent = defineFindingKind({
   es: { says: 'El agente QEMU de {guest} no responde desde {time}.', button: 'Revisar' },
 })
 
-const probesFail = defineFindingKind({
+const allProbesFail = defineFindingKind({
   id: 'probes-silent',
   severity: 'warning',
   isPostedElsewhere: true,
@@ -93,15 +96,16 @@ const ambiguousProbe = defineFindingKind({
 export const silentGuests: Check = {
   id: 'answers',
   title: { en: 'Guest responses', es: 'Respuesta de los guests' },
-  kinds: [probeFails, agentSilent, probesFail, agentStopped, untrustedProbe, misaddressedProbe, ambiguousProbe],
+  kinds: [probeFails, agentSilent, allProbesFail, agentStopped, untrustedProbe, misaddressedProbe, ambiguousProbe],
 }
 
+/** Converts the watcher's signals to findings. Returns none if the signals are missing or out of date. */
 export function findSilentGuests(signals: ClusterSignals | undefined, cluster: string): Finding[] {
   if (!isCurrent(signals)) return []
 
   const findings = Object.keys(signals.guests).flatMap((sid) => inspectGuest(signals, sid))
   const { probeOutage } = signals
-  if (probeOutage) findings.push(finding(probesFail, cluster, { atSeconds: probeOutage.sinceMs / 1000 }))
+  if (probeOutage) findings.push(finding(allProbesFail, cluster, { atSeconds: probeOutage.sinceMs / 1000 }))
   return findings
 }
 
@@ -121,6 +125,7 @@ function inspectGuest(signals: ClusterSignals, sid: string): Finding[] {
   return findings
 }
 
+/** Returns the finding that explains why a guest's probe gives no usable result. */
 function explainProbeGap(gap: SignalGap, vmid: number, values: { guest: string }): Finding[] {
   if (gap === 'certificate') return [finding(untrustedProbe, vmid, values)]
   return [gap === 'ambiguous' ? finding(ambiguousProbe, vmid, values) : finding(misaddressedProbe, vmid, values)]

@@ -1,6 +1,8 @@
 /**
- * Health check: finds snapshots that are at least 30 days old and probably forgotten. One that was taken with an expiry
- * date, which Quorum writes into its description, is left alone until that date.
+ * Health check that finds snapshots that are at least 30 days old and have probably been forgotten.
+ *
+ * When a snapshot is taken with an expiry date, Quorum writes the date into its description. We don't report such a
+ * snapshot before that date.
  */
 import { parseExpiry } from '../../../cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -8,7 +10,7 @@ import { type Check, daySeconds, defineFindingKind, finding } from '../check.ts'
 
 const oldAfterDays = 30
 
-const old = defineFindingKind({
+const oldSnapshot = defineFindingKind({
   id: 'snapshot-old',
   severity: 'notice',
   en: { says: 'Snapshot {snapshot} of {guest} is {days} days old.', button: 'Delete snapshot' },
@@ -18,14 +20,14 @@ const old = defineFindingKind({
 export const snapshots: Check = {
   id: 'snapshots',
   title: { en: 'Snapshots', es: 'Snapshots' },
-  kinds: [old],
+  kinds: [oldSnapshot],
   checkGuests: ({ nowSeconds }, guests) =>
     guests.flatMap(({ guest, snapshots }) =>
       snapshots.flatMap(({ name: snapshot, takenAt, description }) => {
         const days = Math.floor((nowSeconds - takenAt) / daySeconds)
         const isStillWanted = (parseExpiry(description) ?? 0) > nowSeconds
         if (takenAt === 0 || days < oldAfterDays || isStillWanted) return []
-        const snapshotFinding = finding(old, `${guest.vmid}/${snapshot}`, {
+        const snapshotFinding = finding(oldSnapshot, `${guest.vmid}/${snapshot}`, {
           guest: guestTitle(guest),
           name: guest.name,
           snapshot,

@@ -1,5 +1,6 @@
 /**
- * Health check: finds storages that a node has lost, that are nearly full, or that will be soon by their usage history.
+ * Health check that finds storages that are unavailable on a node, nearly full, or about to fill up according to their
+ * usage history. Shared storages are checked once for the cluster, and local ones on each node.
  *
  * It also checks LVM thin pools, which allocate space on demand and track it in a separate metadata area. That area can
  * fill up while the storage still shows free space.
@@ -11,6 +12,7 @@ import type { StorageOnNode } from '../../../proxmox/port.ts'
 import { type Check, type CheckContext, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'
 
+/** A severity applies if the usage is at least `percent`, or the storage is forecast to be full within `days`. */
 const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
 
 const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' } as const
@@ -67,7 +69,8 @@ export const storage: Check = {
       ({ shared, node }) => shared && context.onlineNodes.includes(node),
     )
 
-    // A shared storage is listed once per node, with the same usage.
+    // A shared storage is listed once per node with the same usage, so check only one of its usable entries. Keep all
+    // unusable entries, so that we report each node that has lost it.
     const usableByName = new Map<string, StorageOnNode>()
     for (const entry of entries.filter(isUsable)) {
       if (!usableByName.has(entry.storage)) usableByName.set(entry.storage, entry)
@@ -81,7 +84,7 @@ export const storage: Check = {
   },
 }
 
-/** The usage that Proxmox shows for a thin storage is that of its data alone. */
+/** Checks the metadata usage of a node's thin pools. The usage that Proxmox shows for the storage only covers data. */
 async function checkThinPools({ proxmox }: CheckContext, node: string): Promise<Result[]> {
   try {
     const pools = await proxmox.thinPools(node)
@@ -109,7 +112,7 @@ async function checkStorage({ proxmox, resources }: CheckContext, entry: Storage
   const verdict = judgeStorage(entry, resources.storages)
   if (verdict === 'lost') return [finding(unreadable, getStorageKey(entry), { storage, node })]
   if (verdict === 'unknown') return [unknown('no-answer', getStorageKey(entry))]
-  // A storage of LUNs has no size.
+  // Skip storages without usage figures, such as one that only provides iSCSI LUNs.
   if (total === 0 || used === 0) return []
 
   const percent = Math.round((used / total) * 100)

@@ -1,6 +1,8 @@
 /**
- * Finds Quorum's own API tokens that are about to expire. `summarize` adds those that the workers have found not to
- * work.
+ * Health check that finds Quorum's own Proxmox API tokens that are about to expire.
+ *
+ * Tokens that have already stopped working are detected separately, by the workers. `summarize` in ../cards.ts adds
+ * them to the report with `toTokenFinding`.
  */
 import {
   describeTokenFault,
@@ -10,7 +12,7 @@ import {
 } from '../../../cluster/access/token-faults.ts'
 import { type Check, defineFindingKind, type Finding, type FindingKind, finding } from '../check.ts'
 
-/** Its findings have their whole text in each language, the same as the message about the token. */
+/** Its findings hold their full text in both languages, so that they match the separate alert about the token. */
 export const failingToken: FindingKind = {
   id: 'token-failing',
   severity: 'critical',
@@ -35,18 +37,19 @@ export const tokens: Check = {
   async checkCluster({ proxmox, installation, cluster, nowSeconds }) {
     if (!installation) return []
 
-    const [users, own, { faults }] = await Promise.all([
+    const [users, ownTokens, { faults }] = await Promise.all([
       proxmox.users(),
       installation.ownTokens(cluster),
       installation.health.tokens(cluster),
     ])
 
-    // A date that is hidden from the token is no fault of the cluster. `doctor` says that it cannot be read.
-    const working = own.all.filter((token) => !faults.some((fault) => fault.token === token))
-    return working.flatMap((token) => {
+    // Skip tokens that already fail. Also ignore an expiry date that we aren't allowed to read, since that isn't a
+    // problem with the cluster and the `doctor` command reports it.
+    const workingTokens = ownTokens.all.filter((token) => !faults.some((fault) => fault.token === token))
+    return workingTokens.flatMap((token) => {
       const expiry = findTokenExpiry(token, users)
-      const endsSoon = typeof expiry === 'object' && expiry.atSeconds - nowSeconds < warnBeforeExpirySeconds
-      return endsSoon ? finding(expiring, token, { token, ...expiry }) : []
+      const expiresSoon = typeof expiry === 'object' && expiry.atSeconds - nowSeconds < warnBeforeExpirySeconds
+      return expiresSoon ? finding(expiring, token, { token, ...expiry }) : []
     })
   },
 }

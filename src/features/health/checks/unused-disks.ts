@@ -1,6 +1,6 @@
 /**
- * Health check: finds disks that take space although no guest uses them. Detaching a disk in Proxmox does not delete
- * it: it stays in the guest's configuration as `unused0`, `unused1` and so on.
+ * Health check that finds disks that take up space although no guest uses them. Detaching a disk in Proxmox doesn't
+ * delete it. The disk stays in the guest's configuration as `unused0`, `unused1` and so on.
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -26,20 +26,20 @@ export const unusedDisks: Check = {
   title: { en: 'Unused disks', es: 'Discos sin usar' },
   kinds: [unused],
   checkGuests(_, guests) {
-    // People hand a disk to another guest by detaching it here and attaching it there.
-    const attached = new Set(guests.flatMap(({ config }) => parseConfig(config).disks.map(({ volid }) => volid)))
+    // A disk that is unused in one guest may have been attached to another, so collect the disks that are in use.
+    const attachedVolids = new Set(guests.flatMap(({ config }) => parseConfig(config).disks.map(({ volid }) => volid)))
     return guests.flatMap(({ guest, config, snapshots }) => {
       const { unusedDisks, isProtected } = parseConfig(config)
       return unusedDisks
-        .filter(({ volid }) => !attached.has(volid))
+        .filter(({ volid }) => !attachedVolids.has(volid))
         .map(({ key, volid }) => {
           const diskFinding = finding(unused, `${guest.vmid}/${key}`, {
             guest: guestTitle(guest),
             name: guest.name,
             volid,
           })
-          const mayBeKept = isProtected || snapshots.length > 0
-          return mayBeKept ? diskFinding : { ...diskFinding, fix: `vm disk delete ${guest.vmid} ${key}` }
+          const mayBeUndeletable = isProtected || snapshots.length > 0
+          return mayBeUndeletable ? diskFinding : { ...diskFinding, fix: `vm disk delete ${guest.vmid} ${key}` }
         })
     })
   },

@@ -1,6 +1,8 @@
 /**
- * Health check: finds nodes that run an older Proxmox VE than the newest node of their cluster. An update is offered
- * only within the same major version. It also says, once for the cluster, when a major version is no longer supported.
+ * Health check that finds nodes that run an older Proxmox VE than the newest node in their cluster. We only offer to
+ * update a node within the same major version.
+ *
+ * It also reports, once per cluster, when an installed major version is no longer supported.
  */
 import { requestEach } from '../../../core/parallel.ts'
 import { type Check, defineFindingKind, type Finding, finding, type Result } from '../check.ts'
@@ -34,7 +36,10 @@ const unsupported = defineFindingKind({
   },
 })
 
-/** Oldest first. The days are those of the notice in Proxmox's web interface (Workspace.js), which has none for 9 yet. */
+/**
+ * When support for each major version ends, oldest first. The dates come from the notice in Proxmox's web interface
+ * (Workspace.js), which doesn't have one for version 9 yet.
+ */
 const supportEnds = [
   { major: 7, lastDay: '2024-07-31', tool: 'pve7to8' },
   { major: 8, lastDay: '2026-08-31', tool: 'pve8to9' },
@@ -44,7 +49,7 @@ export const parseMajorVersion = (version: string): number => Number.parseInt(ve
 
 export const compareVersions = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
 
-/** Only the oldest major version is reported, since it must be upgraded first. */
+/** Reports the oldest installed major version that is no longer supported, since it has to be upgraded first. */
 function findEndedSupport(installed: readonly string[], cluster: string, nowSeconds: number): Finding[] {
   const majors = installed.map(parseMajorVersion)
   const today = new Date(nowSeconds * 1000).toISOString().slice(0, 10)

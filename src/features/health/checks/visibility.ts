@@ -1,8 +1,13 @@
+/**
+ * Health check that reports when Quorum's API token can't see all guests or storages.
+ *
+ * Proxmox silently leaves out of its lists whatever a token isn't allowed to see, so the other checks would find
+ * nothing wrong. This check only produces unknown results, never findings.
+ */
 import { findHiddenLists } from '../../../core/evidence/hidden-lists.ts'
 import type { Check } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
-/** Proxmox leaves what a token may not see out of its lists without an error, so the other checks would find nothing wrong. */
 export const visibility: Check = {
   id: 'visibility',
   title: { en: 'Guests and storages hidden from the token', es: 'Guests y almacenamientos ocultos para el token' },

@@ -1,9 +1,12 @@
 /**
- * Health check: finds a cluster with too few votes to keep quorum when a node fails, by the rule of `node check`. It
- * judges how the cluster is set up, not which nodes are online now. A single node needs no votes.
+ * Health check that finds a cluster with too few votes to keep quorum when a node fails, using the same rule as the
+ * `node check` command. It looks at how the cluster is set up, not at which nodes are online now, and skips single
+ * nodes.
  *
- * The API does not show corosync's option `two_node`, so a cluster that uses it is reported too. So is one whose QDevice
- * has not run on any node since Quorum has known the cluster.
+ * If the cluster has a QDevice (an external tie-breaker), we instead check that every node is connected to it.
+ *
+ * The API doesn't show corosync's `two_node` option, so a cluster that uses it is also reported as having too few
+ * votes. So is a cluster whose QDevice service hasn't run on any node since Quorum was connected to it.
  */
 import { listNodesWithView, type Qdevice } from '../../../cluster/hosts/quorum.ts'
 import { searchQdevice } from '../../../cluster/hosts/voters.ts'
@@ -46,7 +49,7 @@ const disconnectedNode = defineFindingKind({
     advice: 'Revisa la red de ahí al host del QDevice.',
   },
 })
-const ended = defineFindingKind({
+const serviceStopped = defineFindingKind({
   id: 'qdevice-ended',
   severity: 'warning',
   isPostedElsewhere: true,
@@ -63,7 +66,7 @@ const ended = defineFindingKind({
 export const votes: Check = {
   id: 'votes',
   title: { en: 'Votes', es: 'Votos' },
-  kinds: [tooFew, disconnected, disconnectedNode, ended],
+  kinds: [tooFew, disconnected, disconnectedNode, serviceStopped],
   async checkCluster({ proxmox, resources, cluster }) {
     if (resources.nodes.length < 2) return []
 
@@ -81,10 +84,13 @@ export const votes: Check = {
   },
 }
 
+/** Reports the nodes whose QDevice service is stopped, is disconnected or couldn't be queried. */
 function judgeQdevice(qdevice: Qdevice, cluster: string): Result[] {
-  const results: Result[] = listNodesWithView(qdevice, 'ended').map((name) => finding(ended, name, { name }))
+  const results: Result[] = listNodesWithView(qdevice, 'ended').map((name) => finding(serviceStopped, name, { name }))
 
   const disconnectedNodes = listNodesWithView(qdevice, 'disconnected')
+  // If other nodes are connected, report each disconnected node. If none is, report the QDevice itself once, unless
+  // stopped services already explain it.
   if (qdevice.isConnected) results.push(...disconnectedNodes.map((name) => finding(disconnectedNode, name, { name })))
   else if (disconnectedNodes.length > 0 || results.length === 0) results.push(finding(disconnected, cluster, {}))
 

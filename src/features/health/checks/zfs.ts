@@ -1,8 +1,8 @@
 /**
- * Health check: finds ZFS pools that are degraded or have errors.
+ * Health check that finds ZFS pools that are degraded or have errors.
  *
- * Proxmox's list of pools has only one word for each, and `ONLINE` can hide damaged data or a failing disk. So the
- * details of each online pool, which correspond to `zpool status`, are read as well.
+ * Proxmox's pool list only has a one-word health for each pool, and `ONLINE` can hide damaged data or a failing disk.
+ * So we also fetch the details of each online pool, which correspond to the output of `zpool status`.
  */
 import { quote } from '../../../core/observed.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
@@ -49,7 +49,7 @@ const statusMessage = defineFindingKind({
   es: { ...es, says: 'El pool ZFS {pool} en {node} informa: «{status}».' },
 })
 
-/** Messages about features, the format or the block size of a pool. Every other one counts as a fault. */
+/** Matches status messages about a pool's features, format or block size. We report any other message as a problem. */
 const harmlessStatus = /features are (?:not )?enabled|on-disk format|compatibility list|non-native block size/i
 const maxNamedDisks = 3
 
@@ -78,7 +78,10 @@ export const zfs: Check = {
   },
 }
 
-/** A pool stays `ONLINE` with damaged data, with errors that it has repaired, and with a failed cache disk or spare. */
+/**
+ * Returns the worst problem of an `ONLINE` pool, if it has one. A pool keeps that state even if it has damaged data,
+ * errors that it has repaired, or a failed cache disk or spare.
+ */
 function judgeDetails(node: string, pool: string, { status, errors, rows }: ZfsDetails): Finding[] {
   const subject = `${node}/${pool}`
   const hasDamagedData = /^\d+ data errors?|permanent errors/i.test(errors) || /data corruption/i.test(status)
@@ -92,13 +95,14 @@ function judgeDetails(node: string, pool: string, { status, errors, rows }: ZfsD
   }
 
   if (status === '' || harmlessStatus.test(status)) return []
+  // Cut the message at the first period that ends a sentence.
   const firstSentence = status.replace(/\.(?:\s.*)?$/s, '')
   return [finding(statusMessage, subject, { node, pool, status: quote(firstSentence) })]
 }
 
 /**
- * `sdc (CKSUM)`, with the words of `zpool status`; nothing for a sound row. The counts are left out, because Proxmox
- * reads `1.2K` as 1.2.
+ * Describes the faults in a row of `zpool status`, such as `sdc (CKSUM)`. Returns an empty list for a healthy row. We
+ * leave out the error counts, because Proxmox parses `1.2K` as 1.2.
  */
 function describeFaults({ name, state = 'ONLINE', read, write, cksum }: ZfsRow): string[] {
   const faults: string[] = []

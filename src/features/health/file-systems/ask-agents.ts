@@ -1,11 +1,14 @@
 /**
- * Asks the guest agents of VMs for the usage of their file systems, a limited number in each round of the health
- * checks.
+ * Queries the guest agents of VMs for the usage of their file systems, as part of each run of the health checks.
  *
- * Proxmox cannot see inside a VM's disk; only the QEMU guest agent, a service in the VM, can. These calls are costly:
- * an agent that does not run blocks one of the node's few API processes for seconds. So VMs take turns, each node gets
- * one call at a time, and an agent that did not answer is left alone for five minutes. The reason why a VM has no
- * figures is recorded as its `gap`.
+ * Proxmox can't see inside a VM's disk. Only the QEMU guest agent, a service in the VM, can. These calls are expensive,
+ * because an agent that isn't running blocks one of the node's few API processes for seconds. So:
+ *
+ * - each run only queries a limited number of VMs, which take turns,
+ * - each node gets one call at a time,
+ * - an agent that didn't respond is skipped for five minutes.
+ *
+ * If we get no figures for a VM, we record the reason in its `gap` field.
  */
 import { guestAgentPermission } from '../../../cluster/guests/network.ts'
 import { isTimeout } from '../../../core/observed.ts'
@@ -17,10 +20,11 @@ import type { CheckContext } from '../check.ts'
 import { findFullFileSystems, selectWritable } from '../checks/file-systems.ts'
 import type { FileSystemReading, Gap } from '../report.ts'
 
+/** Limits how much one run may spend on querying agents. */
 export interface AgentBudget {
-  /** Each costs one request. */
+  /** The most agents to query. Each costs one request. */
   maxCount: number
-  /** Ends the asking. Agents that were not reached are first in the next round. */
+  /** Stops the queries when aborted. The agents that we didn't get to keep their place for the next run. */
   signal: AbortSignal
 }
 
@@ -29,10 +33,13 @@ export interface GuestReading {
   reading: FileSystemReading
 }
 
-/** Proxmox waits 3 s for an agent that does not run, which somebody who repeats `health` should not have to. */
+/**
+ * How long to skip an agent that didn't respond. Proxmox waits 3 seconds for an agent that isn't running, and a user
+ * who repeats the `health` command shouldn't have to wait for it again.
+ */
 const silentAgentPauseMs = 5 * 60_000
 
-/** Returns all the VMs, with new readings for those that were asked. */
+/** Queries the agents whose turn it is. Returns all of `vms`, with new readings for those that were queried. */
 export async function askAgents(
   context: CheckContext,
   vms: readonly GuestReading[],
@@ -45,11 +52,13 @@ export async function askAgents(
   const askable = vms.filter(({ guest }) => !gapByNode.has(guest.node))
   const chosen = chooseAgents(askable, maxCount, nowMs)
 
-  // The node that takes a request checks the privilege too, by the rules of its own version.
+  // Don't route requests through those nodes either. The node that receives a request also checks the privilege, using
+  // the rules of its own version.
   const options = { signal, avoid: [...gapByNode.keys()] }
   const answerByVmid = new Map<number, FileSystemReading>()
 
-  // A node has three processes for such calls and for all changes, and a silent agent blocks one. So it gets one call at a time.
+  // Send each node one call at a time. It only has three processes for these calls and for all changes, and an
+  // unresponsive agent blocks one of them.
   await requestEach(context.onlineNodes, async (node) => {
     for (const vm of chosen.filter(({ guest }) => guest.node === node)) {
       if (signal.aborted) return
@@ -67,7 +76,10 @@ export async function askAgents(
   })
 }
 
-/** Nodes can differ in their version during an upgrade. */
+/**
+ * Returns the nodes whose VMs we can't query, each with the reason: its Proxmox VE is too old, or it doesn't respond.
+ * We check every node, because their versions can differ during an upgrade.
+ */
 async function findUnaskableNodes({ onlineNodes, readNodeVersion }: CheckContext): Promise<Map<string, Gap>> {
   const gapByNode = new Map<string, Gap>()
   await requestEach(onlineNodes, async (node) => {
@@ -81,21 +93,22 @@ async function findUnaskableNodes({ onlineNodes, readNodeVersion }: CheckContext
   return gapByNode
 }
 
-/** Up to half of a round goes to VMs with findings, and the rest to those that have waited longest. */
+/** Picks the VMs to query. Up to half are VMs with findings, and the rest are those that have waited longest. */
 function chooseAgents(vms: readonly GuestReading[], maxCount: number, nowMs: number): GuestReading[] {
   const isSilent = ({ reading }: GuestReading): boolean => reading.gap === 'silent-agent' || reading.gap === 'late'
   const isPaused = (vm: GuestReading): boolean => isSilent(vm) && nowMs - vm.reading.triedAtMs < silentAgentPauseMs
 
-  // An agent serves one caller at a time, and a backup or snapshot needs it to freeze the file systems.
+  // Skip locked VMs. An agent serves one caller at a time, and a backup or snapshot needs it to freeze file systems.
   const due = vms.filter((vm) => vm.guest.lock === undefined && !isPaused(vm))
   const oldestFirst = due.toSorted((a, b) => a.reading.triedAtMs - b.reading.triedAtMs)
   const withFindings = oldestFirst.filter(({ reading }) => reading.findings.length > 0).slice(0, maxCount / 2)
   const chosen = [...new Set([...withFindings, ...oldestFirst])].slice(0, maxCount)
 
-  // Silent agents come last, so that they do not use up the time of the others.
+  // Query previously unresponsive agents last, so that they don't use up the others' time.
   return chosen.sort((a, b) => Number(isSilent(a)) - Number(isSilent(b)))
 }
 
+/** Queries one VM's agent. If that fails, returns the previous reading with the reason in `gap`. */
 async function askAgent(
   { proxmox }: CheckContext,
   { guest, reading }: GuestReading,
@@ -112,7 +125,8 @@ async function askAgent(
   } catch (error) {
     const failed = { ...reading, triedAtMs: nowMs, gap: classifyFailure(error) }
 
-    // Many VMs have the option without the agent. Proxmox says the same of an agent that has stopped, so only an earlier answer tells them apart.
+    // Many VMs have the agent enabled in Proxmox but not installed. Proxmox returns the same error for an agent that
+    // has stopped, so we assume that it isn't installed if it has never responded.
     const isNotRunning = error instanceof PveError && error.text.startsWith('QEMU guest agent is not running')
     const isNotInstalled = isNotRunning && reading.readAtMs === 0
     return { ...failed, hasNothingToRead: isNotInstalled ? true : undefined }

@@ -1,18 +1,20 @@
 /**
- * Tells the reader of a health report in how many running guests the file systems were checked, and why not in the
- * others.
+ * Builds the sentences in a health report that say in how many running guests we checked the file systems, and why we
+ * couldn't in the others. For example: "File systems were checked in 3 of 5 running guests. Unknown: 2 without a guest
+ * agent."
  *
- * A VM reveals them only through the QEMU guest agent, which many do not have. Without these sentences, a report
- * without findings would suggest that no guest is running out of space.
+ * A VM only reveals its file systems through the QEMU guest agent, which many VMs don't have. Without these sentences,
+ * a report with no findings would suggest that no guest is running out of space.
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { timestampMarkup } from '../../../core/time.ts'
 import { type FileSystemReading, type FileSystemReadings, type Gap, gaps } from '../report.ts'
 
+/** The texts for a gap, which is the reason why we have no figures for a guest. */
 interface GapStrings {
-  /** Follows a count. */
+  /** Shown after a count, as in "2 without a guest agent". */
   brief: string
-  /** Follows a list of guests. */
+  /** Shown after a list of guests. */
   explained: string
 }
 
@@ -91,22 +93,22 @@ const texts = defineTexts({
   },
 })
 
-/** These follow from how the guest or the cluster is set up, so asking again would show no more. */
+/** The gaps that result from how the guest or cluster is set up, so that trying again wouldn't help. */
 const expectedGaps: readonly Gap[] = ['no-agent', 'old-proxmox', 'left-out']
 
-/** Whether the guest has figures that a check should have got. */
+/** Returns whether we failed to get figures that the guest should have been able to provide. */
 export function isUnread({ gap, hasNothingToRead }: FileSystemReading): boolean {
   if (gap === 'silent-agent' || gap === 'no-figures') return !hasNothingToRead
   return gap !== undefined && !expectedGaps.includes(gap)
 }
 
-/** `web1 (100)` for the key of a reading. */
+/** Formats the key of a reading for display, such as `100 qemu web1` as `web1 (100)`. */
 export function formatGuestName(key: string): string {
   const [vmid, _kind, ...nameParts] = key.split(' ')
   return `${nameParts.join(' ')} (${vmid})`
 }
 
-/** The keys of the guests whose file systems are unknown, for each reason that has any. */
+/** Groups the keys of the guests without figures by reason. Reasons that apply to no guest are left out. */
 export function listGaps(
   readings: FileSystemReadings,
   { language }: Locale,
@@ -120,15 +122,15 @@ export function listGaps(
   })
 }
 
-/** Sentences for a card. There are none while no guest runs. */
+/** Returns the sentences for the report, or none if no guest is running. */
 export function describeFileSystemCoverage(readings: FileSystemReadings, nowMs: number, locale: Locale): string[] {
   const strings = texts[locale.language]
-  const all = Object.values(readings)
-  if (all.length === 0) return []
+  const allReadings = Object.values(readings)
+  if (allReadings.length === 0) return []
 
-  const checked = all.filter(({ gap }) => gap === undefined)
-  const template = all.length === 1 ? strings.checkedOfOne : strings.checked
-  const sentences = [interpolate(template, { checkedCount: checked.length, count: all.length })]
+  const checked = allReadings.filter(({ gap }) => gap === undefined)
+  const template = allReadings.length === 1 ? strings.checkedOfOne : strings.checked
+  const sentences = [interpolate(template, { checkedCount: checked.length, count: allReadings.length })]
 
   const reasons = listGaps(readings, locale).map(({ guests, brief }) => `${guests.length} ${brief}`)
   if (reasons.length > 0) sentences.push(interpolate(strings.unknown, { reasons: reasons.join(', ') }))

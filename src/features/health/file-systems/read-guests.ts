@@ -1,8 +1,8 @@
 /**
- * Reads how full the file systems of the running guests are, for the health checks.
+ * Reads how full the running guests' file systems are, for the health checks.
  *
- * Containers cost no request, because Proxmox's list of guests has the usage of their root file system. Each VM's guest
- * agent must be asked separately, so only some VMs are read in a round.
+ * Containers need no request, because Proxmox's guest list includes the usage of their root file system. Each VM's
+ * guest agent has to be queried separately, so ask-agents.ts only reads some of the VMs in each run.
  */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { isSwitchedOff } from '../../../core/evidence/guest-condition.ts'
@@ -16,7 +16,10 @@ const notAsked: FileSystemReading = { ...neverRead, gap: 'not-asked' }
 
 const toReadingKey = ({ vmid, kind, name }: Guest): string => `${vmid} ${kind} ${name}`
 
-/** VMs whose turn it is not keep their readings. A guest that is stopped, gone or on an offline node has none. */
+/**
+ * Returns a reading for each guest, except for templates and guests that are stopped or on an offline node. A VM that
+ * isn't queried in this run keeps its reading from `previous`. A reading's `gap` says why we got no figures.
+ */
 export async function checkFileSystems(
   context: CheckContext,
   previous: FileSystemReadings,
@@ -47,11 +50,17 @@ export async function checkFileSystems(
   return readings
 }
 
-/** A guest that has started since its reading may have been restored, or be another one with the same VMID and name. */
+/**
+ * Returns whether the guest has started since its last reading. That reading is then invalid, because the guest may
+ * have been restored, or replaced by another with the same VMID and name.
+ */
 const hasStartedSince = ({ status, uptime }: Guest, { triedAtMs }: FileSystemReading, nowMs: number): boolean =>
   status === 'running' && nowMs - uptime * 1000 > triedAtMs
 
-/** Proxmox measures only the root file system of a container, and its total includes the blocks that are reserved for root. */
+/**
+ * Builds a container's reading from the guest list. Proxmox only measures its root file system, and the total includes
+ * the blocks that are reserved for root.
+ */
 function readContainer(guest: Guest, earlier: FileSystemReading, nowMs: number): FileSystemReading {
   const { disk: usedBytes, maxDisk: totalBytes } = guest
   if (!usedBytes || !totalBytes) return { ...earlier, triedAtMs: nowMs, gap: 'no-figures' }
