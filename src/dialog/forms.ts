@@ -1,11 +1,11 @@
 /**
- * Serves the pop-up dialogs in which Slack and Discord ask for a command's missing arguments, or for the name
- * that confirms a change.
+ * Provides the contents of the pop-up dialogs in Slack and Discord. A dialog opens when a command is missing arguments,
+ * or when the user has to type a name to confirm a change.
  *
- * These platforms open a dialog only within seconds of the command or click, which is too soon to wait for the inbox.
- * So the chat adapters call this class directly, while the event is still queued. It changes nothing, except that
- * `prepare` stores the waiting form just as the event will. The submitted values then arrive through the inbox as an
- * ordinary click.
+ * Chat events normally go through a queue (the inbox), but these platforms only let us open a dialog within seconds of
+ * the command or click. So the chat adapters call this class directly, while the event is still queued. It changes
+ * nothing, except that `prepare` stores the user's incomplete request (a "pending order"), just as the queued event
+ * will. The submitted values then arrive through the inbox as an ordinary click.
  */
 
 import type { z } from 'zod'
@@ -30,73 +30,83 @@ import { readButtonOrder } from './buttons/command-buttons.ts'
 import { withImpliedGuest } from './conversation/scene.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
 
-/** A form for a dialog of the chat platform. */
+/** A platform-independent description of a dialog. */
 export interface OpenForm {
-  /** The card that waits for the values: they are sent as its `form.submit`. */
+  /** The key of the chat card that is waiting for the values. They are submitted as its `form.submit` action. */
   card: string
   title: string
   text: string
   fields: FormField[]
-  /** Fields whose list is too long to send along: `choices` completes what is typed. */
+  /** The names of the fields with too many options to include. `Forms.choices` autocompletes them as the user types. */
   completes: string[]
   labels: { submit: string; cancel: string }
-  /** Absent: English. */
+  /** Defaults to English. */
   language?: Language
-  /** What sending it does, if it is not `form.submit`. */
+  /** The action to submit, if it isn't `form.submit`. */
   action?: 'note'
-  /** The hash of the plan that sending it agrees to. */
+  /** The hash of the plan that the user confirms by submitting the dialog. */
   plan?: string | undefined
 }
 
+/** Identifies the user who is interacting with a dialog, and the card that the dialog belongs to. */
 interface Caller {
   card: string
   identity: Identity
   target: Target
-  /** The `plan` of the button that was pressed. */
+  /** The plan hash of the button that was pressed. */
   plan?: string
 }
 
-/** Kinds of argument that the live cluster completes. */
-const completedKinds = ['guest', 'node', 'storage', 'iso']
+/** The kinds of argument that are autocompleted from the cluster's current data. */
+const autocompletedKinds = ['guest', 'node', 'storage', 'iso']
 
 export class Forms {
   readonly #services: DispatchServices
   readonly #live: (cluster: string) => ProxmoxPort
 
-  /** @param live clusters whose lists may be a few seconds old */
+  /** @param live returns a client for a cluster, whose lists may be a few seconds old */
   constructor(services: DispatchServices, live: (cluster: string) => ProxmoxPort) {
     this.#services = services
     this.#live = live
   }
 
-  /** The form that a line or a `formButton` opens. Undefined also if it is refused: its card says why. */
+  /**
+   * Returns the form that a typed command or a `formButton` click should open. Returns `undefined` if no form is
+   * needed, or if the request is rejected, in which case the queued event's reply will explain why.
+   */
   async prepare(event: TypedLine | Click): Promise<OpenForm | undefined> {
     const services = this.#services
     try {
-      const order = await ('action' in event ? readClicked(event, services) : readIncomplete(event, services))
+      const order = await ('action' in event ? readClickedOrder(event, services) : readIncompleteOrder(event, services))
       if (!order) return undefined
 
       await savePending(createPendingOrder('form', order, services), services)
-      return await this.#open(order)
+      return await this.#buildArgumentForm(order)
     } catch (error) {
       if (error instanceof UserError) return undefined
       throw error
     }
   }
 
-  /** The form that waits on this card, for its requester. After a wrong value it has what they had sent. */
+  /**
+   * Returns the form that a card is waiting for, or `undefined` if there is none or the caller isn't the user who ran
+   * the command. If an earlier submission had an invalid value, the form is prefilled with what the user sent.
+   */
   async reopen({ card, identity, plan }: Caller): Promise<OpenForm | undefined> {
     const pending = await this.#findPending(card)
     if (!pending || !this.#services.access.samePerson(identity, pending.order.requester)) return undefined
 
     const { kind, order, nameToType } = pending
-    if (nameToType !== undefined) return { ...(await this.#openForName(order, nameToType)), plan }
+    if (nameToType !== undefined) return { ...(await this.#buildNameForm(order, nameToType)), plan }
     const { error, form } = (await this.#services.outbox.find(card))?.message ?? {}
-    const refusedFields = error?.fields && form?.fields
-    return kind === 'form' ? this.#open(order, refusedFields) : undefined
+    const rejectedFields = error?.fields && form?.fields
+    return kind === 'form' ? this.#buildArgumentForm(order, rejectedFields) : undefined
   }
 
-  /** What is wrong with these values, by field; empty if nothing is, or if the form no longer waits. */
+  /**
+   * Validates submitted values and returns the error messages by field. The result is empty if the values are valid or
+   * the form is no longer pending.
+   */
   async check(card: string, submitted: Record<string, string>): Promise<Record<string, string>> {
     const pending = await this.#findPending(card)
     if (!pending) return {}
@@ -111,7 +121,10 @@ export class Forms {
     return describeFaults(faults, order, this.#services)?.fields ?? {}
   }
 
-  /** Values for a field from the live cluster; none for people who may not run the command. */
+  /**
+   * Returns the autocomplete options for a field that contain the `typed` text. Users who may not request the command
+   * get none, and users who are limited to pools only see what is in those pools.
+   */
   async choices({ card, identity, target }: Caller, field: string, typed: string): Promise<Choice[]> {
     const order = await this.#findWaitingOrder(card)
     if (!order) return []
@@ -125,11 +138,14 @@ export class Forms {
     if (!isRoleAtLeast(role, roleToRequest(command))) return []
 
     const search = typed.trim().toLowerCase()
-    const all = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))
-    return all.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(search)))
+    const allChoices = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))
+    return allChoices.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(search)))
   }
 
-  /** Whether closing the dialog cancels the order. The question for a name stays, because the dialog hides its plan. */
+  /**
+   * Returns whether the card is waiting for arguments, in which case closing the dialog cancels the request. This is
+   * `false` for a confirmation by name, because the user may close that dialog just to see the plan behind it.
+   */
   async waits(card: string): Promise<boolean> {
     return (await this.#findWaitingOrder(card)) !== undefined
   }
@@ -139,13 +155,15 @@ export class Forms {
     return pending?.kind === 'form' ? pending.order : undefined
   }
 
+  /** Returns the card's pending request, unless it has expired or its command no longer exists. */
   async #findPending(card: string): Promise<PendingOrder | undefined> {
     const pending = await this.#services.pendingOrders.find(card)
     const isOpen = pending !== undefined && pending.expiresAt >= this.#services.now()
     return isOpen && this.#services.catalogue.get(pending.order.path) ? pending : undefined
   }
 
-  async #openForName(order: Order, name: string): Promise<OpenForm> {
+  /** Builds the form that asks the user to confirm a change by typing `name`. */
+  async #buildNameForm(order: Order, name: string): Promise<OpenForm> {
     const { card, language } = order
     const strings = this.#services.strings[language]
     const planTitle = (await this.#services.outbox.find(card))?.message.title
@@ -161,14 +179,18 @@ export class Forms {
     }
   }
 
-  async #open(order: Order, sent?: FormField[]): Promise<OpenForm> {
+  /**
+   * Builds the form for a command's arguments. If `submittedFields` is given, those are shown instead of new fields.
+   */
+  async #buildArgumentForm(order: Order, submittedFields?: FormField[]): Promise<OpenForm> {
     const { card, path, cluster, language, values } = order
     const { actions } = this.#services.strings[language]
     const entry = this.#services.catalogue.get(path)!
 
     const { pools } = await requesterRights(order, this.#services)
     const live = entry.command.cluster === false ? undefined : limitToPools(this.#live(cluster), pools)
-    const fields = sent ?? (await buildFormFields(entry, values, language, live, pools ? undefined : this.#services))
+    const fields =
+      submittedFields ?? (await buildFormFields(entry, values, language, live, pools ? undefined : this.#services))
 
     return {
       card,
@@ -176,29 +198,35 @@ export class Forms {
       text: introduceForm(order, this.#services),
       fields,
       language,
-      completes: fields.filter((field) => field.type === 'text' && isCompleted(entry, field)).map(({ name }) => name),
+      completes: fields
+        .filter((field) => field.type === 'text' && isAutocompleted(entry, field))
+        .map(({ name }) => name),
       labels: { submit: actions['form.submit'], cancel: actions['form.cancel'] },
     }
   }
 }
 
-async function readIncomplete(typed: TypedLine, services: DispatchServices): Promise<Order | undefined> {
-  // Each line of a block asks on its own card.
+/** Parses a typed command and returns it as an order if it is missing required arguments. */
+async function readIncompleteOrder(typed: TypedLine, services: DispatchServices): Promise<Order | undefined> {
+  // Don't open a dialog for several pasted commands. Each of them asks for its arguments on its own card.
   if (splitBlock(typed.text, services.catalogue).lines.length > 1) return undefined
 
   const locale = await readLocaleForLine(typed, services)
+  // Fill in the guest if the conversation implies one, as with `why?` under an alert.
   const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)
   return listMissingArguments(order, services.catalogue.commandAt(order.path)).length > 0 ? order : undefined
 }
 
-async function readClicked(click: Click, services: DispatchServices): Promise<Order | undefined> {
+/** Returns the order for the command behind the clicked button, if that button should open a form. */
+async function readClickedOrder(click: Click, services: DispatchServices): Promise<Order | undefined> {
   const card = await services.outbox.find(click.card)
   const line = card?.message.actions?.find(({ id }) => id === click.action)?.line
   const locale = await readLocale(click, services)
+  // If the card asks the user to clarify a message, keep using the card's language.
   if (card?.language && asksBack(card.message)) locale.language = card.language
   const order = card && line ? await readButtonOrder(card, line, click, locale, services) : undefined
   return card && order && needsForm(order, card.message, services) ? order : undefined
 }
 
-const isCompleted = ({ command: { args } }: Entry, { name }: FormField): boolean =>
-  completedKinds.includes(describeArg(args.shape[name] as z.ZodType).kind)
+const isAutocompleted = ({ command: { args } }: Entry, { name }: FormField): boolean =>
+  autocompletedKinds.includes(describeArg(args.shape[name] as z.ZodType).kind)

@@ -1,9 +1,12 @@
 /**
- * Takes the lines of a message, and keeps lines that may depend on each other in the order of their arrival.
+ * Splits a chat message into its command lines, and makes sure that related commands are handled in the order in which
+ * they arrived. For example, if a user sends `vm snapshot web1` and then `vm stop web1`, the stop must not overtake the
+ * snapshot.
  *
- * Events are handled at the same time, and by several bots. A line that is still being planned is neither a job nor a
- * question yet, so orders/waiting/dependencies.ts cannot see it. A later line therefore stays here until the earlier
- * one has its card, which takes as long as one plan. A line keeps its place if it is delivered again after a crash.
+ * Events are handled concurrently and by several bot processes. orders/waiting/dependencies.ts orders a command after
+ * existing jobs and confirmations, but it can't see a command that is still being planned. So we register such commands
+ * in a shared list (`Arrivals`), and hold a later one here until the earlier one has posted its reply card, which takes
+ * as long as planning it. A command keeps its position if it is redelivered after a crash.
  */
 
 import { answerCardKey } from '../core/cards/card-keys.ts'
@@ -38,41 +41,55 @@ export class LineOrder {
     this.#handleLine = handleLine
   }
 
+  /**
+   * Handles every line of a message. A message with several commands (a pasted "block") is validated as a whole first,
+   * and none of it runs if it is too long, has a mistake or is already running.
+   */
   async handleMessage(message: TypedLine): Promise<void> {
     const services = this.#services
     const { lines: texts, skipped } = splitBlock(message.text, services.catalogue)
     if (texts.length > maxBlockLines) return refuseLongBlock(message, texts, services)
 
+    // Several lines only form a block if at least one is a command. Otherwise they are independent free-text requests.
     const isBlock = texts.length > 1 && texts.some((text) => tryReadLine(text, services.catalogue))
-    const ownTexts = texts.length > 1 ? texts : splitSentences(message, services.catalogue)
-    const typedLines = isBlock ? toLinesOfBlock(message, texts) : toSeparateLines(message, ownTexts)
+    const separateTexts = texts.length > 1 ? texts : splitSentences(message, services.catalogue)
+    const typedLines = isBlock ? toLinesOfBlock(message, texts) : toSeparateLines(message, separateTexts)
     const lines = typedLines.map((line) => ({ ...line, at: this.#toDistinctTime(message.at) }))
-    const arrivals = lines.map((line) => this.#describe(line))
+    const arrivals = lines.map((line) => this.#toArrival(line))
     const cards = lines.map((line) => answerCardKey(line, services))
 
-    // Nothing is awaited before this, so messages take their places in the order in which the inbox has delivered them.
-    const [ahead, earlierPastes] = await Promise.all([
+    // Don't await anything before this point, so that messages are registered in the order in which they were
+    // delivered.
+    const [arrivalsAhead, earlierPastes] = await Promise.all([
       Promise.all(arrivals.map((arrival) => (arrival ? this.#arrivals.enter(arrival) : []))),
       isBlock ? this.#arrivals.recordPaste(identifyBlock(lines, services), cards) : [],
     ])
 
-    const verdict = isBlock ? await this.#checkBlock(lines, earlierPastes, ahead.flat()) : 'may-run'
+    const verdict = isBlock ? await this.#checkBlock(lines, earlierPastes, arrivalsAhead.flat()) : 'may-run'
     if (verdict === 'may-run') {
       for (const [i, line] of lines.entries()) {
-        // After a crash, a block goes on at the last line that has a card.
+        // After a crash, skip a line if the next one already has a card, so that we resume at the last line with a
+        // card.
         const nextCard = cards[i + 1]
         if (nextCard !== undefined && (await services.outbox.find(nextCard))) continue
 
         const arrival = arrivals[i]
-        const earlier = ahead[i]!.filter((one) => !cards.includes(one.card) && arrival && mayDependOn(arrival, one))
+        // Wait for the lines of other messages that this line may depend on.
+        const earlier = arrivalsAhead[i]!.filter(
+          (other) => !cards.includes(other.card) && arrival && mayDependOn(arrival, other),
+        )
         await (earlier.length === 0 ? this.#handleLine(line) : this.#handleAfter(earlier, line))
       }
     }
+    // Tell the user about any text between the commands that we ignored.
     if (skipped.length > 0) await nameSkippedProse(lines, skipped, services)
     await Promise.all(arrivals.map((arrival) => arrival && this.#arrivals.leave(arrival)))
   }
 
-  /** Answers all lines of a block that has a mistake, or that is still running from an earlier paste. */
+  /**
+   * Decides whether a block may run. If it has a mistake or is still running from an earlier paste, this replies to all
+   * of its lines and returns `answered`.
+   */
   async #checkBlock(
     lines: readonly TypedLine[],
     earlierPastes: readonly string[][],
@@ -80,24 +97,28 @@ export class LineOrder {
   ): Promise<BlockVerdict> {
     if ((await refuseFaultyBlock(lines, this.#services)) === 'answered') return 'answered'
 
-    // A paste of a moment ago is known to run only when its lines have their cards.
+    // We can only tell whether a very recent paste is running once its lines have their cards, so wait for them.
     const stillPlanned = ahead.filter(({ card }) => earlierPastes.some((cards) => cards.includes(card)))
     await waitForTurn(stillPlanned, this.#arrivals)
     return askIfStillRunning(lines, earlierPastes, this.#services)
   }
 
+  /** Returns `atMs`, plus a fraction of a millisecond if the previous line had the same timestamp. */
   #toDistinctTime(atMs: number = this.#services.now()): number {
     this.#lastAtMs = Math.floor(this.#lastAtMs) === atMs ? this.#lastAtMs + timeStepMs : atMs
     return this.#lastAtMs
   }
 
-  /** Only an exact command that changes a cluster takes a place. */
-  #describe(line: TypedLine): Arrival | undefined {
-    const read = tryReadLine(line.text, this.#services.catalogue)
-    if (!read) return undefined
+  /**
+   * Returns the `Arrival` to register for a line. Returns `undefined` if the line needs no ordering: it isn't an exact
+   * command, only asks for an explanation, or doesn't change or depend on anything in a cluster.
+   */
+  #toArrival(line: TypedLine): Arrival | undefined {
+    const parsed = tryReadLine(line.text, this.#services.catalogue)
+    if (!parsed) return undefined
 
-    const { command } = read.entry
-    const { values, explain } = readArguments(read.rest, command).given
+    const { command } = parsed.entry
+    const { values, explain } = readArguments(parsed.rest, command).given
     const subjects = listLineSubjects(command, values)
     if (explain || subjects.changes.length + subjects.uses.length === 0) return undefined
 
@@ -105,6 +126,7 @@ export class LineOrder {
     return { card: answerCardKey(line, this.#services), identity: line.identity, subjects, guests }
   }
 
+  /** Handles a line once the earlier lines have been planned. Shows a note if Proxmox is slow in the meantime. */
   async #handleAfter(earlierLines: readonly Arrival[], line: TypedLine): Promise<void> {
     const services = this.#services
     const place = { key: answerCardKey(line, services), target: line.target, thread: line.thread }

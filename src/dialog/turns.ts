@@ -1,6 +1,9 @@
 /**
- * Makes a line or an answer wait until the related lines that arrived before it have been planned. line-order.ts says
- * why.
+ * Makes a command or a confirmation click wait until related commands that arrived earlier have been planned.
+ *
+ * Chat events are handled concurrently, so a later one could otherwise overtake an earlier one. `Arrivals` is the
+ * shared list of the commands that are currently being planned. See line-order.ts, which registers typed commands in
+ * it.
  */
 import { originalCard } from '../core/cards/card-keys.ts'
 import { pause } from '../core/pause.ts'
@@ -19,23 +22,27 @@ import {
 import type { Click, DispatchServices } from '../orders/events.ts'
 
 const checkIntervalMs = 20
-/** Longer than a plan on a slow cluster, or than another bot needs to take over a line. */
+/**
+ * How long to wait for one earlier command. This exceeds the time needed to plan on a slow cluster, or for another bot
+ * process to take over the command.
+ */
 const maxTurnWaitMs = 90_000
 
-/** Resolves when these lines have their cards. A line that takes too long loses its place. */
+/** Waits until the earlier commands have left the list. One that takes too long is removed from it. */
 export async function waitForTurn(earlierLines: readonly Arrival[], arrivals: Arrivals): Promise<void> {
   for (const earlier of earlierLines) {
-    const limit = AbortSignal.timeout(maxTurnWaitMs)
-    while (!limit.aborted && (await arrivals.has(earlier))) await pause(checkIntervalMs, limit)
-    if (limit.aborted) await arrivals.leave(earlier)
+    const timeout = AbortSignal.timeout(maxTurnWaitMs)
+    while (!timeout.aborted && (await arrivals.has(earlier))) await pause(checkIntervalMs, timeout)
+    if (timeout.aborted) await arrivals.leave(earlier)
   }
 }
 
+/** The button actions that let a pending command go ahead. */
 export const decidingActions: readonly Click['action'][] = ['confirm', 'approve', 'form.submit']
 
 /**
- * Handles a click. One that answers a question takes a place among the lines, so that it sees a snapshot which was
- * typed just before it, and the person's next line sees its job.
+ * Runs `handle` for a click. A click that lets a pending command go ahead is ordered like a typed command. That way it
+ * sees a snapshot that was requested just before it, and the user's next command sees the job that it starts.
  */
 export async function clickInTurn(
   click: Click,
@@ -45,7 +52,8 @@ export async function clickInTurn(
 ): Promise<void> {
   if (!decidingActions.includes(click.action)) return handle()
 
-  // The place is taken before the order is read, so its subjects are not known yet.
+  // Register the click before loading its order. We don't know yet what it affects, so assume that it changes
+  // everything.
   const { card, identity } = click
   const arrival: Arrival = { card, identity, subjects: { changes: [everything], uses: [] }, guests: [] }
   const ahead = await arrivals.enter(arrival)
@@ -54,9 +62,14 @@ export async function clickInTurn(
     const command = order && catalogue.get(order.path)?.command
     if (order && command) {
       const subjects = listLineSubjects(command, order.values)
-      const answered = { card, identity: order.requester, subjects, guests: listGuestReferences(command, order.values) }
+      const confirmedCommand = {
+        card,
+        identity: order.requester,
+        subjects,
+        guests: listGuestReferences(command, order.values),
+      }
       await waitForTurn(
-        ahead.filter((earlier) => mayDependOn(answered, earlier)),
+        ahead.filter((earlier) => mayDependOn(confirmedCommand, earlier)),
         arrivals,
       )
     }
@@ -68,21 +81,32 @@ export async function clickInTurn(
 
 const isVmid = (reference: string): boolean => /^\d+$/.test(reference)
 
-/** The cluster is not asked here, so a name may be any VMID, and a guest may be on any node. */
+/**
+ * Returns whether `later` may depend on `earlier`. This doesn't query the cluster, so it has to be conservative: a name
+ * may refer to any VMID, and a guest may be on any node.
+ */
 export function mayDependOn(later: Arrival, earlier: Arrival): boolean {
-  const isOwn = later.identity === earlier.identity
-  const count = (subjects: Subjects): Subjects => (isOwn ? subjects : withoutWildcards(subjects))
-  if (matchDependencies(count(later.subjects))(count(earlier.subjects))) return true
+  // Check for overlapping subjects (what each command changes and uses). Wildcards only apply to the same user's
+  // commands.
+  const isSameUser = later.identity === earlier.identity
+  const relevant = (subjects: Subjects): Subjects => (isSameUser ? subjects : withoutWildcards(subjects))
+  if (matchDependencies(relevant(later.subjects))(relevant(earlier.subjects))) return true
 
   const changesUnnamedGuests = ({ subjects }: Arrival): boolean =>
     changesSelection(subjects) || subjects.changes.includes('ha')
-  const mayInclude = (one: Arrival, other: Arrival): boolean =>
-    changesUnnamedGuests(one) && (other.guests.length > 0 || changesUnnamedGuests(other))
-  const changesByVmid = later.guests.some((one) => isVmid(one) && later.subjects.changes.includes(`guest:${one}`))
+  const mayAffectGuestsOf = (selecting: Arrival, other: Arrival): boolean =>
+    changesUnnamedGuests(selecting) && (other.guests.length > 0 || changesUnnamedGuests(other))
+  const changesByVmid = later.guests.some((guest) => isVmid(guest) && later.subjects.changes.includes(`guest:${guest}`))
+  // Otherwise, assume a dependency in these cases:
+  // - Either command changes guests without naming them (by node, tag, pool or through HA), and the other involves
+  //   guests.
+  // - One uses a guest name and the other a VMID, which may be the same guest.
+  // - The later command changes a VMID that the earlier one may be about to create.
+  // - The earlier command changes which nodes the cluster has.
   return (
-    mayInclude(later, earlier) ||
-    mayInclude(earlier, later) ||
-    later.guests.some((one) => earlier.guests.some((other) => isVmid(one) !== isVmid(other))) ||
+    mayAffectGuestsOf(later, earlier) ||
+    mayAffectGuestsOf(earlier, later) ||
+    later.guests.some((guest) => earlier.guests.some((other) => isVmid(guest) !== isVmid(other))) ||
     (changesByVmid && earlier.subjects.uses.includes(nextVmid)) ||
     earlier.subjects.changes.includes(members)
   )

@@ -1,9 +1,11 @@
 /**
- * Takes the clicks that run several lines of a pasted block: "Continue with the rest" of a block that has stopped, and
- * "Run it again" for one that was pasted twice.
+ * Handles the buttons that run several commands from a "block", a message in which a user pasted multiple commands:
+ * - "Continue with the rest" appears when a block has stopped partway.
+ * - "Run it again" appears when a block is pasted while it is still running.
  *
- * The lines come from the stored card. They run as a new block of the person who clicked, so that person's role counts,
- * and each line still asks its own question. A card is answered once, even if two people click at the same time.
+ * The commands come from the stored chat card. They run as a new block on behalf of the user who clicked, so that
+ * user's role applies, and each command still asks for its own confirmation. Only one click on a card takes effect,
+ * even if two users click at the same time.
  */
 import { type BlockOffer, type Card, CardStage } from '../../core/cards/outbox.ts'
 import { continueAction, listBlockLines, quoteLine } from '../../core/cards/rest-of-block.ts'
@@ -35,6 +37,7 @@ const texts = defineTexts({
   },
 })
 
+/** Returns the handler for a click, or `undefined` if the click wasn't on one of a block's buttons. */
 export const blockClicks: CardClicks = async (click, locale, services) => {
   const card = await services.outbox.find(click.card)
   return card && findBlockClick(card, click, locale, services)
@@ -47,7 +50,7 @@ function findBlockClick(card: Card, click: Click, locale: Locale, services: Disp
 
   const line = quoteLine(block.lines[0]!)
   const { access } = services
-  const own = texts[card.language ?? locale.language]
+  const strings = texts[card.language ?? locale.language]
 
   async function take(offer: BlockOffer): Promise<void> {
     if (card.onlyTo !== undefined && !access.samePerson(click.identity, card.onlyTo)) {
@@ -55,33 +58,41 @@ function findBlockClick(card: Card, click: Click, locale: Locale, services: Disp
     }
     if (click.action === 'cancel') {
       await claimCard(card, click, services)
-      return closeCard(card, { title: own.notRepeated, state: 'info' }, services)
+      return closeCard(card, { title: strings.notRepeated, state: 'info' }, services)
     }
     if (services.now() > (offer.expiresAtMs ?? Infinity)) throw new UserError('expired', { line })
 
     const startedCards = await runLines(card, offer, click, locale, services)
     const started: Card = { ...card, block: { ...offer, startedCards } }
-    if (click.action === 'confirm') return closeCard(started, { title: own.repeated, state: 'info' }, services)
+    // `confirm` is "Run it again". For "Continue with the rest", keep the card, but remove its buttons and say who
+    // continued.
+    if (click.action === 'confirm') return closeCard(started, { title: strings.repeated, state: 'info' }, services)
 
-    const { actions: _actions, abridged: _abridged, ...dropped } = message
-    const text = `${interpolate(own.continued, { who: access.nameOf(click.identity) })}\n${listBlockLines(offer.lines)}`
-    await closeCard(started, { ...dropped, text }, services)
+    const { actions: _actions, abridged: _abridged, ...messageWithoutButtons } = message
+    const text = `${interpolate(strings.continued, { who: access.nameOf(click.identity) })}\n${listBlockLines(offer.lines)}`
+    await closeCard(started, { ...messageWithoutButtons, text }, services)
   }
   return { line, isRepeatable: true, take: () => take(block) }
 }
 
-/** @throws UserError `nothing-waits` if another click was faster */
+/**
+ * Claims the card for this click, so that no other click can act on it.
+ * @throws UserError `nothing-waits` if another click claimed it first
+ */
 async function claimCard({ key }: Card, { event }: Click, { conversations }: DispatchServices): Promise<void> {
   if (!(await conversations.claim(key, event))) throw new UserError('nothing-waits')
 }
 
-/** This comes last, so that a click which is delivered again after a crash still finds its button. */
+/**
+ * Replaces the card's message with a final one. Call this last, so that a click that is redelivered after a crash still
+ * finds its button.
+ */
 async function closeCard(card: Card, message: Message, { outbox }: DispatchServices): Promise<void> {
-  const placed = card.thread === undefined ? message : { ...message, thread: card.thread }
-  await outbox.put({ ...card, message: placed, order: Math.max(card.order, CardStage.decided) })
+  const threadedMessage = card.thread === undefined ? message : { ...message, thread: card.thread }
+  await outbox.put({ ...card, message: threadedMessage, order: Math.max(card.order, CardStage.decided) })
 }
 
-/** Returns the cards of the lines. They appear where the block was pasted. */
+/** Runs the offered commands in order and returns the keys of their cards, which appear where the block was pasted. */
 async function runLines(
   card: Card,
   { lines: lineTexts, after = [] }: BlockOffer,
@@ -94,11 +105,13 @@ async function runLines(
   if (card.thread !== undefined) message.thread = card.thread
   const lines = toLinesOfBlock(message, lineTexts).map((line, i) => ({ ...line, at: at + i * timeStepMs }))
 
-  // All lines are read before the card is claimed, so somebody who lacks a role leaves the button to a colleague.
+  // Parse and authorize every line before claiming the card. If this user's role isn't enough, a colleague can still
+  // use the button.
   const orders = await Promise.all(lines.map((line) => readOrder(line, locale, services)))
   if (!(await services.outbox.find(orders[0]!.card))) await refuseReplacedGuests(orders, card, services)
   await claimCard(card, click, services)
 
+  // Make the new commands wait for any of the block's earlier commands that haven't finished.
   const outcomes = await Promise.all(after.map((key) => readOutcome(key, services)))
   const openCards = outcomes.filter(({ state }) => state === 'open').map((outcome) => outcome.card)
 
@@ -107,7 +120,7 @@ async function runLines(
 
     const line = lines[i]!
     if (openCards.length > 0) order.follows = [...openCards, ...(order.follows ?? [])]
-    // As for a typed line, "yes" then answers the line's question.
+    // Record the line in the conversation history as if it had been typed, so that replying "yes" confirms it.
     await beginTurn(line, { thread: line.thread }, services)
     await rememberOrder(line, order, services)
     await executeOrder(order, services).catch((error) =>
@@ -117,7 +130,10 @@ async function runLines(
   return orders.map((order) => order.card)
 }
 
-/** After a crash, the block goes on at the last line that has a card, unless that line waits or was dropped. */
+/**
+ * Returns whether a line can be skipped when the click is replayed after a crash. We resume at the last line that has a
+ * card, unless that line is waiting for another command or was dropped.
+ */
 async function wasHandled(order: Order, next: Order | undefined, services: DispatchServices): Promise<boolean> {
   const { outbox, pendingOrders } = services
   if (!(await outbox.find(order.card))) return false
@@ -128,8 +144,8 @@ async function wasHandled(order: Order, next: Order | undefined, services: Dispa
 }
 
 /**
- * Refuses lines about a guest that has taken the VMID of one that was deleted since the card was shown. A guest that is
- * merely new is accepted, because people often create by hand what a failed line was to create.
+ * Throws if a command refers to a VMID whose guest was deleted and replaced after the card was shown. A guest that is
+ * simply new is accepted, because users often create by hand what a failed command was meant to create.
  * @throws UserError `another-guest`
  */
 async function refuseReplacedGuests(orders: readonly Order[], card: Card, services: DispatchServices): Promise<void> {

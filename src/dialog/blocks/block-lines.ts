@@ -1,4 +1,7 @@
-/** Turns the texts of a message into its lines, and answers those parts of a pasted block that do not run. */
+/**
+ * Helpers for a chat message with several lines, such as a pasted "block" of commands. They turn each line into its own
+ * event, which gets its own reply card, and reply to the parts of a block that aren't run.
+ */
 import { answerCardKey, eventOfLine } from '../../core/cards/card-keys.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
@@ -14,17 +17,19 @@ const texts = defineTexts({
   es: { notRun: 'No se ejecutó: {line}', skipped: 'Texto omitido entre los comandos' },
 })
 
-/** Lines are ordered by their time, so those of the same millisecond get fractions of it. */
+/** Commands are ordered by timestamp, so lines from the same millisecond are spaced out by this fraction. */
 export const timeStepMs = 1 / 1024
 
-/** `answered`: every line of the block has its card, and none runs. */
+/** The result of checking a block. `answered` means that every line already has a reply and none should run. */
 export type BlockVerdict = 'may-run' | 'answered'
 
-/** Gives each text an event of its own, and with that a card. The lines do not wait for each other. */
+/** Turns each text into a separate event, and so a separate reply card. The lines don't wait for each other. */
 export const toSeparateLines = (message: Omit<TypedLine, 'text'>, lineTexts: readonly string[]): TypedLine[] =>
   lineTexts.map((text, i) => ({ ...message, text, event: eventOfLine(message.event, i) }))
 
-/** Like `toSeparateLines`, but each line waits for those before it. */
+/**
+ * Like `toSeparateLines`, but each line waits for the lines before it, and carries the redacted text of those after it.
+ */
 export function toLinesOfBlock(message: Omit<TypedLine, 'text'>, lineTexts: readonly string[]): TypedLine[] {
   const lines = toSeparateLines(message, lineTexts)
   return lines.map((separate, i) => {
@@ -34,12 +39,16 @@ export function toLinesOfBlock(message: Omit<TypedLine, 'text'>, lineTexts: read
   })
 }
 
+/** Returns the details needed to reply to a line. */
 export function toRequest(line: TypedLine, locale: Locale, services: DispatchServices): UserRequest {
   const { identity, target, thread, text } = line
   return { identity, target, thread, card: answerCardKey(line, services), line: text, locale }
 }
 
-/** Answers a line for programs only, because the card `shownCard` tells people why the whole block does not run. */
+/**
+ * Marks a line as not run. This reply is only meant for API clients, because users already see the explanation for the
+ * whole block on the card `shownCard`.
+ */
 export async function answerAsNotRun(
   request: UserRequest,
   { says, shownCard }: { says: string; shownCard: string },
@@ -55,7 +64,7 @@ export async function answerAsNotRun(
   await putAnswer({ message, onlyTo: request.identity }, request, services)
 }
 
-/** Tells the author which prose was skipped, on a card after those of the lines. */
+/** Tells the author which text between the commands was ignored, on an extra card after those of the commands. */
 export async function nameSkippedProse(
   lines: readonly TypedLine[],
   skipped: readonly string[],

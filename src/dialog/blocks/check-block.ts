@@ -1,8 +1,9 @@
 /**
- * Refuses a pasted block as a whole, before any of its lines runs, if it is too long or a line cannot be read.
+ * Validates a "block" (several commands pasted as one message) before any of it runs. If the block is too long or any
+ * line has a mistake, we reject the whole block, so that a typo in line 3 doesn't leave lines 1 and 2 applied.
  *
- * Only the text is checked. The cluster is not read, because a line may use what an earlier one creates. A missing
- * argument is no mistake, because it opens a form.
+ * Only the text is checked. We don't query the cluster, because a line may refer to something that an earlier line
+ * creates. A missing argument isn't a mistake, because the user is then asked for it in a form.
  */
 import { answerCardKey } from '../../core/cards/card-keys.ts'
 import { quoteLine } from '../../core/cards/rest-of-block.ts'
@@ -34,6 +35,7 @@ const texts = defineTexts({
   },
 })
 
+/** Replies that the block has more than `maxBlockLines` lines, and records the rejection in the audit log. */
 export async function refuseLongBlock(
   typed: TypedLine,
   lines: readonly string[],
@@ -49,7 +51,10 @@ export async function refuseLongBlock(
   await putAnswer({ message, onlyTo: identity }, toRequest(typed, locale, services), services)
 }
 
-/** Each faulty line gets its own refusal, and the other lines are dropped. */
+/**
+ * Checks every line and returns `may-run` if all are valid. Otherwise it replies to each invalid line with its error,
+ * marks the other lines as not run, and returns `answered`.
+ */
 export async function refuseFaultyBlock(
   lines: readonly TypedLine[],
   services: DispatchServices,
@@ -85,7 +90,10 @@ function findFault(line: TypedLine, locale: Locale, services: DispatchServices):
   }
 }
 
-/** @throws UserError for an unknown command or argument, or a malformed value */
+/**
+ * Parses and validates one line without running it.
+ * @throws UserError for an unknown command or argument, or a malformed value
+ */
 function checkLine(line: TypedLine, locale: Locale, services: DispatchServices): void {
   const { entry, rest } = readLine(line.text, services.catalogue)
   const { command, path } = entry
@@ -97,6 +105,7 @@ function checkLine(line: TypedLine, locale: Locale, services: DispatchServices):
   refuseAll(faults.filter(({ code }) => code !== 'missing-argument'))
   if (faults.length === 0)
     command.checkValues?.({ args: convertArguments(given, command), userError: UserError.unchecked })
+  // If the command is scheduled for later, check its time too. `readDueAtMs` throws if the time is invalid.
   if (given.at === undefined) return
 
   const order: Order = {
@@ -113,7 +122,10 @@ function checkLine(line: TypedLine, locale: Locale, services: DispatchServices):
   readDueAtMs(given.at, order, services)
 }
 
-/** The card has no button for a corrected line, because that would run without the rest of its block. */
+/**
+ * Replies to an invalid line with its error and the block's summary (`text`). We don't offer a button for the corrected
+ * command, because it would run without the rest of the block.
+ */
 async function refuseLine(
   request: UserRequest,
   fault: UserError,
@@ -121,15 +133,16 @@ async function refuseLine(
   services: DispatchServices,
 ): Promise<void> {
   const { identity, locale } = request
-  const read = tryReadLine(request.line, services.catalogue)
-  const entry = read?.entry
+  const parsed = tryReadLine(request.line, services.catalogue)
+  const entry = parsed?.entry
   await auditRefusal(request, { path: entry?.path, result: fault.code }, services)
 
   const line = shortTitle(redact(request.line))
-  const ownErrors = entry?.command.text[locale.language].errors
+  const commandErrors = entry?.command.text[locale.language].errors
   const values = { title: line, command: entry?.path ?? '', line: toBareLine(redact(request.line)), identity }
-  const message = { ...errorMessage(services.strings[locale.language], ownErrors, fault, values), text }
-  const refused = read && { entry: read.entry, given: readArguments(read.rest, read.entry.command).given }
+  const message = { ...errorMessage(services.strings[locale.language], commandErrors, fault, values), text }
+  // Add corrected commands to the error's hint, where we can suggest any.
+  const refused = parsed && { entry: parsed.entry, given: readArguments(parsed.rest, parsed.entry.command).given }
   const { error, suggestions } = repairHint(message.error!, refused, services.catalogue)
   message.error = { ...error, commands: listCompleteLines(suggestions) }
   await putAnswer({ message, onlyTo: identity }, request, services)

@@ -1,6 +1,7 @@
 /**
- * Asks before a pasted block runs a second time while its first run has not ended, as after a double paste.
- * block-buttons.ts takes the answer.
+ * Protects against pasting the same commands twice. If a user pastes a "block" (several commands in one message) while
+ * an earlier paste of it is still running, we ask "Run it again?" instead of running it. block-buttons.ts handles the
+ * response.
  */
 import { answerCardKey } from '../../core/cards/card-keys.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
@@ -36,16 +37,20 @@ const texts = defineTexts({
  */
 export function identifyBlock(lines: readonly TypedLine[], { catalogue, channels, hash }: DispatchServices): string {
   const commands = lines.map(({ text }) => {
-    const read = tryReadLine(text, catalogue)
-    if (!read) return text
+    const parsed = tryReadLine(text, catalogue)
+    if (!parsed) return text
 
-    const { values, ...options } = readArguments(read.rest, read.entry.command).given
-    return [read.entry.path, Object.entries(values).sort(), options]
+    const { values, ...options } = readArguments(parsed.rest, parsed.entry.command).given
+    return [parsed.entry.path, Object.entries(values).sort(), options]
   })
   return hash([channels.clusterOf(lines[0]!.target) ?? '', commands])
 }
 
-/** @param earlierPastes the cards of each earlier paste of this block */
+/**
+ * Posts the "Run it again?" question and returns `answered` if an earlier paste hasn't finished. Otherwise returns
+ * `may-run`.
+ * @param earlierPastes the card keys of each earlier paste of this block
+ */
 export async function askIfStillRunning(
   lines: readonly TypedLine[],
   earlierPastes: readonly string[][],
@@ -53,20 +58,21 @@ export async function askIfStillRunning(
 ): Promise<BlockVerdict> {
   if (earlierPastes.length === 0) return 'may-run'
 
-  // A message that is delivered again after a crash keeps its first verdict. The question is stored first, and is the
-  // only card of a block that has an expiry.
+  // If the message is redelivered after a crash, stick to the first decision. The question is stored before any other
+  // card and is the only one with an expiry, so an existing card without an expiry means that the block was allowed to
+  // run.
   const [first, ...others] = lines as [TypedLine, ...TypedLine[]]
   const key = answerCardKey(first, services)
-  const shown = await services.outbox.find(key)
-  if (shown && shown.block?.expiresAtMs === undefined) return 'may-run'
+  const existingCard = await services.outbox.find(key)
+  if (existingCard && existingCard.block?.expiresAtMs === undefined) return 'may-run'
 
   const openLine = await findOpenLine(earlierPastes.flat(), services)
-  if (!shown && openLine === undefined) return 'may-run'
+  if (!existingCard && openLine === undefined) return 'may-run'
 
   const locale = await readLocaleForLine(first, services)
   const { language } = locale
   const says = interpolate(texts[language].says, { line: openLine ?? '…' })
-  if (!shown) {
+  if (!existingCard) {
     const { identity: onlyTo, target, thread } = first
     const message = buildQuestion(lines, says, language, services)
     const block = {
@@ -88,7 +94,7 @@ function buildQuestion(
   { strings }: DispatchServices,
 ): Message {
   const { title, runAgain, hasSecret } = texts[language]
-  // The lines are stored with the button, so a block with a secret gets none.
+  // The button would need the lines to be stored with it, so don't offer one if a line contains a secret.
   if (lines.some(({ text }) => redact(text) !== text)) {
     return { title, state: 'refused', error: { code: 'line-dropped', says, hint: hasSecret } }
   }
@@ -104,11 +110,11 @@ function buildQuestion(
   }
 }
 
-/** Returns the first of these lines that has not ended, including the lines that a button of theirs has started. */
+/** Returns the first unfinished command among these cards, including commands that were started from their buttons. */
 async function findOpenLine(cards: readonly string[], services: DispatchServices): Promise<string | undefined> {
   for (const key of cards) {
     const card = await services.outbox.find(key)
-    // Each student has a cluster of their own, and the question's button would act on a real one.
+    // Skip cards from the training course. Each student has their own cluster, but the button would act on a real one.
     if (!card || card.student !== undefined) continue
 
     const { state, line } = await readOutcome(key, services)

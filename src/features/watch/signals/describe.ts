@@ -1,4 +1,11 @@
-/** Says in a card's words whether a guest answers, and which guests are watched at all. */
+/**
+ * Formats the results of the background checks that detect hung guests, for `vm show`, the health check and incident
+ * reports.
+ *
+ * Proxmox reports a hung VM as `running`, so Quorum regularly checks two "signals" from inside each guest: its QEMU
+ * guest agent, and a probe (a configured TCP port or URL). This file describes whether a guest responds to them, as in
+ * "Answers: yes, to its probe at 14:02", and how many guests are monitored.
+ */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
@@ -48,7 +55,11 @@ const texts = defineTexts({
   },
 })
 
-/** The field "Answers" of a running guest, if a worker asks guests. It has no tone if nothing is known. */
+/**
+ * Builds the "Answers" field, which says whether a running guest responds. Returns an empty list if there is nothing to
+ * show, for example because the guest is stopped. If monitoring is active but has no recent result for the guest, the
+ * field says "unknown" and has no tone.
+ */
 export function describeAnswers(
   signals: ClusterSignals | undefined,
   guest: Pick<Guest, 'kind' | 'vmid' | 'status' | 'uptime'>,
@@ -59,6 +70,7 @@ export function describeAnswers(
   if (!verdict) return isCurrent(signals) && isWorking(guest) ? [{ name, value: unknown }] : []
 
   const time = timestampMarkup(verdict.atMs, locale)
+  // `judgeGuest` only returns the signal if the guest is running normally, and not if it is paused, for example.
   const condition = judgeGuest({ ...guest, signal: verdict.signal })
   if (condition === 'silent' || condition === 'agent-silent') {
     return [
@@ -67,15 +79,19 @@ export function describeAnswers(
   }
   if (condition !== 'answers') return []
 
-  const answer = interpolate(answers[verdict.by], { time })
-  const value = verdict.agent === 'silent' ? interpolate(withoutAgent, { answers: answer }) : answer
+  const answerText = interpolate(answers[verdict.by], { time })
+  const value = verdict.agent === 'silent' ? interpolate(withoutAgent, { answers: answerText }) : answerText
   return [{ name, value, tone: 'good' }]
 }
 
+/** Returns whether the signals were saved recently, which means that a worker process is monitoring the guests. */
 export const isCurrent = (signals: ClusterSignals | undefined): signals is ClusterSignals =>
   signals !== undefined && signals.nowMs - signals.savedAtMs <= staleAfterMs
 
-/** Sentences on how many guests are watched by which signal and how often, and why the others are not. */
+/**
+ * Returns sentences that say how many running guests are monitored, by which signal and how often, and why the others
+ * aren't.
+ */
 export function describeSignalCoverage(signals: ClusterSignals | undefined, locale: Locale): string[] {
   const strings = texts[locale.language]
   if (!isCurrent(signals)) return [strings.notAsked]
@@ -83,7 +99,8 @@ export function describeSignalCoverage(signals: ClusterSignals | undefined, loca
   const { runningCount, watchedCounts, unwatchedCounts, agentRoundMs } = signals.coverage
   if (runningCount === 0) return []
 
-  const watchedCount = Object.values(unwatchedCounts).reduce((rest, count) => rest - count, runningCount)
+  // Subtract the unwatched guests instead of adding up `watchedCounts`, which counts a guest with both signals twice.
+  const watchedCount = Object.values(unwatchedCounts).reduce((remaining, count) => remaining - count, runningCount)
   const time = formatDuration(agentRoundMs / 1000)
 
   const sentences = [interpolate(strings.coverage, { watchedCount, count: runningCount })]
@@ -92,7 +109,7 @@ export function describeSignalCoverage(signals: ClusterSignals | undefined, loca
   return [...sentences, ...describeSignalGaps(signals, locale)]
 }
 
-/** Says only which guests are not watched, and why. */
+/** Returns a sentence on how many guests aren't monitored and why, or an empty list if all of them are. */
 export function describeSignalGaps(signals: ClusterSignals | undefined, { language }: Locale): string[] {
   const strings = texts[language]
   if (!isCurrent(signals)) return [strings.notAsked]

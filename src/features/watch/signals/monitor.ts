@@ -1,11 +1,18 @@
 /**
- * Asks the guests of one cluster whether they answer, in addition to the watcher's polls. It never changes a guest.
+ * Detects guests that Proxmox reports as running but that have hung. It never changes a guest.
  *
- * The watcher passes each snapshot to `observe`, so the monitor needs no lists of its own, and works only in the process
- * that holds the watcher's lease. `observe` returns the verdicts, from which compare.ts makes events. `takeTurn` is called
- * every second; it starts the questions that are due and does not wait for them.
+ * The monitor regularly checks two signals of each guest: a probe (a configured TCP port or URL) and the QEMU guest
+ * agent. In the code, one check is a "question", and its result is an answer or a miss. A signal that has answered
+ * before and then misses three times in a row is "silent". Misses with a known cause, such as a boot or a maintenance
+ * window, aren't counted.
  *
- * The signals are saved at intervals. After a crash the next process goes on from them, and repeats the last few questions.
+ * There is one monitor per cluster. It relies on the watcher, which polls the cluster, so it needs no guest list of its
+ * own and is only active in the process that holds the watcher's lease. It has two entry points:
+ * - `observe` receives each of the watcher's snapshots and returns the verdicts, which compare.ts turns into events.
+ * - `takeTurn` is called every second. It starts the checks that are due, without waiting for their results.
+ *
+ * The results are saved periodically. After a crash, the next process continues from them and repeats the last few
+ * checks.
  */
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -33,49 +40,59 @@ export interface MonitorOptions {
   store: SignalStore
   /** How often the watcher polls. */
   pollMs: number
-  /** Milliseconds: the clock of the store, and a monotonic one. */
+  /** Two clocks, in milliseconds: `now` is the store's clock, and `steady` is monotonic. */
   clock: { now(): number; steady(): number }
-  /** `clock.now` is the simulator's own, so the skew that the watcher measures does not apply. */
+  /** Whether `clock.now` is the simulator's clock, in which case the watcher's measured clock skew doesn't apply. */
   isSimulated: boolean
+  /** Whether guest agent checks are enabled. */
   asksAgents: boolean
+  /** Looks up and runs a guest's probe. A `sid` identifies a guest, as in `vm:100`. */
   probes: { has(sid: string): boolean; ask(sid: string): Promise<SignalOutcome> }
   isExcluded(sid: string): boolean
-  /** Whether a maintenance window, a mute or a running job, such as a drill, covers the guest. */
+  /** Returns whether downtime is expected because of a maintenance window, a mute or a running job, such as a drill. */
   isAnnounced(guest: { sid: string; node: string; firstSeenAtMs: number }): Promise<boolean>
-  /** Whether Proxmox or Redis has caused the error. */
+  /** Returns whether the error was caused by Proxmox or Redis rather than by Quorum itself. */
   isOutsideFault(error: unknown): boolean
   onError(error: unknown): void
 }
 
-/** After this time without a poll, beyond the usual interval, another process may have become the watcher. */
+/** If a poll is overdue by this long, another process may have taken over as the watcher. */
 const handoverMs = 15_000
-/** Older lists may lack a lock or a task. A watcher that polls rarely gets a few polls instead. */
+/**
+ * How old the guest and task lists may be before we pause the checks, since older lists may be missing a lock or a
+ * task. The longer of the two limits applies, so that a watcher with a long poll interval still works.
+ */
 const maxListAge = { ms: 60_000, polls: 4 }
+/** The maximum number of probes in flight at the same time. */
 const maxOpenProbes = 50
-/** So many questions in a row that end in an error of Quorum's own mean that the guests are not watched. */
+/** After this many consecutive checks fail with an internal error, we consider the monitoring broken. */
 const errorsUntilBroken = 3
-/** Probes are asked each minute, so those that lose their network together miss first within this time. */
+/** Probes run every minute, so if they all lose the network together, their first misses fall within this window. */
 const failTogetherMs = 90_000
-/** The record grows with the guests, so that of 10,000 is saved only once a minute. */
+/** The saved record grows with the number of guests, so the save interval does too: a minute for 10,000 guests. */
 const saveIntervalMsPerGuest = 6
 const maxSaveIntervalMs = 60_000
 
+/** Schedules the probes and guest agent checks of one cluster and tracks their results. */
 export class SignalMonitor {
   readonly #options: MonitorOptions
   readonly #agents: AgentAsker
   readonly #scope: Scope
+  /** The `sid`s of the guests whose probe is in flight. */
   readonly #openProbes = new Set<string>()
   readonly #errorsInARow: Record<SignalKind, number> = { probe: 0, agent: 0 }
+  /** The cluster's guests and their results. It is `undefined` until `takeTurn` loads the saved results. */
   #roster: GuestRoster | undefined
   #probeOutage: ProbeOutage | undefined
   #state: WatchState | undefined
   #tasks: Lists['tasks'] | undefined
-  /** When each of these last arrived, on the monotonic clock. */
+  /** When the last snapshot, resource list and task list arrived, on the monotonic clock. */
   readonly #arrivals = { snapshot: -Infinity, resources: -Infinity, tasks: -Infinity }
-  /** When the roster was last updated, on Proxmox's clock. It is 0 until the first list after loading. */
+  /** When the roster was last updated, on Proxmox's clock. It is 0 from loading until the first update. */
   #listedAtMs = 0
   #turn = 0
   #savedAt = -Infinity
+  /** What has changed since the last save. New `verdicts` are saved on the next turn, while `readings` can wait. */
   #unsaved: 'nothing' | 'readings' | 'verdicts' = 'nothing'
 
   constructor(options: MonitorOptions) {
@@ -89,9 +106,14 @@ export class SignalMonitor {
     }
   }
 
-  /** @param state as it was before this snapshot */
+  /**
+   * Updates the guest list from a snapshot and returns the current verdicts. Returns `undefined` if the lists are
+   * missing or out of date, or the saved results haven't been loaded yet.
+   * @param state the watcher's state from before this snapshot
+   */
   observe({ resources, tasks }: ClusterSnapshot, state: WatchState | undefined): SignalReport | undefined {
     const now = this.#options.clock.steady()
+    // Another process may have been monitoring in the meantime, so make `takeTurn` reload the saved results.
     if (!this.#isWatcher()) this.#roster = undefined
 
     this.#state = state
@@ -105,11 +127,16 @@ export class SignalMonitor {
     return this.#report(this.#roster)
   }
 
+  /**
+   * Starts the checks that are due and saves the results if it is time to. Does nothing unless this process is the
+   * watcher.
+   */
   async takeTurn(): Promise<void> {
     if (!this.#isWatcher()) return
 
     const roster = this.#roster ?? (await this.#load())
     if (this.#listedAtMs === 0) return
+    // Without current lists we can't tell whether a miss has a harmless cause, so pause and reset the miss counts.
     if (this.#state?.freshness.state !== 'fresh' || !this.#areListsCurrent()) {
       for (const { signals } of roster.members.values()) forgetPendingMisses(signals)
       return
@@ -118,17 +145,21 @@ export class SignalMonitor {
     this.#startProbes(roster)
     this.#startAgentQuestion(roster)
     await this.#saveIfDue(roster)
-    this.#requireWorkingQuestions(roster)
+    this.#throwIfChecksKeepFailing(roster)
   }
 
-  /** No turn waits for its questions, so a later turn fails for them. */
-  #requireWorkingQuestions({ members }: GuestRoster): void {
+  /**
+   * Throws if checks of a kind that is still in use keep failing with internal errors. `takeTurn` doesn't wait for the
+   * checks that it starts, so their failures have to surface in a later turn.
+   */
+  #throwIfChecksKeepFailing({ members }: GuestRoster): void {
     for (const kind of signalKinds.filter((candidate) => this.#errorsInARow[candidate] >= errorsUntilBroken)) {
       const isInUse = [...members.values()].some((member) => member.isAskable && this.#scope.hasSignal(member, kind))
       if (isInUse) throw new Error(`The last ${this.#errorsInARow[kind]} ${kind} questions ended in an error.`)
     }
   }
 
+  /** Returns whether this process is still the watcher, judging by how recently it received a snapshot. */
   #isWatcher(): boolean {
     const { clock, pollMs } = this.#options
     return clock.steady() - this.#arrivals.snapshot <= pollMs + handoverMs
@@ -142,6 +173,7 @@ export class SignalMonitor {
 
   #getClockOffsetMs = (): number => (this.#options.isSimulated ? 0 : (this.#state?.clockSkewMs ?? 0))
 
+  /** Returns the current time on Proxmox's clock. */
   #now = (): number => this.#options.clock.now() + this.#getClockOffsetMs()
 
   async #load(): Promise<GuestRoster> {
@@ -160,21 +192,26 @@ export class SignalMonitor {
     for (const member of roster.members.values()) {
       for (const kind of signalKinds) {
         const record = member.signals[kind]
+        // Drop the results of a signal that no longer applies, for example because the probe was removed.
         if (record && !this.#scope.hasSignal(member, kind)) member.signals[kind] = undefined
-        // After the clock was set back, nothing would be due until it has caught up.
+        // If the clock was set back, no check would be due until it caught up, so clamp the time of the last check.
         else if (record?.askedAtMs !== undefined && record.askedAtMs > nowMs) record.askedAtMs = nowMs
       }
     }
   }
 
-  /** Each question needs a newer list than the one before, so a stop or a lock always shows before the last miss. */
+  /**
+   * Returns the guests that can be checked now. A guest isn't checked again until a newer list has arrived, so we
+   * always see a stop or a lock before counting the final miss.
+   */
   #listAskable({ members }: GuestRoster, kind: SignalKind): RosterRow[] {
-    const isListedSince = ({ signals }: RosterRow): boolean => (signals[kind]?.askedAtMs ?? 0) < this.#listedAtMs
+    const hasNewerList = ({ signals }: RosterRow): boolean => (signals[kind]?.askedAtMs ?? 0) < this.#listedAtMs
     return [...members.values()].filter(
-      (member) => member.isAskable && isListedSince(member) && this.#scope.hasSignal(member, kind),
+      (member) => member.isAskable && hasNewerList(member) && this.#scope.hasSignal(member, kind),
     )
   }
 
+  /** Starts the probes that are due, most overdue first, up to the concurrency limit. */
   #startProbes(roster: GuestRoster): void {
     const nowMs = this.#now()
     const getDueMs = (member: RosterRow): number => findDueTime(member, 'probe').atMs
@@ -184,11 +221,15 @@ export class SignalMonitor {
 
     for (const member of due.slice(0, maxOpenProbes - this.#openProbes.size)) {
       this.#openProbes.add(member.sid)
-      const question = this.#ask(roster, member, 'probe', this.#options.probes.ask(member.sid))
-      void question.finally(() => this.#openProbes.delete(member.sid))
+      const check = this.#trackCheck(roster, member, 'probe', this.#options.probes.ask(member.sid))
+      void check.finally(() => this.#openProbes.delete(member.sid))
     }
   }
 
+  /**
+   * Sends at most one request to Proxmox: a ping to the next guest agent that is due, or a request for its node's
+   * version if we don't know yet whether that node supports the ping.
+   */
   #startAgentQuestion(roster: GuestRoster): void {
     const nowMs = this.#now()
     const candidates: RosterRow[] = []
@@ -205,25 +246,28 @@ export class SignalMonitor {
     if (this.#agents.getSupport(node, nowMs) === 'unread') {
       void this.#agents.readVersion(node, nowMs).catch(this.#options.onError)
     } else {
-      void this.#ask(roster, vm, 'agent', this.#agents.ask({ node, kind, vmid }))
+      void this.#trackCheck(roster, vm, 'agent', this.#agents.ask({ node, kind, vmid }))
     }
   }
 
-  async #ask(
+  /** Waits for a check that has been started and records its outcome. Errors are passed to `onError`. */
+  async #trackCheck(
     roster: GuestRoster,
     member: RosterRow,
     kind: SignalKind,
-    question: Promise<SignalOutcome>,
+    pendingOutcome: Promise<SignalOutcome>,
   ): Promise<void> {
     const { signals } = member
     const askedAtMs = this.#now()
-    const before = judgeSignal(signals[kind], member.bootedAtMs)
+    const previousState = judgeSignal(signals[kind], member.bootedAtMs)
     signals[kind] = { ...signals[kind], askedAtMs }
 
     try {
-      const outcome = await question
+      const outcome = await pendingOutcome
       if (outcome === 'answer') this.#recordAnswer(signals, kind)
       else if (outcome === 'miss') await this.#recordMiss(roster, member, kind, askedAtMs)
+      // Any other outcome tells us nothing about the guest, and is stored as a `gap`. `no-agent` also clears the
+      // history.
       else if (outcome === 'no-agent') signals[kind] = { askedAtMs, gap: outcome }
       else {
         signals[kind] = { ...signals[kind], gap: outcome }
@@ -235,9 +279,10 @@ export class SignalMonitor {
       this.#options.onError(error)
     }
 
-    // Commands must not contradict an incident that begins or ends with this.
-    const isNews = (before === 'silent') !== (judgeSignal(signals[kind], member.bootedAtMs) === 'silent')
-    if (this.#unsaved !== 'verdicts') this.#unsaved = isNews ? 'verdicts' : 'readings'
+    // If the signal became silent or recovered, save promptly, so that commands agree with the resulting incident.
+    const hasSilenceChanged =
+      (previousState === 'silent') !== (judgeSignal(signals[kind], member.bootedAtMs) === 'silent')
+    if (this.#unsaved !== 'verdicts') this.#unsaved = hasSilenceChanged ? 'verdicts' : 'readings'
   }
 
   #recordAnswer(signals: RosterRow['signals'], kind: SignalKind): void {
@@ -246,25 +291,30 @@ export class SignalMonitor {
     if (kind === 'probe') this.#probeOutage = undefined
   }
 
+  /**
+   * Records a failed check. The miss is only counted if the signal has answered before, isn't silent already, and
+   * nothing else explains the failure. Before counting the final miss, we verify that the VMID still belongs to the
+   * same guest.
+   */
   async #recordMiss(roster: GuestRoster, member: RosterRow, kind: SignalKind, askedAtMs: number): Promise<void> {
     const { signals } = member
     const state = judgeSignal(signals[kind], 0)
     const mayCount = state !== 'unproven' && state !== 'silent' && !(await this.#isMissExcused(roster, member, kind))
     const { count: earlierCount = 0, sinceMs = askedAtMs } = signals[kind]?.misses ?? {}
-    const isLast = mayCount && earlierCount + 1 === missesUntilSilent
+    const isFinalMiss = mayCount && earlierCount + 1 === missesUntilSilent
 
-    if (isLast && (await this.#isAnotherGuest(member, kind))) {
+    if (isFinalMiss && (await this.#isAnotherGuest(member, kind))) {
       Object.assign(signals, { probe: undefined, agent: undefined, firstSeenAtMs: this.#now() })
       return
     }
 
-    // Probes fail side by side, so another one may have found the outage during the waits above.
-    const isCutOff = kind === 'probe' && this.#probeOutage !== undefined
+    // Probes run concurrently, so another probe may have detected an outage during the `await`s above.
+    const isProbeOutage = kind === 'probe' && this.#probeOutage !== undefined
     signals[kind] = { ...signals[kind], readAtMs: this.#now(), gap: undefined }
-    if (!mayCount || isCutOff) return forgetPendingMisses(signals, [kind])
+    if (!mayCount || isProbeOutage) return forgetPendingMisses(signals, [kind])
 
     signals[kind].misses = { count: earlierCount + 1, sinceMs }
-    if (isLast && kind === 'probe') this.#checkProbeOutage(roster, sinceMs)
+    if (isFinalMiss && kind === 'probe') this.#checkProbeOutage(roster, sinceMs)
   }
 
   async #isMissExcused(roster: GuestRoster, member: RosterRow, kind: SignalKind): Promise<boolean> {
@@ -274,7 +324,10 @@ export class SignalMonitor {
     return this.#options.isAnnounced({ sid, node: row.node, firstSeenAtMs: signals.firstSeenAtMs })
   }
 
-  /** A guest can be deleted and its VMID used again between two lists, or while no worker runs. */
+  /**
+   * Returns whether the VMID now belongs to a different guest than the one that last answered. A guest can be deleted
+   * and its VMID reused between two polls, or while no worker is running.
+   */
   async #isAnotherGuest({ row, signals, bootedAtMs }: RosterRow, kind: SignalKind): Promise<boolean> {
     const answeredAtMs = signals[kind]?.answeredAtMs ?? 0
     if (answeredAtMs >= bootedAtMs) return false
@@ -284,21 +337,24 @@ export class SignalMonitor {
     return (await bestEffort(search, 'the guest is silent, whichever it is', [])).length > 0
   }
 
-  /** If no probe answers and several have failed together, their misses are taken for one problem and not counted. */
+  /**
+   * Detects a network problem on Quorum's side. If no probe answers and at least two started failing at about the same
+   * time, we record a single outage and discard their misses, so that the guests aren't reported as hung.
+   */
   #checkProbeOutage({ members }: GuestRoster, sinceMs: number): void {
     const probed = [...members.values()].filter(({ isAskable, signals }) => isAskable && signals.probe)
     const failed = probed.filter(({ signals: { probe } }) => {
       return probe?.misses !== undefined && Math.abs(probe.misses.sinceMs - sinceMs) <= failTogetherMs
     })
-    const mayAnswer = ({ signals }: RosterRow): boolean => judgeSignal(signals.probe, 0) === 'answers'
-    if (failed.length < 2 || probed.some(mayAnswer)) return
+    const isAnswering = ({ signals }: RosterRow): boolean => judgeSignal(signals.probe, 0) === 'answers'
+    if (failed.length < 2 || probed.some(isAnswering)) return
 
     this.#probeOutage = { sinceMs, count: failed.length }
     this.#unsaved = 'verdicts'
     for (const { signals } of failed) signals.probe!.misses = undefined
   }
 
-  /** The verdicts on the guests that are silent, or were reported as such. */
+  /** Builds the report, with a verdict for each guest that is silent or was previously reported as silent. */
   #report({ members }: GuestRoster): SignalReport {
     const report: SignalReport = { verdicts: {}, probes: this.#probeOutage ?? 'unknown' }
     for (const { sid, signals, bootedAtMs } of members.values()) {
@@ -306,7 +362,7 @@ export class SignalMonitor {
 
       const reported = this.#state?.silence?.guests[sid]?.silence
       let verdict = judgeSignals(signals, bootedAtMs)
-      // A warning about the agent ends with its answer, also while the probe shows nothing.
+      // Let an answer from the agent clear an earlier warning about the agent, even if the probe is inconclusive.
       if (reported === 'agent-silent') verdict ??= judgeSignals({ ...signals, probe: undefined }, bootedAtMs)
       if (verdict && (verdict.signal !== 'answers' || reported)) report.verdicts[sid] = verdict
     }

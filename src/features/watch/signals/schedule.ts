@@ -1,66 +1,88 @@
 /**
- * Decides which signal is asked next, and counts what that covers.
+ * Decides when each guest's probe (a TCP port or URL) and guest agent are checked next, and counts how many guests
+ * these checks cover. Used by monitor.ts, which reports a guest as hung after three failed checks ("misses") in a row.
  *
- * A probe costs Proxmox nothing, so each is asked every minute. Agents share one request a second. With 100 of them a
- * round takes 100 s, and two more misses 160 s, so a hung VM is reported within five minutes.
+ * A probe puts no load on Proxmox, so each one runs every minute. Agents are pinged through the Proxmox API and share a
+ * budget of one request per second. With 100 agents, a round takes 100 s and two more misses take 160 s, so a hung VM
+ * is reported within five minutes.
  */
 import type { RosterRow } from './roster.ts'
 import type { Coverage, SignalKind, UnwatchedReason } from './signals.ts'
 
-/** Each turn sends at most one request to Proxmox. */
+/** The interval between the monitor's turns. Each turn sends at most one request to Proxmox. */
 export const turnMs = 1000
 
+/** How often a signal that responds normally is checked. */
 const routineMs = 60_000
-/** A reboot from inside has no task. Three misses leave it 120 s for a probe, and 160 s for an agent. */
+/**
+ * The delay before checking again after a miss. A reboot from inside the guest has no Proxmox task, so it looks like a
+ * hang. Three misses give it 120 s to come back with a probe, and 160 s with an agent.
+ */
 const recheckMs: Record<SignalKind, number> = { probe: 60_000, agent: 80_000 }
-/** A guest that boots is asked this often at first, and then ever more rarely. */
+/** The initial retry interval for a guest that hasn't answered since it booted. The interval then grows with uptime. */
 const minRetryMs = 15_000
-/** An agent that never answered blocks one of its node's three API workers for 3 s, so it is rarely tried again. */
+/**
+ * The longest retry interval for a signal that has never answered. Pinging an unresponsive agent blocks one of the
+ * node's three API workers for 3 s, so we rarely retry those.
+ */
 const maxRetryMs: Record<SignalKind, number> = { probe: routineMs, agent: 3600_000 }
 
-/** `suspect`: it has missed, or has not answered since its start. `unproven`: it was asked, and has never answered. */
+/**
+ * The scheduling class of a signal:
+ * - `suspect`: it has missed, or it used to answer but hasn't since the guest booted.
+ * - `routine`: it answers normally, or hasn't been checked yet.
+ * - `unproven`: it has been checked but has never answered.
+ */
 type Queue = 'suspect' | 'routine' | 'unproven'
 
+/** Returns when the guest's probe or agent should be checked next, and which queue the check belongs to. */
 export function findDueTime({ signals, bootedAtMs }: RosterRow, kind: SignalKind): { queue: Queue; atMs: number } {
   const { askedAtMs, answeredAtMs, misses, gap } = signals[kind] ?? {}
   if (askedAtMs === undefined) return { queue: 'routine', atMs: signals.firstSeenAtMs }
   if (misses) return { queue: 'suspect', atMs: askedAtMs + recheckMs[kind] }
   if (answeredAtMs !== undefined && answeredAtMs >= bootedAtMs) return { queue: 'routine', atMs: askedAtMs + routineMs }
 
+  // No answer since the boot. Wait as long as the guest had been up at the last check, which doubles the interval each
+  // time.
   const backoffMs = Math.max(minRetryMs, askedAtMs - bootedAtMs)
   if (answeredAtMs !== undefined) return { queue: 'suspect', atMs: askedAtMs + Math.min(backoffMs, routineMs) }
 
-  // An agent that is added to the configuration appears only with the next start.
-  const isHopeless = gap === 'no-agent' && askedAtMs >= bootedAtMs
-  return { queue: 'unproven', atMs: askedAtMs + Math.min(isHopeless ? Infinity : backoffMs, maxRetryMs[kind]) }
+  // If no agent is configured, use the longest interval, because adding one only takes effect at the next start.
+  const hasNoAgent = gap === 'no-agent' && askedAtMs >= bootedAtMs
+  return { queue: 'unproven', atMs: askedAtMs + Math.min(hasNoAgent ? Infinity : backoffMs, maxRetryMs[kind]) }
 }
 
+/** The `unproven` queue has priority on one in this many turns. */
 const turnsPerRetry = 20
 
-/** The queues take turns in coming first, so that none can starve the others. */
+/** Returns the queues in priority order for this turn. The order rotates so that no queue can starve the others. */
 function orderQueues(turn: number): Queue[] {
   if (turn % turnsPerRetry === 0) return ['unproven', 'suspect', 'routine']
   return turn % 2 === 0 ? ['routine', 'suspect', 'unproven'] : ['suspect', 'routine', 'unproven']
 }
 
-/** The VM that is longest overdue in the first queue that has one. */
+/** Returns the VM whose agent to ping next: the most overdue one in the highest-priority queue, if any is due. */
 export function chooseAgent(vms: readonly RosterRow[], turn: number, nowMs: number): RosterRow | undefined {
-  const firsts = new Map<Queue, { vm: RosterRow; atMs: number }>()
+  const mostOverdueByQueue = new Map<Queue, { vm: RosterRow; atMs: number }>()
   for (const vm of vms) {
     const { queue, atMs } = findDueTime(vm, 'agent')
-    if (atMs <= nowMs && atMs < (firsts.get(queue)?.atMs ?? Infinity)) firsts.set(queue, { vm, atMs })
+    if (atMs <= nowMs && atMs < (mostOverdueByQueue.get(queue)?.atMs ?? Infinity))
+      mostOverdueByQueue.set(queue, { vm, atMs })
   }
-  return orderQueues(turn).flatMap((queue) => firsts.get(queue)?.vm ?? [])[0]
+  return orderQueues(turn).flatMap((queue) => mostOverdueByQueue.get(queue)?.vm ?? [])[0]
 }
 
+/** Determines which guests and signals are monitored. */
 export interface Scope {
-  /** The configuration leaves it out. */
+  /** Returns whether the configuration excludes the guest from monitoring. */
   isExcluded(sid: string): boolean
   hasSignal(member: RosterRow, kind: SignalKind): boolean
 }
 
+/** Counts the running guests that are monitored by each signal, and groups the others by the reason why they aren't. */
 export function measureCoverage(members: readonly RosterRow[], scope: Scope): Coverage {
   const running = members.filter(({ isRunning }) => isRunning)
+  // A signal only covers a guest if it has answered before and its last check was conclusive.
   const isWatchedBy = ({ signals }: RosterRow, kind: SignalKind): boolean =>
     signals[kind]?.answeredAtMs !== undefined && signals[kind].gap === undefined
   const countWatched = (kind: SignalKind): number => running.filter((member) => isWatchedBy(member, kind)).length
@@ -73,7 +95,7 @@ export function measureCoverage(members: readonly RosterRow[], scope: Scope): Co
     unwatchedCounts[reason] = (unwatchedCounts[reason] ?? 0) + 1
   }
 
-  // The agents that were not asked yet are in the same queue as those that answer.
+  // Agents that haven't been checked yet share a queue with those that answer, so they make a round longer too.
   const watchedCounts = { probe: countWatched('probe'), agent: countWatched('agent') }
   const queuedCount = watchedCounts.agent + (unwatchedCounts['not-asked'] ?? 0)
   const agentRoundMs = Math.max(routineMs, queuedCount * turnMs)

@@ -1,18 +1,19 @@
 /**
- * What Quorum knows of whether guests answer, and what follows from it.
+ * Defines the results of the checks that detect hung guests, and the rules that turn them into a verdict.
  *
- * Proxmox calls a VM with a kernel panic `running`. Two "signals" look inside: the QEMU guest agent, which is asked
- * through Proxmox, and a probe, which is a TCP port or URL from quorum.yaml. Proxmox gives the same error for a hung
- * guest and for an agent that was never installed, so a signal counts only once it has answered for that guest.
+ * Proxmox reports a VM with a kernel panic as `running`, so we check two "signals" from inside the guest: the QEMU
+ * guest agent, which is pinged through Proxmox, and a probe, which is a TCP port or URL from quorum.yaml. A check ends
+ * in an answer, a miss or a "gap" (it was inconclusive). After three misses in a row, the signal is "silent".
  *
- * All times here are milliseconds on Proxmox's clock.
+ * Proxmox returns the same error for a hung guest as for an agent that was never installed, so a signal is only used
+ * once it has answered for that guest. All times here are in milliseconds on Proxmox's clock.
  */
 import type { GuestSignal } from '../../../core/evidence/guest-condition.ts'
 
 export const signalKinds = ['probe', 'agent'] as const
 export type SignalKind = (typeof signalKinds)[number]
 
-/** Why a question has shown nothing about the guest. */
+/** The reason why a check told us nothing about the guest. */
 export type SignalGap =
   | 'no-agent'
   | 'old-proxmox'
@@ -25,14 +26,16 @@ export type SignalGap =
 
 export type SignalOutcome = 'answer' | 'miss' | SignalGap
 
+/** The recent history of one signal of one guest. */
 export interface SignalRecord {
+  /** When the last check started. */
   askedAtMs?: number
-  /** The last question that ended with an answer or a miss. */
+  /** When a check last ended in an answer or a miss. */
   readAtMs?: number
   answeredAtMs?: number
-  /** The misses in a row that count, and the time of the first. */
+  /** The number of consecutive misses that were counted, and the time of the first. */
   misses?: { count: number; sinceMs: number } | undefined
-  /** Set while the last question has shown nothing. */
+  /** Set if the last check was inconclusive. */
   gap?: SignalGap | undefined
 }
 
@@ -41,45 +44,57 @@ export interface GuestSignals extends Partial<Record<SignalKind, SignalRecord | 
   firstSeenAtMs: number
 }
 
-/** Counts of running guests. One that has both signals is in both counts. */
+/** How many running guests are monitored. A guest with both signals appears in both of `watchedCounts`. */
 export interface Coverage {
   runningCount: number
   watchedCounts: Record<SignalKind, number>
-  /** The guests without any signal, by the reason. */
+  /** The number of guests without a working signal, by reason. */
   unwatchedCounts: Partial<Record<UnwatchedReason, number>>
-  /** How long it takes until each agent has had its turn. */
+  /** How long it takes to ping every agent once. */
   agentRoundMs: number
 }
 
 export type UnwatchedReason = 'excluded' | 'no-signal' | 'not-asked' | 'old-proxmox' | 'privilege' | 'unread'
 
-/** Every probe fails, which points to Quorum's own network and not to the guests. */
+/** A period in which no probe answers, which points to a problem with Quorum's network rather than with the guests. */
 export interface ProbeOutage {
   sinceMs: number
+  /** The number of probes that failed together. */
   count: number
 }
 
 /** The stored record of one cluster. */
 export interface StoredSignals {
   savedAtMs: number
-  /** How far Proxmox's clock is ahead of that of the store. */
+  /** How far Proxmox's clock is ahead of the store's clock. */
   clockOffsetMs: number
-  /** By `vm:100`. */
+  /** Keyed by `sid`, such as `vm:100`. */
   guests: Record<string, GuestSignals>
   probeOutage?: ProbeOutage | undefined
   coverage: Coverage
 }
 
+/** The stored record, plus the time at which it was read. */
 export type ClusterSignals = StoredSignals & { nowMs: number }
 
 export const missesUntilSilent = 3
-/** An older reading says nothing about now. */
+/** Results older than this are ignored. */
 export const staleAfterMs = 10 * 60_000
 
-/** `unproven`: it has never answered. `missing`: it has missed, but not often enough yet. */
+/**
+ * The state of one signal:
+ * - `unproven`: it has never answered.
+ * - `unknown`: its last result is too old, was inconclusive, or was a miss that wasn't counted.
+ * - `answers`: its last check succeeded.
+ * - `missing`: it has missed, but fewer than `missesUntilSilent` times.
+ * - `silent`: it has missed at least that many times in a row.
+ */
 export type SignalState = 'unproven' | 'unknown' | 'answers' | 'missing' | 'silent'
 
-/** @param notBeforeMs readings from before this time are not used */
+/**
+ * Returns the state of one signal.
+ * @param notBeforeMs results from before this time count as `unknown`. Pass 0 to accept any age.
+ */
 export function judgeSignal(record: SignalRecord | undefined, notBeforeMs: number): SignalState {
   if (record?.answeredAtMs === undefined) return 'unproven'
 
@@ -89,16 +104,20 @@ export function judgeSignal(record: SignalRecord | undefined, notBeforeMs: numbe
   return readAtMs === answeredAtMs && !gap ? 'answers' : 'unknown'
 }
 
+/** The conclusion from both signals of a guest. */
 export interface SignalVerdict {
   signal: GuestSignal
-  /** The first miss of a silent signal, or else the last answer. */
+  /** The time of the first miss if the signal is silent, and otherwise of the last answer. */
   atMs: number
-  /** The signal that has decided. */
+  /** The signal that the verdict is based on. */
   by: SignalKind
   agent: SignalState
 }
 
-/** The first row that fits decides. A probe tests what users notice, so it comes first; an agent can also end on its own. */
+/**
+ * The rules that combine the two signals. The first match wins, and a rule without `agent` matches any agent state. The
+ * probe takes precedence because it tests what users notice, whereas an agent can exit while the guest is fine.
+ */
 const verdictRules: readonly { probe: SignalState[]; agent?: SignalState; signal: GuestSignal; by: SignalKind }[] = [
   { probe: ['silent'], signal: 'silent', by: 'probe' },
   { probe: ['answers'], signal: 'answers', by: 'probe' },
@@ -106,11 +125,11 @@ const verdictRules: readonly { probe: SignalState[]; agent?: SignalState; signal
   { probe: ['unproven'], agent: 'answers', signal: 'answers', by: 'agent' },
 ]
 
-/** There is no verdict while the signals show nothing, or too little. */
+/** Combines a guest's probe and agent into a verdict. Returns `undefined` if the results are inconclusive. */
 export function judgeSignals(guest: GuestSignals, notBeforeMs: number): SignalVerdict | undefined {
   const probe = judgeSignal(guest.probe, notBeforeMs)
   const agent = judgeSignal(guest.agent, notBeforeMs)
-  const rule = verdictRules.find((row) => row.probe.includes(probe) && (row.agent ?? agent) === agent)
+  const rule = verdictRules.find((candidate) => candidate.probe.includes(probe) && (candidate.agent ?? agent) === agent)
   if (!rule) return undefined
 
   const { misses, answeredAtMs = 0 } = guest[rule.by]!
@@ -118,8 +137,8 @@ export function judgeSignals(guest: GuestSignals, notBeforeMs: number): SignalVe
 }
 
 /**
- * The verdict on a guest, from readings that are not stale.
- * @param uptimeSeconds if it is given, readings of an earlier process are not used either
+ * Returns the verdict for a guest based on recent results, or `undefined` if there is none.
+ * @param uptimeSeconds if set, results from before the guest's last start are ignored too
  */
 export function findVerdict(
   signals: ClusterSignals | undefined,
