@@ -1,6 +1,9 @@
 /**
- * Splits a message without commands into requests that are answered one by one, such as "what is down?" and "give web1
- * 8gb of ram". A change among them is only offered, so they need no order. In doubt the message stays whole.
+ * Splits a multi-line chat message in natural language into separate requests, such as "what is down?" and "give web1
+ * 8gb of ram", so that each gets its own reply.
+ *
+ * The requests don't need to run in order, because a change that is phrased in natural language is only proposed and
+ * still needs a click. When in doubt, we don't split the message.
  */
 import type { TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
@@ -11,8 +14,9 @@ import { maxBlockLines } from '../../syntax/pasted-block.ts'
 import { maxLineLength } from '../../syntax/tokenize.ts'
 import { findMeantCandidate, interpret } from '../resolver/interpret.ts'
 
+/** Returns one text per line if every line is a request on its own. Otherwise returns the whole message as one text. */
 export function splitSentences({ text, target }: TypedLine, catalogue: Catalogue): string[] {
-  // Discord turns line breaks into spaces, so there a question mark ends a row too.
+  // Discord turns line breaks into spaces, so there we also split after a question mark.
   const rowEnd = target.startsWith('discord:') ? /\n|(?<=\?)\s/ : /\n/
   if (text.length > maxLineLength || !rowEnd.test(text)) return [text]
 
@@ -25,20 +29,21 @@ export function splitSentences({ text, target }: TypedLine, catalogue: Catalogue
   return rows.every((row, i) => isRequest(row, rows[i - 1] ?? '', catalogue)) ? rows : [text]
 }
 
-/** A row that begins like this belongs to the one before it, as in "stop web1" and "but not before the backup". */
+/** Matches a row that continues the previous one, such as "but not before the backup" after "stop web1". */
 const continuation =
   /^(?:but|if|unless|not|except|when|after|before|because|and|or|pero|si|no|salvo|cuando|porque|y|o)\s/i
 
-/** Whether a row asks for something by itself, and cannot change anything without a further click. */
+/** Returns whether a row is a request on its own that can't change anything without a further click. */
 function isRequest(row: string, rowBefore: string, catalogue: Catalogue): boolean {
   if (/\/pve\b/i.test(row) || (continuation.test(row) && !row.endsWith('?'))) return false
 
-  const read = tryReadLine(row, catalogue)
-  if (read && read.entry.command.risk !== 'reads') return false
-  if (read && readArguments(read.rest, read.entry.command).faults.length === 0) return true
+  // An exact command only qualifies if it is read-only. Anything else is interpreted as natural language.
+  const parsed = tryReadLine(row, catalogue)
+  if (parsed && parsed.entry.command.risk !== 'reads') return false
+  if (parsed && readArguments(parsed.rest, parsed.entry.command).faults.length === 0) return true
 
-  const meant = findMeantCandidate(interpret(row, catalogue))?.entry
-  if (!meant || meant.path === 'hello') return false
-  // A remark, such as "it is slow" below "restart web1", also resembles a command that reads.
-  return meant.command.risk !== 'reads' || row.endsWith('?') || rowBefore.endsWith('?')
+  const intendedEntry = findMeantCandidate(interpret(row, catalogue))?.entry
+  if (!intendedEntry || intendedEntry.path === 'hello') return false
+  // A remark such as "it is slow" below "restart web1" also resembles a read-only command, so require a question mark.
+  return intendedEntry.command.risk !== 'reads' || row.endsWith('?') || rowBefore.endsWith('?')
 }

@@ -1,11 +1,11 @@
 /**
- * Takes the clicks on buttons that run a command, such as Start on the card of a stopped VM.
+ * Handles clicks on buttons that run a command, such as Start on the chat card of a stopped VM.
  *
- * The command runs as if the person who clicked had typed it, so their own role is checked. Its line comes from the
- * stored, signed card, never from the click.
+ * The command runs as if the user who clicked had typed it, so their role is checked. The command line comes from our
+ * stored, signed copy of the card, never from the click's payload.
  *
- * A button can be days old, and Proxmox gives the VMID of a deleted guest to a new one. So the command is bound to the
- * guests as they were when the card was shown (`seenAtSeconds`).
+ * A button can be days old, and Proxmox reuses the VMIDs of deleted guests. To avoid acting on the wrong guest, we bind
+ * the command to the guests that existed when the card was shown (`seenAtSeconds`).
  */
 
 import type { Card } from '../../core/cards/outbox.ts'
@@ -23,6 +23,7 @@ import { readOrder, tryReadLine } from '../../orders/read-order.ts'
 import { listMissingArguments, readArguments } from '../../syntax/parse.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 
+/** Returns the handler for a click, or `undefined` if the button doesn't run a command. */
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
@@ -33,26 +34,36 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
     isRepeatable: true,
     async take() {
       const order = await readButtonOrder(card, buttonLine, clicked, locale, services)
-      const follow = opensForm(clicked.action) && needsForm(order, card.message, services) ? showForm : executeOrder
-      await follow(order, services)
+      const handleOrder =
+        opensForm(clicked.action) && needsForm(order, card.message, services) ? showForm : executeOrder
+      await handleOrder(order, services)
     },
   }
 }
 
-/** The line names the card's cluster, because the same VMID is another guest in the default cluster of the channel. */
+/**
+ * Appends `cluster:<name>` to a button's command if there are several clusters and it doesn't specify one. Otherwise it
+ * would run in the channel's default cluster, where the same VMID is a different guest.
+ */
 export function withClusterOf({ cluster }: Card, line: string, { catalogue, clusterNames }: DispatchServices): string {
   if (!cluster || clusterNames.length <= 1) return line
 
-  const read = tryReadLine(line, catalogue)
-  const namedCluster = read && readArguments(read.rest, read.entry.command).given.cluster
+  const parsed = tryReadLine(line, catalogue)
+  const namedCluster = parsed && readArguments(parsed.rest, parsed.entry.command).given.cluster
   return namedCluster === undefined ? `${line} cluster:${cluster}` : line
 }
 
-/** The thread in which a click on this card is answered. A message that only one person sees cannot have a thread. */
+/**
+ * Returns the thread for the reply to a click: the card's own thread, or else a new one under the card. A private card
+ * can't start a thread, so this returns `undefined` if it isn't already in one.
+ */
 export const threadOfAnswer = ({ key, thread, onlyTo }: Card): string | undefined =>
   thread ?? (onlyTo === undefined ? key : undefined)
 
-/** The order that a button of this card gives. @throws UserError */
+/**
+ * Builds the order (the parsed request) for a button's command, on behalf of the user who clicked.
+ * @throws UserError if the command is invalid or the user may not run it
+ */
 export async function readButtonOrder(
   card: Card,
   buttonLine: string,
@@ -62,7 +73,8 @@ export async function readButtonOrder(
 ): Promise<Order> {
   const text = `/pve ${spellLine(withClusterOf(card, buttonLine, services), locale.language, services.catalogue)}`
 
-  // A private picture can arrive as a direct message. Its buttons act where it was asked for, or Share would reach nobody.
+  // A private image may have been delivered as a direct message. Run its buttons in the channel where it was requested,
+  // or the Share button would reach no one.
   const isOwnPicture = card.onlyTo === identity && card.message.image !== undefined
   const target = isOwnPicture ? card.target : clickTarget
   const typed: TypedLine = { event, at: at ?? services.now(), identity, target, locales, text }
@@ -75,23 +87,25 @@ export async function readButtonOrder(
   return bindToSeenGuests(order, card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services)), services)
 }
 
-/** Returns whether a button stands for one step, so that its card must stop offering it once the step is taken. */
+/** Returns whether the button is a one-time step, which the card should stop offering once it has been taken. */
 function isSingleStep(message: Message, action: ActionId, order: Order, { catalogue }: DispatchServices): boolean {
-  // An offer is closed as a whole when it is accepted.
+  // A card that proposes a command for a free-text message is closed entirely when it is accepted.
   if (asksBack(message)) return false
 
-  // A button such as "New group" leaves its subject to a form and can serve many, unless it is the site's next step.
+  // A button such as "New group" gets its arguments from a form, so it is reusable unless it is the suggested next
+  // step.
   const isComplete = listMissingArguments(order, catalogue.commandAt(order.path)).length === 0
   const isNextStep = message.actions?.find(({ id }) => id === action)?.style === 'primary'
   return isComplete || isNextStep
 }
 
-/** Older cards are no longer stored. */
+/** How long we store cards. */
 const cardLifetimeSeconds = 14 * 86_400
 
 /**
- * Dates a card that has no date, such as one of an earlier release, by the end of its job's last task. Any other card is taken to
- * be older than the last deletion of its guests, so that its buttons never reach a successor.
+ * Estimates when a card without `seenAtSeconds` was shown, such as one from an earlier release. We use the end of its
+ * job's last task if possible. Otherwise we assume that the card predates the deletions of its VMIDs, so that its
+ * buttons can't act on a guest that has reused one.
  */
 async function estimateSeenAt(card: string, order: Order, services: DispatchServices): Promise<number> {
   const vmids = await readNamedVmids(order, services)
@@ -103,7 +117,7 @@ async function estimateSeenAt(card: string, order: Order, services: DispatchServ
 }
 
 async function findLastTaskEnd(proxmox: ProxmoxPort, upids: readonly string[]): Promise<number | undefined> {
-  // A UPID begins with `UPID:node:`.
+  // The node is the second field of a task ID (UPID), as in `UPID:pve1:…`.
   const node = upids.at(-1)?.split(':')[1]
   if (node === undefined) return undefined
 
@@ -115,7 +129,10 @@ async function findLastTaskEnd(proxmox: ProxmoxPort, upids: readonly string[]): 
   return newestFirst.find(({ upid }) => upids.includes(upid))?.endtime
 }
 
-/** Finds the time of the first deletion of these guests that a stored card can have seen. Without one, it is now. */
+/**
+ * Returns the time of the earliest deletion of these VMIDs within a card's lifetime, or the current time if there is
+ * none.
+ */
 async function findTimeBeforeDeletions(proxmox: ProxmoxPort, vmids: readonly number[]): Promise<number> {
   const nowSeconds = await proxmox.nodeTime('localhost')
   const eventsByVmid = await readVmidEvents(proxmox, await proxmox.resources(), vmids)

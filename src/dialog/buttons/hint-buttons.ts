@@ -1,8 +1,8 @@
 /**
- * Gives a refusal the buttons for the commands in its hint. For example, a refusal with the hint `vm stop web1` gets a
- * button that runs it.
+ * Adds buttons to an error message for the commands that its hint suggests. For example, an error with the hint
+ * `vm stop web1` gets a button that runs that command.
  *
- * No button is offered that the person's role forbids, and each acts in the cluster of the refused line.
+ * We only offer buttons that the user's role allows, and they act on the same cluster as the rejected command.
  */
 import type { Card } from '../../core/cards/outbox.ts'
 import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
@@ -21,17 +21,19 @@ import { fixButtons } from '../../syntax/labels/fix-buttons.ts'
 import { readArguments } from '../../syntax/parse.ts'
 import { listCompleteLines, repairHint, type Suggestion } from '../../syntax/repair-hint.ts'
 
+/** The context of a rejected command. */
 interface Refusal {
   conversation: Conversation
-  /** The refused line, if its command is known. */
+  /** The parsed command line, or `undefined` if the command wasn't recognized. */
   read: ReadLine | undefined
   strings: Strings
+  /** The command's own error texts, which take precedence over the shared ones. */
   own: OwnErrors
 }
 
 /**
- * Returns the parts of a refusal's card, with a button for each command in its hint. It skips those that would be
- * refused for the reader's role or for a missing cluster.
+ * Returns the card fields for an error message, with a button for each command in its hint. Skips commands that the
+ * user's role doesn't allow, or for which we can't determine the cluster.
  */
 export async function withHintButtons(
   message: Message,
@@ -57,22 +59,27 @@ export async function withHintButtons(
   if (!first) return { message: { ...message, error } }
 
   const actions = fixButtons({ error, suggestions }, { refused, strings, own, catalogue })
-  const offered = { ...message, error, actions }
+  const messageWithButtons = { ...message, error, actions }
   const cluster = await findClusterOf(first)
 
-  // Only a line with arguments can name a guest, and most refusals need not wait for the cluster's clock.
-  const needsDate = cluster !== undefined && suggestions.some(mayNameGuest)
+  // The timestamp protects against reused VMIDs, but costs a request to the cluster. Only fetch it if a suggested
+  // command has arguments and so may refer to a guest.
+  const needsTimestamp = cluster !== undefined && suggestions.some(mayNameGuest)
   return {
-    message: offered,
+    message: messageWithButtons,
     cluster,
-    seenAtSeconds: needsDate ? await readButtonTimestamp(offered, () => services.clusters.get(cluster)) : undefined,
+    seenAtSeconds: needsTimestamp
+      ? await readButtonTimestamp(messageWithButtons, () => services.clusters.get(cluster))
+      : undefined,
   }
 }
 
 const mayNameGuest = ({ entry, values }: Suggestion): boolean =>
   entry.command.cluster !== false && Object.keys(values).some((name) => name !== 'cluster')
 
-/** The refusal must be shown whatever fails here, if only without its buttons. */
+/**
+ * Returns the cluster for a button, or `undefined` on failure. The error must be shown even if it loses its buttons.
+ */
 const findCluster = (namedCluster: string | undefined, conversation: Conversation, services: DispatchServices) =>
   bestEffort(chooseCluster(namedCluster, conversation, services), 'only a button is lost')
 

@@ -1,6 +1,12 @@
 /**
- * Puts the values of a follow-up into a request. The command's arguments take them as they would from a whole sentence, and only
- * a bare word or number needs the request to find its place.
+ * Merges the values from a follow-up message into the previous request. After "create a vm called wiki", for example,
+ * "with 4 cores" adds an argument, and "no, 8" then corrects it.
+ *
+ * Most values are assigned to arguments by the same code that parses a full sentence. Only a bare word or number needs
+ * the previous request to work out which argument it belongs to.
+ *
+ * Messages are parsed into `Word`s. A word's `term` is its meaning, `form` is set on verbs, and `thing` is the value
+ * that it denotes, such as a guest or a size.
  */
 
 import type { Request } from '../../core/conversation.ts'
@@ -18,26 +24,31 @@ import type { Relation } from './markers.ts'
 
 /** How a follow-up relates to the request. */
 export interface Manner {
+  /** Whether the previous request is still waiting for an answer, or was rejected. */
   isOpen: boolean
-  /** It has a word such as "no", "sorry" or "same for". */
+  /** Whether the message has a marker such as "no", "sorry" or "same for". */
   isMarked: boolean
+  /** Whether the message replaces the previous request, rather than making an additional one. */
   isCorrection: boolean
   relations: ReadonlySet<Relation>
-  /** The value that it takes back: "not web1". */
+  /** The value that the message retracts, such as `web1` in "not web1". */
   denied: string | undefined
 }
 
 type Values = Record<string, string>
 
-/** These say what a value is: "4 cores", "the vm web2". */
+/** Terms that label a value, as in "4 cores" or "the vm web2". */
 const labelTerms: Term[] = ['memory', 'cores', 'disk', 'space', 'vm', 'container', 'node', 'server', 'storage', 'group']
+/** Terms that may remain after the values have been extracted, without needing an argument of their own. */
 const linkingTerms = labelTerms.concat('filler', 'please', 'to', 'and', 'called', 'name', 'thanks', 'first', 'more')
-/** These lead to a value, whatever the command: "put it on pve2", "it needs 8G". */
+/** Verbs that introduce a value for any command, as in "put it on pve2". `settingTerms` also covers "it needs 8G". */
 const settingVerbs: Term[] = ['make', 'put', 'give', 'set', 'resize', 'add', 'rename', 'run', 'load']
 const settingTerms: Term[] = [...settingVerbs, 'need', 'be', 'subject', 'what', 'fine']
+/** The names of the arguments that hold a quantity. `for` is a duration. */
 const amounts = ['for', 'cores', 'memory', 'disk', 'size']
+/** The names of the arguments that say what a new guest is created from. */
 const sources = ['iso', 'template', 'image', 'source']
-/** An argument of one of these sets takes the place of the others. */
+/** Groups of mutually exclusive arguments. Setting one removes the others in its group. */
 const alternatives = [sources, ['guest', 'vmids'], ['for', 'until']]
 
 const isSourceLabel = ({ term }: Word): boolean => term === 'iso' || term === 'template'
@@ -46,90 +57,114 @@ function withoutSource({ values: { iso: _iso, template: _template, ...values }, 
   return { ...request, values }
 }
 
-const isManner = (word: Word): boolean => isPeriod(word) || hasTerm(word, 'force', 'gracefully')
+/** Returns whether the word selects a variant of a command, such as "force" or "monthly". */
+const isModifier = (word: Word): boolean => isPeriod(word) || hasTerm(word, 'force', 'gracefully')
 
-/** Undefined if a word has no place in the request. */
+/**
+ * Returns the previous request with the follow-up's values merged in, or `undefined` if the message doesn't fit it.
+ * Words that we tolerate but can't assign are returned in `unplaced`, so that the user can be asked about them.
+ */
 export function putValues(
   before: Candidate,
   sentence: Sentence,
   manner: Manner,
   reader: Resolver,
 ): Request | undefined {
-  const request = widen(before.request, sentence, reader)
-  // After "from an iso", "the debian one" is an ISO image, and Quorum keeps asking until it has one.
-  const owed = reader.read(request.unplaced?.join(' ') ?? '').words.filter(isSourceLabel)
-  const isDescribed =
+  const request = convertCloneToCreate(before.request, sentence, reader)
+  // Carry over an unresolved "iso" or "template". After "from an iso", "the debian one" means an ISO image, and we keep
+  // asking until we have one.
+  const pendingSourceLabels = reader.read(request.unplaced?.join(' ') ?? '').words.filter(isSourceLabel)
+  const describesSystem =
     sentence.words.some(({ thing }) => thing?.kind === 'system') && !sentence.words.some(isSourceLabel)
   const { values, left, isOwnWord } = reader.fill(request.path, {
     ...sentence,
-    words: [...sentence.words, ...(isDescribed ? owed : [])],
+    words: [...sentence.words, ...(describesSystem ? pendingSourceLabels : [])],
   })
+  // Of the words that no argument took, ignore those that only connect values. If exactly one word remains, try to use
+  // it as a bare number or name.
   const mayHaveVerb = before.isChange && (manner.isOpen || manner.relations.has('repetition'))
   const isLink = (word: Word): boolean =>
     (word.term !== 'value' && !isUnknown(word) && linkingTerms.includes(word.term)) ||
     /^(?:for|para|but|pero)\b/i.test(word.text) ||
     (mayHaveVerb &&
-      ((isOwnWord(word) && !isManner(word)) || (settingTerms.includes(word.term) && !(word.form && values.guest))))
+      ((isOwnWord(word) && !isModifier(word)) || (settingTerms.includes(word.term) && !(word.form && values.guest))))
 
-  const isLone = sentence.words.length === 1 && listMissingArguments(before, before.entry.command).includes('name')
-  const [loose, second] = isLone ? left : left.filter((word) => !isLink(word))
+  const mayBeBareName =
+    sentence.words.length === 1 && listMissingArguments(before, before.entry.command).includes('name')
+  const [extraWord, second] = mayBeBareName ? left : left.filter((word) => !isLink(word))
   const placed =
-    loose && !second
-      ? (loose.thing?.kind === 'number' ? placeNumber : placeName)(loose, before, sentence, manner)
+    extraWord && !second
+      ? (extraWord.thing?.kind === 'number' ? placeNumber : placeName)(extraWord, before, sentence, manner)
       : undefined
   const unplaced = placed ? [] : left.filter((word) => !isLink(word))
-  // The values of a long request are worth keeping, so its form asks about the other words.
+  // Commands that are usually phrased at length tolerate unknown words. We keep the values and ask about the rest in a
+  // form.
   const isPartial =
     mayHaveVerb &&
     takesRemarks(before.entry) &&
     (Object.keys(values).length > 0 || (request.path === 'vm create' && unplaced.every(isSourceLabel))) &&
     !unplaced.some(({ form, thing }) => form || thing)
-  if (loose && !placed && !isPartial) return askOtherCommand(before, sentence, manner, reader)
+  if (extraWord && !placed && !isPartial) return findRelatedCommand(before, sentence, manner, reader)
 
-  const said = { ...placeBareSize(values, request, sentence), ...placed }
-  if (Object.keys(said).length === 0 && unplaced.length === 0 && manner.denied === undefined) return request
-  if (!sources.some((name) => name in said) && !unplaced.some(isSourceLabel)) unplaced.push(...owed)
+  const newValues = { ...placeBareSize(values, request, sentence), ...placed }
+  if (Object.keys(newValues).length === 0 && unplaced.length === 0 && manner.denied === undefined) return request
+  if (!sources.some((name) => name in newValues) && !unplaced.some(isSourceLabel)) unplaced.push(...pendingSourceLabels)
 
-  // A name does not explain the 5 in "create 5 vms", and a guest that has been created is not created again with more memory.
-  const isCountLeft = request.unplaced?.some((word) => /^\d$/.test(word)) && !sentence.words.some(({ thing }) => thing)
-  const isCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path) && said.name === undefined
+  // Give up in two cases. A name doesn't resolve the 5 in "create 5 vms", and "more memory" for a guest that has
+  // already been created must not create it again.
+  const hasUnresolvedCount =
+    request.unplaced?.some((word) => /^\d$/.test(word)) && !sentence.words.some(({ thing }) => thing)
+  const isAlreadyCreated = !manner.isOpen && / (?:create|clone)$/.test(request.path) && newValues.name === undefined
   const merged =
-    isCountLeft || isCreated
+    hasUnresolvedCount || isAlreadyCreated
       ? undefined
-      : merge(unplaced.some(isSourceLabel) ? withoutSource(request) : request, said, manner)
+      : merge(unplaced.some(isSourceLabel) ? withoutSource(request) : request, newValues, manner)
   return merged && { path: request.path, values: merged, unplaced: unplaced.map(({ text }) => text) }
 }
 
-/** A clone has the hardware of its template, so with other hardware or an ISO it is a new VM. */
-function widen(request: Request, sentence: Sentence, reader: Resolver): Request {
+/**
+ * Turns a `vm clone` of a template into a `vm create` if the follow-up asks for other hardware or an ISO, because a
+ * clone always has its template's hardware.
+ */
+function convertCloneToCreate(request: Request, sentence: Sentence, reader: Resolver): Request {
   const { source = '', ...values } = request.values
   if (request.path !== 'vm clone' || !findGuestNamed(source, reader.inventory)?.template) return request
 
-  const isMore = [...amounts, 'iso'].some((name) => name in reader.fill('vm create', sentence).values)
-  return isMore ? { path: 'vm create', values: { ...values, template: source } } : request
+  const changesHardware = [...amounts, 'iso'].some((name) => name in reader.fill('vm create', sentence).values)
+  return changesHardware ? { path: 'vm create', values: { ...values, template: source } } : request
 }
 
-function merge({ values: old, unplaced = [] }: Request, said: Values, manner: Manner): Values | undefined {
+/**
+ * Merges new values into a request's values. A new value normally replaces the old one, but comma-separated lists can
+ * also gain or lose items. Returns `undefined` if that would leave an argument empty.
+ */
+function merge({ values: oldValues, unplaced = [] }: Request, newValues: Values, manner: Manner): Values | undefined {
   const { relations, denied } = manner
-  // "No, 4 cores" takes back the memory of a guest that exists.
-  const takesBack = relations.has('refusal') && 'guest' in old ? [amounts] : []
-  const replaced = [...alternatives, ...takesBack].filter((names) => names.some((name) => name in said)).flat()
+  // For an existing guest, "no, 4 cores" also retracts the other amounts, such as the memory requested before.
+  const retractedGroups = relations.has('refusal') && 'guest' in oldValues ? [amounts] : []
+  const replaced = [...alternatives, ...retractedGroups]
+    .filter((names) => names.some((name) => name in newValues))
+    .flat()
   const values: Values = {}
-  // After "web1 and web9", a name takes the place of the one that was not found.
+  // Extend lists for "and …", or if one word was unrecognized. After "web1 and web9", a name replaces only the unknown
+  // web9.
   const isAdded = manner.isCorrection && (relations.has('addition') || (unplaced.length === 1 && relations.size === 0))
 
-  for (const name of new Set([...Object.keys(said), ...Object.keys(old).filter((name) => !replaced.includes(name))])) {
-    const earlier = (name === 'guest' ? (old.guest ?? old.vmids) : old[name])?.split(',') ?? []
+  for (const name of new Set([
+    ...Object.keys(newValues),
+    ...Object.keys(oldValues).filter((name) => !replaced.includes(name)),
+  ])) {
+    const earlier = (name === 'guest' ? (oldValues.guest ?? oldValues.vmids) : oldValues[name])?.split(',') ?? []
     const kept = earlier.filter((item) => item.replace(/^[+-]/, '').toLowerCase() !== denied)
-    const items = said[name]?.split(',') ?? []
+    const items = newValues[name]?.split(',') ?? []
     const sign = /^[+-]/.exec(earlier.at(-1) ?? '')?.[0] ?? ''
-    // "Add pve3" changes a whole list that is still on offer.
+    // While a complete list of nodes is still awaiting confirmation, "add pve3" edits that list.
     const isDifference =
-      name === 'nodes' && /^[+-]/.test(said.nodes ?? '') && earlier.length > 0 && manner.isOpen && sign === ''
+      name === 'nodes' && /^[+-]/.test(newValues.nodes ?? '') && earlier.length > 0 && manner.isOpen && sign === ''
     const isList = ['guest', 'guests', 'host', 'nodes'].includes(name) && (isAdded || kept.length < earlier.length)
 
-    // After "add 10G", "25G" is an addition too.
-    let list = items.map((item) => (/^[+-]/.test(item) || (said.nodes && items.length > 1) ? item : sign + item))
+    // Inherit the previous value's sign, so that "25G" after "add 10G" is also an increment.
+    let list = items.map((item) => (/^[+-]/.test(item) || (newValues.nodes && items.length > 1) ? item : sign + item))
     if (isDifference)
       list = [
         ...kept.filter((item) => !items.includes(`-${item}`)),
@@ -143,25 +178,32 @@ function merge({ values: old, unplaced = [] }: Request, said: Values, manner: Ma
   return values
 }
 
-/** Within this factor, a size without a label corrects the one that the request has. */
+/** A size without a label corrects an existing size if they differ by no more than this factor. */
 const maxCorrectionFactor = 4
 
+/**
+ * Decides whether a lone size such as "8G" means the memory or the disk of a new guest, by picking the closer of the
+ * request's current values. Returns `values` unchanged if neither is close.
+ */
 function placeBareSize(values: Values, request: Request, { words }: Sentence): Values {
   const [only, second] = words.filter(({ thing }) => thing)
   if (only?.thing?.kind !== 'size' || second || !('disk' in values || 'memory' in values) || 'guest' in request.values)
     return values
 
-  const measure = (name: string): number =>
+  const distanceTo = (name: string): number =>
     Math.abs(Math.log(parseSize(request.values[name] ?? '', 'G')! / parseSize(only.thing!.value, 'G')!))
   const [name] = ['memory', 'disk']
-    .filter((each) => measure(each) <= Math.log(maxCorrectionFactor))
-    .sort((a, b) => measure(a) - measure(b))
+    .filter((argument) => distanceTo(argument) <= Math.log(maxCorrectionFactor))
+    .sort((a, b) => distanceTo(a) - distanceTo(b))
   return name === undefined ? values : { [name]: only.thing.value }
 }
 
 const withoutNumber = (name = ''): string => name.replace(/\d/g, '')
 
-/** A bare number is the last amount again, with its unit. Without an amount, "the 2" is pve2. */
+/**
+ * Assigns a bare number to the amount that the message labels, or else to the request's last amount, keeping its unit.
+ * If there is no amount, the number selects a node, so that "the 2" after pve1 means pve2.
+ */
 function placeNumber(
   { thing }: Word,
   { request: { values }, entry }: Candidate,
@@ -177,7 +219,10 @@ function placeNumber(
   return numbered ? { [numbered]: withoutNumber(values[numbered]) + number } : undefined
 }
 
-/** An unknown word may be small talk or even a password, unless a name is expected or it resembles one. */
+/**
+ * Assigns a bare word to an argument. An unknown word may be small talk or even a password, so we only use it if a name
+ * is expected, if it resembles a current value (web2 for web1), or if the message has a marker such as "no".
+ */
 function placeName(word: Word, before: Candidate, { words }: Sentence, manner: Manner): Values | undefined {
   const { values, unplaced } = before.request
   const { command } = before.entry
@@ -191,7 +236,7 @@ function placeName(word: Word, before: Candidate, { words }: Sentence, manner: M
     !isGrammar(word.term) &&
     !hasTerm(word, 'hello', 'help', 'thanks') &&
     (!word.form || hasTerm(word, 'test', 'backup'))
-  // A name stands apart from other values: "wiki, 4 cores", but not "que quede en pve3".
+  // A name has to be set apart from other values. "wiki, 4 cores" contains one, but "que quede en pve3" doesn't.
   const isEmbedded =
     !isNamed &&
     word !== words[0] &&
@@ -212,8 +257,12 @@ function placeName(word: Word, before: Candidate, { words }: Sentence, manner: M
   return name === undefined ? undefined : { [name]: text }
 }
 
-/** "By force", "last month" and a node in place of a guest choose another phrase or command with the same verb. */
-function askOtherCommand(
+/**
+ * Handles a follow-up that selects a different command or variant with the same verb, such as "by force", "last month"
+ * or a node instead of a guest. We build a new sentence from the command, its target and the new words, and interpret
+ * that.
+ */
+function findRelatedCommand(
   { entry, request }: Candidate,
   { words }: Sentence,
   manner: Manner,
@@ -222,16 +271,16 @@ function askOtherCommand(
   const content = words.filter(({ term, text }) => !linkingTerms.includes(term) && !/^(?:for|para)\b/i.test(text))
 
   const isDestination = words.some(({ term }) => term === 'to') && manner.isCorrection
-  if (!content.every((word) => isManner(word) || (isName(word) && !isDestination))) return undefined
+  if (!content.every((word) => isModifier(word) || (isName(word) && !isDestination))) return undefined
 
   const { guest, node, ...others } = request.values
   const target = content.some(isName) ? [] : (guest ?? node)?.split(',').join(' and ')
-  const asked = readComplete(
+  const candidate = readComplete(
     [entry.path.replace(/^(?:vm|ct|node) /, ''), target, ...content.map(({ text }) => text)].join(' '),
     reader,
   )
-  const taken = listItems(asked?.request.values ?? {})
-  const isTaken = content.filter(isName).every(({ thing }) => taken.includes(thing!.value.toLowerCase()))
-  if (!asked || !isTaken) return undefined
-  return { ...asked.request, values: { ...(asked.entry === entry && others), ...asked.request.values } }
+  const usedValues = listItems(candidate?.request.values ?? {})
+  const usesAllNames = content.filter(isName).every(({ thing }) => usedValues.includes(thing!.value.toLowerCase()))
+  if (!candidate || !usesAllNames) return undefined
+  return { ...candidate.request, values: { ...(candidate.entry === entry && others), ...candidate.request.values } }
 }

@@ -1,6 +1,8 @@
 /**
- * Answers a line or a click that has led to no order or has failed. An error is written to the audit trail, and becomes a
- * card that says why nothing was done, with buttons for what to do next.
+ * Replies to a chat message or click that failed or didn't result in a command.
+ *
+ * `answerError` records the error in the audit log and posts a card that explains why nothing was done, with buttons
+ * for what the user can do next. Errors that are the user's own mistake are normally shown only to that user.
  */
 import { type Card, CardStage, stageOf } from '../../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
@@ -22,24 +24,29 @@ import { toBareLine } from '../../syntax/pasted.ts'
 import { withHintButtons } from '../buttons/hint-buttons.ts'
 import type { Unresolved } from '../resolver/resolve-line.ts'
 
-/** What somebody typed or clicked, and where they get the answer. */
+/** What a user typed or clicked, and where to send the reply. */
 export interface UserRequest {
   identity: Identity
   target: Target
   thread?: string | undefined
+  /** The key of the card to reply on. */
   card: string
-  /** What was typed. For a click it is the command that would do the same, or the action's id until that is known. */
+  /** The typed text. For a click, this is the equivalent command, or the action's ID if the command isn't known yet. */
   line: string
   action?: ActionId
   locale: Locale
-  /** The channel has seen the card already, so a refusal on it is not made private. */
+  /** Set if the channel has already seen the card, so that an error on it isn't made private. */
   isPublic?: true
-  /** How many jobs the card has shown before. The answer must rank above their states, or it would be dropped. */
+  /**
+   * How many jobs the card has already shown. The reply's stage must be later than theirs, or the update would be
+   * dropped.
+   */
   run?: number
 }
 
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
 
+/** Posts a reply on the request's card, in the request's thread if it has one. */
 export async function putAnswer(answer: Answer, attempt: UserRequest, { outbox }: DispatchServices): Promise<void> {
   const { card: key, target, thread, locale } = attempt
   const card: Card = { ...answer, key, target, language: locale.language, order: stageOf(attempt, CardStage.waiting) }
@@ -50,7 +57,7 @@ export async function putAnswer(answer: Answer, attempt: UserRequest, { outbox }
   await outbox.put(card)
 }
 
-/** Returns the line that the refusal of a pending order is about. It includes the values of the order's form. */
+/** Returns the command line to quote when a pending request is rejected, including any values entered in its form. */
 export function writePendingLine(
   { kind, order }: PendingOrder,
   submitted: Click['values'],
@@ -64,7 +71,12 @@ export function writePendingLine(
   return words.join(' ')
 }
 
-/** The last argument amends the card: `says` replaces the error's sentence, and `remark` becomes the card's text. */
+/**
+ * Audits an error and replies with an error card. Rethrows the error if Redis or the audit log is unavailable.
+ *
+ * The last argument customizes the card: `says` replaces the error's explanation, `remark` becomes the card's text, and
+ * `buttons` go before the other buttons.
+ */
 export async function answerError(
   thrown: unknown,
   attempt: UserRequest,
@@ -73,7 +85,7 @@ export async function answerError(
 ): Promise<void> {
   const { identity, target, thread, line, action, locale } = attempt
   const error = toExpectedError(thrown, attempt, services)
-  // Without Redis there is no answer either. The inbox delivers the event again when Redis is back.
+  // We can't reply without Redis. Rethrow, so that the event is redelivered once Redis is back.
   if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
 
   const read = tryReadLine(line, services.catalogue)
@@ -82,11 +94,11 @@ export async function answerError(
 
   const strings = services.strings[locale.language]
   const errors = path === undefined ? undefined : services.catalogue.commandAt(path).text[locale.language].errors
-  // These texts override the general ones: the command's own, and those for a cluster that was shut down on purpose.
+  // The command's own error texts, and those for a deliberately shut down cluster, override the general ones.
   const own = { ...errors, ...(await services.explainOutage(error, locale)) }
   const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
   const title = buttonLabel ?? redact(shortTitle(line))
-  // A hint may repeat the line with a correction, so it is not shortened.
+  // Don't shorten this copy of the line, because a hint may repeat it with a correction.
   const wholeLine = toBareLine(line).replace(/\s+/g, ' ')
   const message = errorMessage(strings, own, error, { title, command: path ?? '', line: wholeLine, identity })
   if (error.code === 'internal') message.state = 'failed'
@@ -94,31 +106,38 @@ export async function answerError(
   if (remark) message.text = remark
 
   const hinted = await withHintButtons(message, { conversation: attempt, read, strings, own }, services)
-  // Somebody who lacks a role gets a button that asks its holders to run the line.
+  // If the user doesn't have the required role, add a button that asks those who do to run the command.
   const answer: Answer = await withAskButton(hinted, error, attempt, services)
   if (buttons.length > 0) answer.message.actions = joinButtons(buttons, answer.message.actions ?? [])
-  // A person's own mistake is shown to them alone. An outage or a bug concerns the whole channel.
+  // Show a user's own mistake only to them. An outage or a bug concerns the whole channel.
   if (error instanceof UserError && error.code !== 'internal' && !attempt.isPublic) answer.onlyTo = identity
 
   const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
   if (thread !== undefined) typed.thread = thread
   Object.assign(answer, await services.nextSteps.addToRefusal(answer, { typed, locale, error }, services))
-  // A lead, such as a power cut, does not come from Proxmox, so it is shown even when the cluster does not answer.
+  // Add any urgent notice ("lead"), such as a power cut. It doesn't come from Proxmox, so we can show it even if the
+  // cluster is down.
   if (read?.entry.command.lead) {
-    const leading = withLeadsOnError(answer, { typed, locale, error }, services)
-    Object.assign(answer, await bestEffort(leading, 'the error must be answered, and is not green'))
+    const answerWithLeads = withLeadsOnError(answer, { typed, locale, error }, services)
+    Object.assign(answer, await bestEffort(answerWithLeads, 'the error must be answered, and is not green'))
   }
   await putAnswer(answer, attempt, services)
 }
 
-/** Both lists may have an Edit button for the same form. Only the first is kept, and it comes last. */
+/**
+ * Concatenates two lists of buttons. Both may have an Edit button for the same form, so we keep only the first, at the
+ * end.
+ */
 function joinButtons(first: readonly Action[], second: readonly Action[]): Action[] {
   const all = [...first, ...second]
   const edit = all.find(({ id }) => opensForm(id))
   return all.filter(({ id }) => !opensForm(id)).concat(edit ?? [])
 }
 
-/** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
+/**
+ * Converts a thrown value into an error with a user-facing message. An unrecognized error is a bug, so we log it and
+ * return an `internal` error with an ID for finding it in the log.
+ */
 function toExpectedError(thrown: unknown, { card, line }: UserRequest, services: DispatchServices) {
   if (thrown instanceof UserError || thrown instanceof Unavailable) return thrown
 
@@ -127,7 +146,7 @@ function toExpectedError(thrown: unknown, { card, line }: UserRequest, services:
   return new UserError('internal', { incident: services.report(thrown, { card, title: shortTitle(line) }) })
 }
 
-/** The person gets an answer also when the audit trail cannot be written. */
+/** Records a rejected request in the audit log. A failure is only reported, so that the user still gets a reply. */
 export async function auditRefusal(
   { identity: who, target, thread: card, line, action }: UserRequest,
   { path, result }: { path?: string | undefined; result: string },

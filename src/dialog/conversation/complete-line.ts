@@ -1,7 +1,10 @@
 /**
- * Turns a line that leans on the conversation into a request or a sentence that stands alone. It reads no cluster and changes nothing.
+ * Resolves a chat message that depends on the earlier conversation into one that stands alone. For example, "reboot it"
+ * becomes "reboot web1", and "no, 8G" becomes the previous request with a new size. If the reference is ambiguous, the
+ * result says what to ask the user. This file doesn't query the cluster or change anything.
  *
- * A change that comes from memory must account for every word too, names its target on its card, and waits for consent.
+ * A change that is completed this way gets the same safeguards as any free-text request: every word must be accounted
+ * for, the reply names the target, and the user has to confirm it.
  */
 
 import { blank, type Request } from '../../core/conversation.ts'
@@ -17,28 +20,37 @@ import { fillSubject, hasPronoun, maxNamesAtOnce } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 import { fillSubjectAndTopic } from './topics.ts'
 
+/** What we know from the conversation so far. */
 export interface TurnContext {
+  /** The guests, nodes and lists that the conversation has been about. */
   subject: Subject
   /** The last request that was understood. */
   previous?: Previous | undefined
-  /** Quorum has asked which name belongs at the `blank` of this sentence. */
+  /** Set if we have asked the user which name belongs at the `blank` placeholder in this sentence. */
   asked?: { sentence: string; choices: readonly string[] } | undefined
-  /** The commands that the open question offers. */
+  /** The commands that we proposed in the pending question, if there is one. */
   offered: readonly string[]
 }
 
 export interface CompletedLine extends FullSentence {
-  /** The request before, with other values. The sentence is then its exact line. */
+  /**
+   * Set if the message amends the previous request or picks a proposed command. `sentence` is then its exact command
+   * line.
+   */
   request?: Request | undefined
+  /** Remarks in the message that had no effect. */
   unused?: string
-  /** `amendment`: it goes on with the line before. */
+  /**
+   * How the sentence was obtained: as `typed`, by filling in the conversation's `subject`, or as an `amendment` of the
+   * previous message.
+   */
   source: 'typed' | 'subject' | 'amendment'
-  /** It replaces or refuses what the open question asks. */
+  /** Whether the message replaces or declines what the pending question proposes. */
   isCorrection: boolean
   isRefusal: boolean
 }
 
-/** A line is read several times to complete it, and a long one says everything itself. */
+/** Longer messages are used as typed. They rarely rely on context, and completing a message parses it several times. */
 const maxWordsOfFollowUp = 25
 
 export const asTyped = (sentence: string): CompletedLine => ({
@@ -48,27 +60,39 @@ export const asTyped = (sentence: string): CompletedLine => ({
   isRefusal: false,
 })
 
-/** @param exact why the line was refused, if it begins with an exact command */
+/**
+ * Completes a message using the conversation so far, and expands a partial name such as "web".
+ * @param exact the error with which the message was rejected, if it starts with an exact command
+ */
 export function completeLine(text: string, context: TurnContext, reader: Resolver, exact?: UserError): CompletedLine {
   if (isTooLong(text) || text.split(/\s+/).length > maxWordsOfFollowUp) return asTyped(text)
 
-  // `drain` is a command, and "drain the second one" a sentence.
+  // "drain the second one" starts with the command `drain`, but refers to a list, so treat it as a sentence.
   const isExact = exact !== undefined && !findByPlace(text, context.subject.list, [], reader)
-  const completed = isExact ? fillPronoun(text, context, reader) : fillFromMemory(text, context, reader)
-  // The refusal of a wrong name suggests similar ones itself.
+  const completed = isExact ? fillPronoun(text, context, reader) : fillFromConversation(text, context, reader)
+  // Don't complete names after an unknown guest or node error, which suggests similar names itself.
   const keepsRefusal = completed.source === 'typed' && /^unknown-(?:guest|node)/.test(exact?.code ?? '')
   return completed.asks || completed.request || keepsRefusal
     ? completed
     : { ...completed, ...completeName(completed.sentence, reader) }
 }
 
-/** An exact command means the same whatever was said before, unless it has a pronoun: "why is it down". */
+/**
+ * Resolves a pronoun in an exact command, as in "why is it down". Nothing else in such a command depends on context.
+ */
 function fillPronoun(text: string, { subject }: TurnContext, reader: Resolver): CompletedLine {
   const filled = hasPronoun(text) ? fillSubject(text, subject, reader) : undefined
   return filled ? { ...asTyped(text), ...filled, source: 'subject' } : asTyped(text)
 }
 
-function fillFromMemory(typed: string, context: TurnContext, reader: Resolver): CompletedLine {
+/**
+ * Completes a free-text message. It tries these interpretations in order:
+ * 1. A position in a list, such as "the second one". If that matches no entry, we ask the user.
+ * 2. The answer to our question about which name was meant.
+ * 3. An amendment of the previous request.
+ * 4. A new request, whose missing subject comes from the conversation.
+ */
+function fillFromConversation(typed: string, context: TurnContext, reader: Resolver): CompletedLine {
   const { subject, previous, asked, offered } = context
   const { relations } = stripSentenceMarkers(typed)
   const isRefusal = relations.has('refusal')
@@ -94,13 +118,16 @@ function fillFromMemory(typed: string, context: TurnContext, reader: Resolver): 
   const amended = previous && amend(text, previous, reader)
   if (amended) return { ...marks, ...amended, sentence: reader.readRequest(amended.request).line, source: 'amendment' }
 
-  // "Give it 8G" after a reboot amends nothing, but has its subject.
-  const own = stripSentenceMarkers(text).rest
-  const filled = fillSubjectAndTopic(own, subject, reader)
-  return { ...marks, sentence: own, ...filled, source: filled || place ? 'subject' : 'typed' }
+  // For example, "give it 8G" after a reboot isn't an amendment, but refers to the same guest.
+  const withoutMarkers = stripSentenceMarkers(text).rest
+  const filled = fillSubjectAndTopic(withoutMarkers, subject, reader)
+  return { ...marks, sentence: withoutMarkers, ...filled, source: filled || place ? 'subject' : 'typed' }
 }
 
-/** The offered command or the entry of a list that the line means by its place. Under a question, "2" is a place too. */
+/**
+ * Finds the proposed command or list entry that the message refers to by position. After a question, a bare "2" works
+ * too.
+ */
 function findPlace(
   text: string,
   { subject, asked, offered }: TurnContext,
@@ -114,21 +141,22 @@ function findPlace(
   return findByPlace(text, list, [...subject.guests, ...subject.nodes], reader)
 }
 
-/** "That snapshot" is the only one of the last list. */
+/** Replaces "that snapshot" with the snapshot's name, if the last list that we showed had exactly one. */
 const nameOnlySnapshot = (text: string, [only, second]: readonly string[]): string =>
   only?.startsWith('snapshot ') && second === undefined
     ? text.replace(/\b(?:that|this|ese|este) snapshot\b/i, () => only)
     : text
 
-/** The sentence with a `blank` for its guest or node. */
+/** Replaces the first guest or node in the sentence with the `blank` placeholder. */
 function toBlank(sentence: string, reader: Resolver): string {
   const name = reader.read(sentence).words.find(isName)
   return name && !sentence.includes(blank) ? sentence.replace(name.text, blank) : sentence
 }
 
+/** Matches "both", "all of them" and their Spanish equivalents. */
 const allPattern = /^(?:both|all|amb[oa]s|(?:las|los) dos|tod[oa]s)(?: of them)?\W*$/
 
-/** The answer to "which one?", if the line is only that. */
+/** Parses a reply to "which one?" into names joined by "and". Returns `undefined` if the message says anything else. */
 function readNames(text: string, choices: readonly string[], reader: Resolver): string | undefined {
   const { rest } = stripValueMarkers(text)
   const areAll = allPattern.test(normalizeWord(rest)) && choices.length > 1 && choices.length <= maxNamesAtOnce

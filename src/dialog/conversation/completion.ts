@@ -1,4 +1,10 @@
-/** What the steps that complete a line have in common. */
+/**
+ * Shared helpers for the code that completes a chat message from the earlier conversation, such as turning "reboot it"
+ * into "reboot web1" (see complete-line.ts).
+ *
+ * They wrap the natural-language resolver, which splits a text into words and finds the commands that it may mean (the
+ * "candidates"), and they edit a sentence's text word by word.
+ */
 
 import type { Inventory, Request } from '../../core/conversation.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
@@ -10,18 +16,27 @@ import { type Candidate, parseRequest, readRequest } from '../resolver/reading.t
 import { readSentence, type Sentence } from '../resolver/sentence.ts'
 import { isName, type Word } from '../resolver/words.ts'
 
-/** The resolver, with the names that the person may see. */
+/** The natural-language resolver, bound to the names (`inventory`) that the user is allowed to see. */
 export interface Resolver {
   inventory: Inventory
+  /** Splits a text into words and looks up their meanings. */
   read(text: string): Sentence
+  /** Finds the commands that a text may mean. */
   interpret(text: string): Interpretation
+  /** Converts a stored request into a candidate. */
   readRequest(request: Request): Candidate
+  /** Parses an exact command line. */
   parseRequest(line: string): Request | undefined
-  /** `isOwnWord`: whether a word that is left only says the command again. */
+  /**
+   * Assigns a sentence's words to the arguments of the command at `path`. The returned `isOwnWord` checks whether a
+   * leftover word merely restates the command.
+   */
   fill(path: string, sentence: Sentence): ReturnType<typeof fillArguments> & { isOwnWord(word: Word): boolean }
 }
 
-/** The steps ask about the same few sentences, so each is read once. */
+/**
+ * Creates a `Resolver` that caches its results, because completing a message parses the same few sentences many times.
+ */
 export function createReader(
   inventory: Inventory | undefined,
   catalogue: Catalogue,
@@ -60,23 +75,30 @@ function withCache<T>(compute: (text: string) => T): (text: string) => T {
 }
 
 export interface FullSentence {
-  /** It stands alone, unless Quorum must ask. Then it has a `blank` for the answer. */
+  /** A sentence that needs no context. If `asks` is set, it contains the `blank` placeholder for the user's answer. */
   sentence: string
+  /**
+   * Set if we have to ask the user for a name. `subject-gone` means that the guest discussed earlier can't be found.
+   */
   asks?: { choices: string[]; cause?: 'subject-gone' }
 }
 
+/** Returns the guests, nodes and hosts that a sentence mentions. */
 export const listMentionedNames = (sentence: string, reader: Resolver): string[] =>
   reader.read(sentence).words.flatMap((word) => (isName(word) ? word.thing!.value : []))
 
-/** The command that a sentence surely means, if nothing is missing. */
+/** Returns the command that a text means, if the interpretation is certain and no value is missing. */
 export function readComplete(text: string, reader: Resolver): Candidate | undefined {
   const { verdict, candidates } = reader.interpret(text)
   return verdict === 'sure' && !candidates[0]!.isIncomplete ? candidates[0] : undefined
 }
 
-/** Replaces words in the text that they were read from. The first gets the replacement, and the others are removed. */
+/**
+ * Replaces the first of `words` with `replacement` and removes the others. The words must have been parsed from `text`.
+ */
 export function replaceWords(text: string, words: readonly Word[], replacement: string): string {
   let result = text
+  // Work from right to left, so that the positions of the remaining words stay valid.
   for (const word of words.toSorted((a, b) => b.endIndex - a.endIndex)) {
     const start = text.lastIndexOf(word.text, word.endIndex - word.text.length)
     if (start === -1) continue
@@ -85,7 +107,10 @@ export function replaceWords(text: string, words: readonly Word[], replacement: 
   return result.replace(/ +/g, ' ').trim()
 }
 
-/** Adds words at the end of the clause that has the request, so that they do not become a part of its reason. */
+/**
+ * Inserts words at the end of the clause that contains the request, before any punctuation. Appending them to the whole
+ * text could make them part of a reason, such as "because it hangs".
+ */
 export function append(text: string, addition: string, reader: Resolver): string {
   const { words, requested } = reader.read(text)
   const request = words.find((word) => requested.has(word) && (word.form === 'imperative' || word.term === 'need'))
@@ -96,7 +121,7 @@ export function append(text: string, addition: string, reader: Resolver): string
   return `${text.slice(0, end)} ${addition}${text.slice(end)}`
 }
 
-/** The command that a sentence means, if that is one on this guest or node. */
+/** Returns the command that a sentence means, but only if it acts on the guest or node `name`. */
 export function readWithName(sentence: string, name: string, reader: Resolver): Candidate | undefined {
   const first = findMeantCandidate(reader.interpret(sentence))
   if (!first) return undefined
@@ -105,6 +130,6 @@ export function readWithName(sentence: string, name: string, reader: Resolver): 
   return listItems(values).includes(name.toLowerCase()) ? first : undefined
 }
 
-/** Each value, or each item of one that is a list, in lower case and without its sign. */
+/** Returns all values in lower case, with comma-separated lists split into items and any leading `+` or `-` removed. */
 export const listItems = (values: Request['values']): string[] =>
   Object.values(values).flatMap((value) => value.toLowerCase().split(/(?:^|,)[+-]?/))

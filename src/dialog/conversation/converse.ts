@@ -1,8 +1,15 @@
 /**
- * Answers a line that is no exact command, in the light of the conversation before it.
+ * Replies to a chat message that isn't an exact command, taking the user's earlier messages into account. For example,
+ * after we have proposed "give web1 4G", the message "no, 8G" cancels that proposal and produces a new one.
  *
- * The line is completed from memory (complete-line.ts) and remembered, and the offer that it corrects is withdrawn. Then the
- * resolver answers it, or Quorum asks which guest is meant. See docs/develop/architecture.md, "A conversation".
+ * `converse` works in this order:
+ * 1. Complete the message from the conversation history (complete-line.ts), and choose the reply's language.
+ * 2. Handle a yes or no that we can't act on.
+ * 3. Cancel the pending question (a proposal or confirmation) if the message corrects or declines it.
+ * 4. Add the message to the history.
+ * 5. Ask which guest is meant, or let the natural-language resolver reply.
+ *
+ * See "A conversation" in docs/develop/architecture.md.
  */
 
 import type { Turn } from '../../core/conversation.ts'
@@ -29,13 +36,19 @@ import { findAgreeButton, findOpenQuestion, type OpenQuestion, repeats, withdraw
 import { readReply, splitOpeningYes } from './replies.ts'
 import { type Understood, understand } from './understand.ts'
 
-/** After "no, …", the rest of the line is answered only if it is understood this well. Otherwise it explains the no. */
+/**
+ * After "no, …", we treat the rest as a read-only request only if it scores this high (0 to 1). Otherwise it is just a
+ * reason.
+ */
 const minScoreAfterRefusal = 0.8
 
-/** A question names this many of the guests that may be meant. */
+/** The maximum number of names that we list when asking which one is meant. */
 const maxChoices = 10
 
-/** @param refusal why the line could not be taken as it was typed */
+/**
+ * Works out the reply to a free-text message.
+ * @param refusal the error with which the message was rejected as an exact command
+ */
 export async function converse(
   typed: TypedLine,
   typedLocale: Locale,
@@ -43,8 +56,9 @@ export async function converse(
   services: DispatchServices,
 ): Promise<Resolution & { locale: Locale }> {
   const history = await recall(typed, services)
-  const found = await findOpenQuestion(history, services)
-  const question = found?.isLeftBehind ? undefined : found
+  const latestQuestion = await findOpenQuestion(history, services)
+  // Ignore the question if the user has since moved on to something else.
+  const question = latestQuestion?.isLeftBehind ? undefined : latestQuestion
   const { sentence: text, isExplained } = splitOptions(typed.text)
   const isReply = readReply(text) !== undefined
 
@@ -55,26 +69,26 @@ export async function converse(
   )
   const { scene, completed, interpretation } = understood
 
-  // A line such as "no" or "web2" has no language of its own, and keeps that of the conversation.
-  const goesOn = completed.source !== 'typed' || question !== undefined || isReply
+  // A message such as "no" or "web2" has no recognizable language, so keep the language of the conversation.
+  const isFollowUp = completed.source !== 'typed' || question !== undefined || isReply
   const { words } = scene.reader.read(text)
   const hasVerb = !isReply && words.some(({ form, term }) => form || term === 'run')
-  const keepsLanguage = goesOn && !hasVerb && languageOfLine(text, services.catalogue) === undefined
+  const keepsLanguage = isFollowUp && !hasVerb && languageOfLine(text, services.catalogue) === undefined
   const language = (keepsLanguage && history.find((turn) => turn.language)?.language) || typedLocale.language
   const locale = { ...typedLocale, language }
   const texts = resolverTexts[language]
 
-  // A yes that counts has been taken as a click already.
+  // A valid yes has already been handled as a click, so this reply is unclear. Ask for a clear yes or a choice.
   if (question && completed.source !== 'amendment' && (isReply || mayAgree(text, question, scene.reader, services))) {
     await remember(typed, { isAside: true }, services)
     const says = findAgreeButton(question) ? texts.needsYes : texts.needsChoice
-    return { kind: 'unresolved', locale, says, remark: remindOf(question, language) }
+    return { kind: 'unresolved', locale, says, remark: formatReminder(question, language) }
   }
   if (isReply && interpretation.verdict !== 'sure') {
-    return { kind: 'unresolved', locale, says: found ? texts.leftBehind : texts.nothingAsked }
+    return { kind: 'unresolved', locale, says: latestQuestion ? texts.leftBehind : texts.nothingAsked }
   }
 
-  const isWithdrawn = question !== undefined && withdraws(completed, interpretation, scene.reader)
+  const isWithdrawn = question !== undefined && cancelsQuestion(completed, interpretation, scene.reader)
   if (isWithdrawn) await withdraw(question, typed, language, services)
   if (isWithdrawn && onlyExplainsNo(understood)) {
     const title = interpolate(texts.cancelled, { title: titleAsStatement(question.card) })
@@ -85,7 +99,7 @@ export async function converse(
     }
   }
 
-  const isAside = question !== undefined && !isWithdrawn && leavesOpen(question, text, understood)
+  const isAside = question !== undefined && !isWithdrawn && keepsQuestionOpen(question, text, understood)
   await remember(typed, { ...describeTurn(understood), language, isAside }, services)
   if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, language) }
 
@@ -96,12 +110,15 @@ export async function converse(
   const resolution = await resolveLine(line, { ...scene.inexactLine, locale })
   if (resolution.kind === 'unresolved' && question && !isWithdrawn) {
     const { title } = question.card.message
-    resolution.remark = isAside ? remindOf(question, language) : interpolate(texts.stillOpenByButton, { title })
+    resolution.remark = isAside ? formatReminder(question, language) : interpolate(texts.stillOpenByButton, { title })
   }
   return { ...resolution, locale }
 }
 
-/** "Start it" and "yes, it is quiet now" most likely agree. They are no clear yes, and no new request either. */
+/**
+ * Returns whether a message probably agrees to the question without being a clear yes or a new request, such as "start
+ * it" or "yes, it is quiet now".
+ */
 function mayAgree(text: string, question: OpenQuestion, reader: Resolver, services: DispatchServices): boolean {
   if (isTooLong(text) || text.includes('?') || !findAgreeButton(question)) return false
 
@@ -114,6 +131,7 @@ function mayAgree(text: string, question: OpenQuestion, reader: Resolver, servic
   )
 }
 
+/** Returns what to store about this message in the conversation history. */
 function describeTurn({ scene: { cluster, reader }, completed, interpretation }: Understood): Partial<Turn> {
   const { sentence, asks } = completed
   if (asks) return { cluster, sentence, choices: asks.choices.slice(0, maxChoices) }
@@ -122,19 +140,19 @@ function describeTurn({ scene: { cluster, reader }, completed, interpretation }:
   const unplaced = interpretation.unaccounted?.map(({ text }) => text)
   if (candidate) return { cluster, sentence, line: candidate.line, request: { ...candidate.request, unplaced } }
 
-  // A line that was not understood may be anything, such as a password, so only its names are kept.
+  // A message that we didn't understand could be anything, even a password, so store only the names in it.
   return { cluster, sentence: listMentionedNames(sentence, reader).join(' ') || undefined }
 }
 
-/** "No, people are still using it" needs no answer but the cancellation. */
+/** Returns whether the message only gives a reason for declining, as in "no, people are still using it". */
 function onlyExplainsNo({ completed, interpretation }: Understood): boolean {
   const candidate = findMeantCandidate(interpretation)
   const isRequest = candidate !== undefined && (candidate.isChange || candidate.score >= minScoreAfterRefusal)
   return !isRequest && !completed.asks && completed.source !== 'amendment'
 }
 
-/** A question in between, such as "wait, is it running?", withdraws nothing. */
-function withdraws(
+/** Returns whether the message cancels the pending question. A side question such as "wait, is it running?" doesn't. */
+function cancelsQuestion(
   { sentence, isCorrection, isRefusal, source }: CompletedLine,
   { verdict, candidates }: Interpretation,
   reader: Resolver,
@@ -145,10 +163,11 @@ function withdraws(
 }
 
 /**
- * Whether a yes can still answer the question after this line. It can after a question, a courtesy and gibberish. Any statement may
- * take the request back in words that Quorum does not know, and so may another name, number or time.
+ * Returns whether a later "yes" may still confirm the pending question. That is the case after a question, a courtesy
+ * or gibberish. Any other statement might retract the request in words that we don't know, and so might a different
+ * name, number or time.
  */
-function leavesOpen(
+function keepsQuestionOpen(
   { turn }: OpenQuestion,
   text: string,
   { scene: { reader }, completed, interpretation }: Understood,
@@ -157,25 +176,27 @@ function leavesOpen(
     return false
 
   const { words } = reader.read(text)
-  const asked = reader.read(turn.sentence ?? '').words.flatMap(({ thing }) => thing ?? [])
-  // A question about a guest does not change the node of a drill.
+  const requestEntities = reader.read(turn.sentence ?? '').words.flatMap(({ thing }) => thing ?? [])
+  // Another guest or node only matters if the request has one of the same kind. Asking about a guest doesn't affect a
+  // drill on a node.
   const isOther = ({ kind, value }: Entity): boolean =>
-    asked.every((thing) => thing.value !== value) &&
-    (!['guest', 'node'].includes(kind) || asked.some((thing) => thing.kind === kind))
+    requestEntities.every((thing) => thing.value !== value) &&
+    (!['guest', 'node'].includes(kind) || requestEntities.some((thing) => thing.kind === kind))
   const isNew = (word: Word): boolean =>
     word.thing
       ? isOther(word.thing)
       : looksLikeName(word) || (word.term === 'later' && !futureVerbPattern.test(word.text.toLowerCase()))
   if (words.some(isNew) || reader.read(completed.sentence).words.some(isNew)) return false
 
-  const asks = text.includes('?') || hasTerm(words[0], ...questionTerms, 'be', 'show', 'list', 'howto')
+  const isQuestion = text.includes('?') || hasTerm(words[0], ...questionTerms, 'be', 'show', 'list', 'howto')
   const isCourtesy = words.every((word) => hasTerm(word, 'filler', 'hello', 'thanks'))
-  return asks || isCourtesy || words.every(isUnknown)
+  return isQuestion || isCourtesy || words.every(isUnknown)
 }
 
-const remindOf = ({ card }: OpenQuestion, language: Language): string =>
+const formatReminder = ({ card }: OpenQuestion, language: Language): string =>
   interpolate(resolverTexts[language].stillOpen, { title: card.message.title })
 
+/** Builds the message that asks which guest or node the user means. */
 function askWhich({ choices, cause }: NonNullable<CompletedLine['asks']>, language: Language): Message {
   const texts = resolverTexts[language]
   const says = cause === 'subject-gone' ? texts.subjectGone : texts.unchanged

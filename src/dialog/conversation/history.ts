@@ -1,8 +1,10 @@
 /**
- * Writes and reads the turns of a person's conversation in a channel or thread.
+ * Stores and retrieves a user's recent messages and clicks ("turns") in a channel or thread, so that we can understand
+ * follow-ups such as "yes" or "reboot it".
  *
- * Events are handled at the same time, and by several processes. So a turn is first stored bare, before any work: a "yes" must
- * not reach past a correction that is still being understood. Its details follow before its answer is shown.
+ * Events are handled concurrently and by several processes, so a turn is written in two stages. `beginTurn` records
+ * that it exists before any other work, which stops a "yes" from confirming a request while a correction to it is still
+ * being parsed. `remember` adds the details before the reply is shown. The entries are merged when the history is read.
  */
 
 import { answerCardKey } from '../../core/cards/card-keys.ts'
@@ -19,7 +21,9 @@ import { splitOptions } from '../resolver/resolve-line.ts'
 type ChatEvent = TypedLine | Click
 type Details = Omit<Turn, 'card' | 'atMs'>
 
-/** Under this name a channel has the turns of all its people, without their words. No identity looks like it. */
+/**
+ * The pseudo-identity under which we record all users' turns in a channel, without their text. No real identity is `*`.
+ */
 const everybody = '*'
 
 const maxRememberedLength = 500
@@ -30,25 +34,29 @@ const toTurn = (event: ChatEvent, details: Details, services: DispatchServices):
   ...details,
 })
 
+/** Records a new turn in both the user's history and the channel's. */
 export async function beginTurn(event: ChatEvent, details: Details, services: DispatchServices): Promise<void> {
-  const place = toTurn(event, { thread: details.thread }, services)
+  const channelTurn = toTurn(event, { thread: details.thread }, services)
   await Promise.all([
     remember(event, details, services),
-    services.conversations.add({ identity: everybody, target: event.target }, place),
+    services.conversations.add({ identity: everybody, target: event.target }, channelTurn),
   ])
 }
 
-/** Adds to what is known of a turn. A text with a secret is left out, and so is a very long one. */
+/** Adds details to a turn. Its texts are omitted if any of them contains a secret or is very long. */
 export async function remember(event: ChatEvent, details: Details, services: DispatchServices): Promise<void> {
   const { sentence = '', line = '', request, ...withoutTexts } = details
-  const isFit = [sentence, line, ...(request?.unplaced ?? [])].every(
+  const canStoreTexts = [sentence, line, ...(request?.unplaced ?? [])].every(
     (text) => text.length <= maxRememberedLength && redact(text) === text,
   )
   const { identity, target } = event
-  await services.conversations.add({ identity, target }, toTurn(event, isFit ? details : withoutTexts, services))
+  await services.conversations.add(
+    { identity, target },
+    toTurn(event, canStoreTexts ? details : withoutTexts, services),
+  )
 }
 
-/** An exact line is its own sentence. */
+/** Adds the details of an exact command to its turn. The command line also serves as the turn's sentence. */
 export async function rememberOrder(typed: TypedLine, order: Order, services: DispatchServices): Promise<void> {
   const { path, values, cluster, language } = order
   const line = writeLine(services.catalogue.get(path)!, values)
@@ -56,7 +64,10 @@ export async function rememberOrder(typed: TypedLine, order: Order, services: Di
   await remember(typed, { sentence, line, cluster: cluster || undefined, language }, services)
 }
 
-/** A button that runs a command counts as its line. The only command of an offer is known from the sentence already. */
+/**
+ * Records a click on a command button as if the user had typed the command. If the click accepts the single command
+ * that we proposed, we store no text, because the earlier turn already has it.
+ */
 export async function rememberClick(clicked: Click, { language }: Locale, services: DispatchServices): Promise<void> {
   const card = await services.outbox.find(clicked.card)
   const button = card?.message.actions?.find(({ id }) => id === clicked.action)
@@ -64,38 +75,45 @@ export async function rememberClick(clicked: Click, { language }: Locale, servic
   const isOnlyOffer = card?.message.error?.code === offerCode && (line === undefined || button?.style === 'primary')
   if (!card || (line === undefined && !isOnlyOffer)) return
 
-  const said = isOnlyOffer ? {} : { sentence: line, line, cluster: card.cluster || undefined, language }
-  await beginTurn(clicked, { ...said, thread: threadOfAnswer(card), isClick: true }, services)
+  const commandDetails = isOnlyOffer ? {} : { sentence: line, line, cluster: card.cluster || undefined, language }
+  await beginTurn(clicked, { ...commandDetails, thread: threadOfAnswer(card), isClick: true }, services)
 }
 
-/** The person's turns before this line, the newest first. */
+/** Returns the user's earlier turns in the message's channel or thread, newest first. */
 export async function recall(typed: TypedLine, services: DispatchServices): Promise<Turn[]> {
   const turns = await listEarlierTurns(typed.identity, typed, services)
   const isHere = await Promise.all(turns.map((turn) => belongsTo(typed.thread, turn, services)))
   return turns.filter((_, index) => isHere[index])
 }
 
-/** Whether nobody has written in this channel or thread since that turn. */
+/** Returns whether no one has written in this channel or thread since `turn`. */
 export async function isLatestOfAll(turn: Turn, typed: TypedLine, services: DispatchServices): Promise<boolean> {
   const turns = await listEarlierTurns(everybody, typed, services)
   return turns.find(({ card, thread }) => card === turn.card || thread === typed.thread)?.card === turn.card
 }
 
 async function listEarlierTurns(identity: string, typed: TypedLine, services: DispatchServices): Promise<Turn[]> {
+  // Merge the entries that belong to the same turn.
   const turnsByCard = new Map<string, Turn>()
   for (const entry of await services.conversations.list({ identity, target: typed.target })) {
     turnsByCard.set(entry.card, { ...turnsByCard.get(entry.card), ...entry })
   }
 
-  // A line that is delivered again must not answer a question that was asked after it.
-  const own = toTurn(typed, {}, services)
+  // Exclude later turns, so that a redelivered message can't answer a question that was asked after it.
+  const currentTurn = toTurn(typed, {}, services)
   return [...turnsByCard.values()]
-    .filter(({ card, atMs }) => card !== own.card && atMs <= own.atMs && services.now() - atMs < conversationLifetimeMs)
+    .filter(
+      ({ card, atMs }) =>
+        card !== currentTurn.card && atMs <= currentTurn.atMs && services.now() - atMs < conversationLifetimeMs,
+    )
     .sort((a, b) => a.atMs - b.atMs)
     .reverse()
 }
 
-/** A thread goes on from the turn whose answer is its first message. A click can be answered in the channel, wherever its card stands. */
+/**
+ * Returns whether a turn belongs to `thread`, or to the main channel if that is `undefined`. A thread includes the turn
+ * whose reply started it. A click also counts in the main channel, wherever its card is.
+ */
 async function belongsTo(thread: string | undefined, turn: Turn, services: DispatchServices): Promise<boolean> {
   if (thread === undefined) return turn.thread === undefined || turn.isClick === true
 

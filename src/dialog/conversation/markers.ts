@@ -1,14 +1,18 @@
 /**
- * Takes the words off a line that only say how it relates to the line before: "sorry, I meant …", "same for …", "… también".
+ * Strips "markers" from an English or Spanish chat message. These are words that only say how it relates to the
+ * previous message, such as "sorry, I meant …", "same for …" or "… también". For example, "sorry, I meant web2" becomes
+ * "web2" with the relation `correction`.
  *
- * Some of them are negations, which would otherwise keep the resolver from offering anything. So a "no" counts as such a word
- * only where it cannot belong to the verb: "no, apaga web" corrects, and "no apagues web" forbids.
+ * Some markers are negations, and the resolver won't propose a command for a sentence that still contains one. So in a
+ * full sentence, we only strip a "no" that can't belong to the verb: "no, apaga web" (no, shut down web) is a
+ * correction, while "no apagues web" (don't shut down web) is a prohibition.
  */
 import { normalizeWord } from '../../core/normalize-word.ts'
 
+/** How a message relates to the previous one. In order, examples are "no", "I meant", "same for" and "also". */
 export type Relation = 'refusal' | 'correction' | 'repetition' | 'addition'
 
-/** Joins expressions that are separated by commas, as in the vocabularies, to the alternatives of a pattern. */
+/** Converts a comma-separated list of expressions into regular expression alternatives: `a, b` becomes `a|b`. */
 export const anyOf = (expressions: string): string => expressions.split(/,\s+/).join('|')
 
 const refusals = anyOf(`no, nope, nah, wait, hold on, hang on, espera, esperate`)
@@ -21,7 +25,7 @@ const agreements =
   entonces, thanks, gracias, great, awesome, perfect, cool, nice, good, genial, perfecto, please, por favor,
   can you, could you, puedes`)
 
-/** These stand before a value only. */
+/** Markers that only occur before a bare value, as in "make it 8G" or "what about web2". */
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   correction: anyOf(`(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?, (?:it )?should be,
   (?:it|that) was, its, try, use, not now, (?:lets )?(?:do|say|go with|start with), (?:the one )?i want(?:ed)?(?: (?:is|was))?, (?:la|el) que (?:quiero|queria) (?:es|era), just, only, era, es, que sean?, ponle, dale, hazl[oa],
@@ -33,12 +37,17 @@ const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   addition: anyOf(`and, n, also, plus, y, tambien`),
 }
 
+/** Matches the end of a word and any spaces and punctuation after it. */
 const separator = /(?![\w'’]|-\w)[\s,.!:;…-]*/.source
 const atStart = (words: string): RegExp => new RegExp(`^[¿¡]?(?:${words})${separator}`)
-/** A word that can also be part of the sentence needs a comma, or another marker, after it. */
+/**
+ * Like `atStart`, but for words that could also be part of the sentence. They must be followed by punctuation or
+ * another marker, or the message must end in "instead".
+ */
 const setApart = (words: string): RegExp =>
   new RegExp(`^[¿¡]?(?:${words})(?:[,.!:;…]+\\s*| (?=(?:${refusals}|${corrections})\\b|.* instead\\W*$))`)
 
+/** A pattern to strip and the relation that it indicates. Words such as "ok" indicate none. */
 type Marker = readonly [Relation | undefined, RegExp]
 
 const sentenceMarkers: readonly Marker[] = [
@@ -52,6 +61,7 @@ const sentenceMarkers: readonly Marker[] = [
 const valueMarkers: readonly Marker[] = [
   ...sentenceMarkers,
   ['refusal', atStart(refusals)],
+  // The chat convention for fixing a typo: "*web2" or "web2*".
   ['correction', /^\*(?=[^*]+$)|(?<=^[^*]{1,80})\*$/],
   ['repetition', atStart(beforeValue.repetition)],
   ['correction', atStart(beforeValue.correction)],
@@ -65,17 +75,19 @@ const valueMarkers: readonly Marker[] = [
   ],
 ]
 
+/** A message without its markers, and the relations that they indicated. */
 export interface Unmarked {
   rest: string
   relations: ReadonlySet<Relation>
 }
 
-/** For a line that is a sentence by itself: "no, shut it down instead". */
+/** Strips the markers from a message that is a full sentence, such as "no, shut it down instead". */
 export const stripSentenceMarkers = (text: string): Unmarked => strip(text, sentenceMarkers)
 
-/** For a line that may be only a value: "make it 8G". */
+/** Strips the larger set of markers from a message that may be just a value, such as "make it 8G". */
 export const stripValueMarkers = (text: string): Unmarked => strip(text, valueMarkers)
 
+/** Removes the first marker that matches, and repeats until none does. */
 function strip(text: string, markers: readonly Marker[], relations = new Set<Relation>()): Unmarked {
   const normalized = normalizeWord(text)
 

@@ -1,10 +1,13 @@
 /**
- * Takes the clicks on an offer: the card that shows what a sentence would change.
+ * Handles clicks on an "offer", the chat card with which we reply to a free-text request. For "add 10 GB to web1", it
+ * shows what would change and asks whether that is what the user meant.
  *
- * Its action `confirm` agrees to the plan on the card, so the command does not ask again unless the plan has changed or is old.
- * Its `run.` action is for programs and for commands that were not planned: it only runs the line, which then asks as if it had been typed.
+ * The `confirm` action accepts the plan on the card, so the command doesn't ask again unless the plan has changed or
+ * expired. The `run.` action is for API clients and for commands that weren't planned. It just runs the command, which
+ * then asks for confirmation as if it had been typed.
  *
- * An offer is answered once. A second tap must not add another 10 GB, also when two bot processes get the taps at once.
+ * An offer can only be answered once. A double click must not add another 10 GB, even if two bot processes receive the
+ * clicks at the same time.
  */
 
 import { answerCardKey } from '../../core/cards/card-keys.ts'
@@ -21,11 +24,12 @@ import { nextCard } from '../resolver/cards.ts'
 import { resolverTexts } from '../resolver/texts.ts'
 import { beginTurn } from './history.ts'
 
+/** Returns the handler for a click, or `undefined` if the click wasn't on an offer's button. */
 export const offerClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
   if (!card || !asksBack(card.message)) return undefined
 
-  // A typed "no" also withdraws an offer that has no button for that.
+  // A typed "no" arrives as `cancel`, which we accept even if the offer has no Cancel button.
   const { actions = [], title } = card.message
   const button: Action | undefined =
     clicked.action === 'cancel' ? { id: clicked.action, label: '' } : actions.find(({ id }) => id === clicked.action)
@@ -34,31 +38,39 @@ export const offerClicks: CardClicks = async (clicked, locale, services) => {
   const buttonLine = button.line ?? actions[0]?.line ?? title
   const line = withClusterOf(card, buttonLine, services)
   const { access, catalogue } = services
-  const isOwn = card.onlyTo === undefined || access.samePerson(clicked.identity, card.onlyTo)
-  // A colleague gets a form of their own, and the offer stays.
-  if (!isOwn && opensForm(button.id)) return undefined
+  const isRequester = card.onlyTo === undefined || access.samePerson(clicked.identity, card.onlyTo)
+  // If another user opens the form, let the general handler give them their own, and leave the offer open.
+  if (!isRequester && opensForm(button.id)) return undefined
 
-  const language = (isOwn && card.language) || locale.language
+  const language = (isRequester && card.language) || locale.language
   return {
     line,
     language,
     isRepeatable: true,
     async take() {
-      if (!button.line && !isOwn) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
+      if (!button.line && !isRequester) throw new UserError('not-yours', { who: access.nameOf(card.onlyTo!), line })
 
-      // A typed "no" gets an answer of its own, whereas the button only changes the offer.
-      const next = { replacedBy: answerCardKey(clicked, services) }
-      if (button.id === 'cancel') return withdrawOffer(card, clicked.event, services, 'text' in clicked ? next : {})
+      // A typed "no" gets its own reply, which replaces the offer. The Cancel button only updates the offer.
+      const successor = { replacedBy: answerCardKey(clicked, services) }
+      if (button.id === 'cancel')
+        return withdrawOffer(card, clicked.event, services, 'text' in clicked ? successor : {})
 
-      await closeOffer(card, { title: spellLine(line, language, catalogue), ...next }, clicked.event, services, () =>
-        accept(card, button, buttonLine, clicked, { ...locale, language }, services),
+      await closeOffer(
+        card,
+        { title: spellLine(line, language, catalogue), ...successor },
+        clicked.event,
+        services,
+        () => accept(card, button, buttonLine, clicked, { ...locale, language }, services),
       )
       await offerNext(card, clicked, services)
     },
   }
 }
 
-/** "Join pve2 and pve3" is two acts. The second is planned at its own yes, when the first has changed the cluster. */
+/**
+ * Posts the offer for the next command, if the request had several. "Join pve2 and pve3" is two commands, and the
+ * second is only planned when it is accepted, after the first has changed the cluster.
+ */
 async function offerNext({ offer, ...card }: Card, clicked: Click, services: DispatchServices): Promise<void> {
   const [line, ...next] = offer?.next ?? []
   if (!offer || line === undefined) return
@@ -76,15 +88,22 @@ async function offerNext({ offer, ...card }: Card, clicked: Click, services: Dis
 
 type Successor = Pick<Message, 'replacedBy'>
 
-/** @throws UserError `nothing-waits` if it was answered meanwhile */
+/**
+ * Marks an offer as cancelled.
+ * @throws UserError `nothing-waits` if it has already been answered
+ */
 export function withdrawOffer(card: Card, event: string, services: DispatchServices, next?: Successor): Promise<void> {
   const title = interpolate(resolverTexts[card.language ?? 'en'].cancelled, { title: titleAsStatement(card) })
   return closeOffer(card, { title, ...next }, event, services)
 }
 
-/** The title of a card that asks, as a statement. */
+/** Returns the card's title without its question marks. */
 export const titleAsStatement = ({ message }: Card): string => message.title.replace(/^¿|\?$/g, '')
 
+/**
+ * Claims the offer so that no other click can answer it, runs `work`, and replaces the card's message with `ending`. If
+ * `work` fails, the claim is released so that the user can try again.
+ */
 async function closeOffer(
   card: Card,
   ending: Successor & { title: string },
@@ -97,7 +116,7 @@ async function closeOffer(
   try {
     await work?.()
   } catch (error) {
-    // Without Redis the job may have been queued, and the same event is delivered again.
+    // If Redis was lost, keep the claim. The job may already have been queued, and this event will be redelivered.
     const isUncertain = error instanceof Unavailable && error.code === 'redis-gone'
     if (!isUncertain) await conversations.release(card.key)
     throw error
@@ -107,6 +126,7 @@ async function closeOffer(
   await outbox.put({ ...card, message: { ...ending, state: 'info' }, order: CardStage.decided })
 }
 
+/** Runs the offered command or opens its form. Passing the `plan` hash to `executeOrder` confirms that plan. */
 async function accept(
   card: Card,
   { id, plan }: Action,
@@ -120,8 +140,10 @@ async function accept(
   if (plan === undefined || !card.offer) return executeOrder(order, services)
 
   const { expiresAtMs, dueAtMs, node, placement } = card.offer
+  // Use the scheduled time that the offer showed, unless it has already passed.
   if (dueAtMs !== undefined && dueAtMs <= order.askedAt) throw new UserError('expired', { line })
   if (dueAtMs !== undefined) order.dueAtMs = dueAtMs
+  // An expired offer no longer counts as a confirmation. Otherwise, keep the node that its plan chose.
   if (expiresAtMs < services.now()) return executeOrder(order, services)
 
   if (node !== undefined) order.values = { node, ...order.values }
