@@ -1,17 +1,21 @@
-/** Encodes a picture whose colours are not known in advance, such as a VM's screen, as a PNG without loss. */
+/**
+ * Encodes a full-color image, such as a screenshot of a VM, as a lossless PNG. For drawings with a few known colors,
+ * `palette-png.ts` produces smaller files.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { constants } from 'node:zlib'
 import type { Screen } from '../../proxmox/port.ts'
 import { rowsPerTurn, writePng } from './png-file.ts'
 
 const bytesPerPixel = 3
-/** The filter that stores each byte as its difference from the pixel to the left, which makes gradients small. */
+/** PNG's "Sub" filter, which stores each byte as the difference from the pixel to its left. Good for gradients. */
 const subFilter = 1
-/** It looks only for runs of equal bytes. A full search makes a desktop smaller, but takes four times as long for noise. */
+/** Only compress runs of equal bytes. A full search makes a desktop smaller, but is four times slower on noise. */
 const fastCompression = { strategy: constants.Z_RLE }
 
 export async function encodePng({ width, height, pixels }: Screen): Promise<Buffer> {
   const rowBytes = width * bytesPerPixel
+  // Each row has one extra byte at the start, for its filter type.
   const rows = Buffer.alloc((1 + rowBytes) * height)
 
   for (let y = 0; y < height; y++) {
@@ -21,6 +25,7 @@ export async function encodePng({ width, height, pixels }: Screen): Promise<Buff
   return writePng({ width, height, rows }, fastCompression)
 }
 
+/** Writes the filter type and the filtered row to `target`. Negative differences wrap around, as PNG expects. */
 function filterRow(row: Buffer, target: Buffer): void {
   target[0] = subFilter
   row.copy(target, 1, 0, bytesPerPixel)

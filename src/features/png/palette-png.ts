@@ -1,13 +1,13 @@
 /**
- * Encodes an image as a PNG with a palette of at most 256 colours.
+ * Encodes an image as a PNG with a palette of at most 256 colors.
  *
- * resvg, which renders Quorum's pictures, only writes PNGs in full colour. With one byte per pixel, a drawing in flat
- * colours takes far fewer bytes.
+ * We render our pictures with resvg, which only writes full-color PNGs. A palette needs just one byte per pixel, which
+ * makes a drawing in flat colors much smaller.
  */
 import { setImmediate } from 'node:timers/promises'
 import { rowsPerTurn, writePng } from './png-file.ts'
 
-/** An opaque image, with a byte each for the red, green, blue and alpha of every pixel. */
+/** An opaque image with four bytes per pixel: red, green, blue and alpha. The alpha is ignored. */
 interface Bitmap {
   width: number
   height: number
@@ -19,10 +19,13 @@ type Rgb = [red: number, green: number, blue: number]
 const maxColors = 256
 const smallestOutput = { level: 9 }
 
-/** A shade on a smoothed edge that is this near to a colour of the palette looks the same. */
+/** Colors within this RGB distance of a palette color look the same on an anti-aliased edge, so we reuse that color. */
 const sameColorDistance = 20
 
-/** @param flatColors those of the areas, as `#rrggbb`. They stay exact, and the shades between them are rounded. */
+/**
+ * Encodes the bitmap as a PNG with a palette.
+ * @param flatColors the drawing's fill colors, as `#rrggbb`. These stay exact, while other shades may be rounded.
+ */
 export async function encodeWithPalette(bitmap: Bitmap, flatColors: readonly string[]): Promise<Buffer> {
   const palette = flatColors.map((color) => readRgb(Buffer.from(color.slice(1), 'hex'), 0))
   const rows = await toIndexedRows(bitmap, palette)
@@ -34,12 +37,12 @@ export async function encodeWithPalette(bitmap: Bitmap, flatColors: readonly str
 
 const readRgb = (bytes: Buffer, offset: number): Rgb => [bytes[offset]!, bytes[offset + 1]!, bytes[offset + 2]!]
 
-/** Adds the shades that it meets to the palette. */
+/** Converts the pixels to PNG rows of palette indexes. Appends new colors to `palette` as it finds them. */
 async function toIndexedRows({ width, height, pixels }: Bitmap, palette: Rgb[]): Promise<Buffer> {
-  // Each row of a PNG starts with the number of its filter, and 0 means none.
+  // Each row starts with a byte for its filter type, which we leave at 0 (no filter).
   const rowBytes = 1 + width
   const rows = Buffer.alloc(rowBytes * height)
-  const indexes = new Map<number, number>()
+  const indexByColor = new Map<number, number>()
 
   for (let y = 0; y < height; y++) {
     if (y % rowsPerTurn === 0) await setImmediate()
@@ -47,10 +50,10 @@ async function toIndexedRows({ width, height, pixels }: Bitmap, palette: Rgb[]):
     for (let x = 0; x < width; x++) {
       const offset = (y * width + x) * 4
       const color = pixels.readInt32LE(offset)
-      let index = indexes.get(color)
+      let index = indexByColor.get(color)
       if (index === undefined) {
         index = findOrAddColor(palette, readRgb(pixels, offset))
-        indexes.set(color, index)
+        indexByColor.set(color, index)
       }
       rows[y * rowBytes + 1 + x] = index
     }

@@ -1,6 +1,8 @@
 /**
- * The container of a PNG: a signature followed by chunks, each with its length, type, data and checksum. Four are
- * enough: the header (IHDR), the palette if there is one (PLTE), the deflated rows (IDAT) and the end (IEND).
+ * Writes the PNG file format for `encode-png.ts` and `palette-png.ts`, which prepare the pixel rows.
+ *
+ * A PNG is a signature followed by chunks, each with a length, type, data and checksum. We only need four chunks: the
+ * header (IHDR), an optional palette (PLTE), the compressed rows (IDAT) and the end marker (IEND).
  */
 import { promisify } from 'node:util'
 import { crc32, deflate, type ZlibOptions } from 'node:zlib'
@@ -8,25 +10,26 @@ import { crc32, deflate, type ZlibOptions } from 'node:zlib'
 interface PngContent {
   width: number
   height: number
-  /** Each row starts with the number of its filter, and 0 means none. */
+  /** The uncompressed pixel rows. Each starts with a byte for its filter type, where 0 means no filter. */
   rows: Buffer
-  /** The red, green and blue of each colour. With it a pixel is one index, and without it three bytes. */
+  /** The RGB bytes of each color. With a palette, a pixel in `rows` is one index. Without, it is three RGB bytes. */
   palette?: Buffer
 }
 
-/** After so many rows, an encoder gives the process a turn for its other work. */
+/** How many rows an encoder processes before it yields to the event loop. */
 export const rowsPerTurn = 50
 
 const signature = Buffer.from('89504e470d0a1a0a', 'hex')
 const bitsPerSample = 8
 const colorTypes = { rgb: 2, indexed: 3 }
-/** zlib returns to the event loop for each chunk of output, which by default is only 16 KiB. */
+/** Larger than zlib's default of 16 KiB, because zlib goes back to the event loop for each chunk of output. */
 const outputChunkBytes = 256 * 1024
 
 export async function writePng(
   { width, height, rows, palette }: PngContent,
   compression: ZlibOptions,
 ): Promise<Buffer> {
+  // The last three bytes (compression, filter and interlace method) stay 0.
   const header = Buffer.alloc(13)
   header.writeUInt32BE(width, 0)
   header.writeUInt32BE(height, 4)

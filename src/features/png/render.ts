@@ -2,15 +2,15 @@
 import { createRequire } from 'node:module'
 import type { RenderedImage, ResvgRenderOptions } from '@resvg/resvg-js'
 
-/** Twice the size, for the screens of phones. */
+/** Render at twice the size, so that images are sharp on phone screens. */
 const zoom = 2
 
 const require = createRequire(import.meta.url)
 
-/** With its own font, the same data gives the same picture on every machine. */
+/** We use our own copy of the font, so that the same data produces the same image on every machine. */
 const fontFaces = ['DejaVuSans.ttf', 'DejaVuSans-Bold.ttf']
 
-/** Most processes never draw, so they do not load the native library. */
+/** Loads the native library on demand, because most processes never draw anything. */
 const loadResvg = (): typeof import('@resvg/resvg-js') => require('@resvg/resvg-js')
 
 function buildOptions(): ResvgRenderOptions {
@@ -19,10 +19,13 @@ function buildOptions(): ResvgRenderOptions {
   return { fitTo: { mode: 'zoom', value: zoom }, font }
 }
 
-/** Turns an SVG into pixels. The process goes on meanwhile. */
+/** Renders an SVG to pixels without blocking the event loop. */
 export const renderSvg = (svg: string): Promise<RenderedImage> => loadResvg().renderAsync(svg, buildOptions())
 
-/** For a thread that may block. It needs less memory, because each thread of Node's pool keeps what it has once allocated. */
+/**
+ * Renders an SVG synchronously, for a thread that can afford to block. This uses less memory than `renderSvg`, because
+ * each thread in Node's pool holds on to the memory that it has allocated.
+ */
 export function renderSvgSync(svg: string): RenderedImage {
   const { Resvg } = loadResvg()
   return new Resvg(svg, buildOptions()).render()

@@ -1,11 +1,12 @@
 /**
- * Switches the power and the network of nodes, for drills, `node wake` and `cluster start`.
+ * Switches the power and network of nodes on and off, for `node wake`, `cluster start` and drills (deliberate node
+ * failures that test HA).
  *
- * Proxmox can shut a node down, but cannot cut its power. That needs a power device from quorum.yaml: a BMC (management
- * controller) that speaks Redfish, or a webhook. A node without one is powered on by Wake-on-LAN or by a person. Only
- * the lab, Quorum's simulated cluster, can cut a network or a storage.
+ * Proxmox can shut a node down, but can't cut its power. That requires a power device in quorum.yaml: either a BMC
+ * (management controller) that speaks Redfish, or a webhook. A node without one is powered on with Wake-on-LAN or by
+ * hand. Cutting off a network or storage is only possible in the lab, Quorum's simulated cluster.
  *
- * Two clusters can have nodes of the same name. An entry that could belong to either is never used, because it might
+ * Two clusters can have nodes with the same name. We never use an entry that could belong to either, because it might
  * switch off the wrong machine.
  */
 import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
@@ -16,39 +17,52 @@ import type { Config } from '../../config/assemble.ts'
 import { listEntries } from '../../config/entry-keys.ts'
 import { observe } from '../../core/observed.ts'
 
-/** What commands can ask about power devices. */
+/** The read-only queries that are available to commands. */
 export interface PowerDevices {
   powerControl(node: string): PowerControl
 
-  /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
+  /**
+   * Lists the nodes that must be powered on by hand: they have no power device, and had no Wake-on-LAN address when we
+   * last saw them.
+   */
   listManualPowerNodes(cluster: string): Promise<string[]>
 
-  /** Those of these nodes for which no card offers `node wake`: only a person can power them on, or that is unknown. */
+  /**
+   * Filters `nodes` to those for which we shouldn't offer `node wake`, because they must be powered on by hand or we
+   * don't know.
+   */
   listUnwakeableNodes(cluster: string, nodes: readonly string[]): Promise<string[]>
 
-  /** The node names under `power` in quorum.yaml. `powerControl` says which of them have a device in this cluster. */
+  /** Lists the node names under `power` in quorum.yaml. Use `powerControl` to see which apply to this cluster. */
   listPowerEntries(): string[]
 }
 
-/** What jobs can do with them. */
+/** The operations that are available to jobs. */
 export interface PowerDeviceServices extends PowerDevices, PowerReader {
   noteWakeAddress(cluster: string, node: string, address: string): Promise<void>
 
-  /** @throws if the power device returns an error, or does not answer in time */
+  /**
+   * Switches a node's power.
+   * @throws if the power device returns an error or doesn't respond in time
+   */
   switchPower(node: string, to: 'on' | 'off'): Promise<void>
 
-  /** Tests the power device of a running node, which keeps running. @throws PowerDeviceError */
+  /**
+   * Tests a running node's power device without switching it.
+   * @throws PowerDeviceError
+   */
   testPower(node: string): Promise<void>
 
-  /** Cuts the network of a node, or only its way to one storage, or connects it again. Only the lab can do that. */
+  /** Disconnects or reconnects a node's network, or only its connection to `storage`. Only works in the lab. */
   switchNetwork(node: string, to: 'cut' | 'up', storage?: string): Promise<void>
 }
 
+/** One node's entry under `power` in quorum.yaml. */
 type Source = Config['power'][string]
 
 /**
- * Switches the power and the network of one cluster's nodes: by the power devices of the configuration, or by the simulator
- * of the lab, whose address is `labControl`.
+ * Creates the power and network controls for one cluster's nodes.
+ * @param labControl the URL of the simulator if the cluster is a lab, and `undefined` for a real cluster
  */
 export function openDevices(
   sources: Config['power'],
@@ -68,7 +82,7 @@ export function openDevices(
   const chooseRestoreMethod = (source: Source | undefined): PowerControl['restore'] => {
     if (!source) return isLab ? 'lab' : 'person'
     if (source.redfish) return 'redfish'
-    // The bot does not hold the address of a webhook, but it sees the key.
+    // Check for the key rather than its value, because the bot process isn't given the webhook's URL.
     return 'webhook' in source || source.mac === undefined ? 'webhook' : 'wake'
   }
 

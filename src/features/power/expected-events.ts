@@ -1,12 +1,12 @@
 /**
- * Declares the events that `cluster shutdown` and `cluster start` cause on purpose, so that they open no incident.
+ * Declares the events that `cluster shutdown` and `cluster start` cause on purpose, so that they don't open incidents.
  *
- * Quorum's watcher reports every change in a cluster as an event, and a node that goes offline normally alerts the
- * people on call. A planned shutdown would do so for each node and guest. A guest that HA gives up and a backup that
- * fails are never expected.
+ * Quorum's watcher reports every change in a cluster as an event, and a node going offline normally alerts whoever is
+ * on call. Without this, a planned shutdown would raise an alert for every node and guest. Failed backups and guests
+ * that HA has given up on are never declared as expected.
  *
- * A cluster has one such declaration. A start replaces it, and a shutdown adds its kinds of event to one that is still
- * in force. A call can therefore be repeated after a crash, and needs no step.
+ * A cluster has only one such declaration. A start replaces it, and a shutdown adds its event kinds to one that is
+ * still active. These calls are therefore safe to repeat after a crash, and needn't be wrapped in a stored step.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { clusterKinds, type ExpectationLimit, nodeKinds } from '../../core/expected.ts'
@@ -14,12 +14,16 @@ import type { RunContext } from '../../core/worker.ts'
 
 type ExpectingJob = Pick<RunContext<unknown, never>, 'expectChanges'>
 
-/** This limits only a job that never ends. A start may wait for hours until somebody presses the power buttons. */
+/**
+ * A fallback for a job that never finishes. It is long because a start may wait hours for someone to press the power
+ * buttons.
+ */
 const limit: ExpectationLimit = { forMs: 24 * 3600_000 }
 
 /**
- * HA is disarmed or stops its guests, and Ceph warns of its flags. HA's shutdown of a guest may time out, and a node that boots
- * may try to start a guest before Ceph serves. Whether each guest runs in the end is checked after the start.
+ * Events that are expected during both a shutdown and a start. HA gets disarmed or stops its guests, and Ceph warns
+ * about the flags that we set. Tasks may fail too: HA's shutdown of a guest can time out, and a booting node can try to
+ * start a guest before Ceph is ready. We check after the start whether every guest ended up running.
  */
 const commonKinds: readonly EventKind[] = [
   'ha.disarmed',
@@ -34,9 +38,10 @@ const commonKinds: readonly EventKind[] = [
   'ceph.check-cleared',
 ]
 
-/** If a guest ignores the request to shut down, somebody may power it off from inside. */
+/** Expected while guests are stopping, since someone may power off from inside a guest that ignores the request. */
 const stoppingKinds: readonly EventKind[] = ['guest.died', 'guest.off']
 
+/** Expected while nodes are going down, are off or are coming back. */
 const outageKinds: readonly EventKind[] = [
   ...nodeKinds,
   ...clusterKinds,
@@ -58,17 +63,17 @@ const outageKinds: readonly EventKind[] = [
   'ceph.mon-up',
 ]
 
-/** Before the first change of a shutdown. A node that fails while the guests stop is still an incident. */
+/** Call this before a shutdown changes anything. A node that fails while the guests stop is still an incident. */
 export function expectGuestsToStop(job: ExpectingJob): Promise<void> {
   return job.expectChanges([{ kinds: [...commonKinds, ...stoppingKinds], wholeCluster: 'stays-down' }], limit)
 }
 
-/** Before the first node gets its command, and when a start ends early on purpose, as on battery. */
+/** Call this before shutting down the first node, and when a start is deliberately cut short, such as on battery. */
 export function expectClusterToStayOff(job: ExpectingJob): Promise<void> {
   return job.expectChanges([{ kinds: [...commonKinds, ...outageKinds], wholeCluster: 'stays-down' }], limit)
 }
 
-/** Before the first change of a start. What is still wrong a minute after its end becomes an incident. */
+/** Call this before a start changes anything. Problems that remain a minute after it ends become incidents. */
 export function expectClusterToStart(job: ExpectingJob): Promise<void> {
   return job.expectChanges([{ kinds: [...commonKinds, ...outageKinds], wholeCluster: 'comes-up' }], limit)
 }

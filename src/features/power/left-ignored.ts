@@ -1,8 +1,9 @@
 /**
- * The guests that `cluster shutdown` has set to the HA state `ignored`, and that are still so.
+ * Finds the guests that `cluster shutdown` set to the HA state `ignored` and that were never set back, for example
+ * because the nodes were powered on by hand instead of with `cluster start`.
  *
- * Proxmox shows them like guests that an admin has taken out of HA on purpose. Only the shutdown's record tells that they
- * are meant to run, so `ha status` and `down` warn of them, and `ha arm` gives them back to HA.
+ * In Proxmox they look like guests that an admin deliberately took out of HA. Only our stored record of the shutdown
+ * shows that they should be running. `ha status` and `down` warn about them, and `ha arm` hands them back to HA.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { HaFault } from '../../cluster/ha/describe-protection.ts'
@@ -23,6 +24,7 @@ const texts = defineTexts({
 
 type Resource = Pick<HaEntry, 'sid' | 'requestState'>
 
+/** Returns the HA service IDs, such as `vm:100`, that the shutdown set to `ignored` and that still are. */
 export function listLeftIgnored(record: ShutdownRecord | undefined, resources: readonly Resource[]): string[] {
   if (!record?.ignoredSids || record.phase === 'started') return []
 
@@ -40,7 +42,10 @@ export function warnOfLeftIgnored(
   return count === 0 ? [] : [{ summary: interpolate(summary, { count }), text }]
 }
 
-/** A later `cluster start` must not undo what people do with these guests from now on. */
+/**
+ * Removes guests that were handed back to HA from the record, so that a later `cluster start` doesn't undo whatever
+ * users do with them from now on.
+ */
 export function withoutReturned(record: ShutdownRecord, sids: readonly string[]): ShutdownRecord {
   const vmids = new Set(sids.map(vmidOfSid))
   return {

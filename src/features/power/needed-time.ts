@@ -1,9 +1,9 @@
 /**
- * Finds how long a cluster needs on battery, from the start of its shutdown until its nodes are off.
+ * Estimates how much battery time a cluster needs, from the start of its shutdown until its nodes are off.
  *
- * The duration of the last shutdown, plus a minute for the nodes, is used while the cluster has no more guests than it
- * had then. Otherwise the time is estimated. Guests stop in groups, by the `order` in their Proxmox option `startup`,
- * and one group is assumed to ignore the request until it is forced.
+ * If we have measured a shutdown and the cluster has no more guests than it had then, we use that duration plus a
+ * minute for the nodes. Otherwise we estimate. Guests stop in groups, by the `order` in their Proxmox `startup` option,
+ * and we assume that one group ignores the request and has to be forced off.
  *
  * For example, ten HA guests in three groups on one node, with `forceAfter: 2m`, need 280 seconds: 120 for the forced
  * group, 2 × 30 for the other groups, 1 for each guest, 30 for HA and 60 for the node.
@@ -16,35 +16,37 @@ import type { ShutdownRecord } from './shutdown-record.ts'
 
 export interface NeededTime {
   seconds: number
-  /** `guests-unknown`: an estimate without the guests, which could not be read. */
+  /** How the time was determined. `guests-unknown` is an estimate made without the guests, which couldn't be read. */
   basis: 'measured' | 'estimated' | 'guests-unknown'
 }
 
 export interface ShutdownSources {
-  /** Absent in a process without a token. */
+  /** Undefined in a process that has no Proxmox API token. */
   proxmox: Pick<Proxmox, 'resources' | 'guestConfig' | 'pace'> | undefined
+  /** The settings for shutting down automatically on battery, if that is enabled. */
   rule: UpsRule | undefined
+  /** The stored record of the cluster's last shutdown. */
   record: ShutdownRecord | undefined
 }
 
 interface StoppableGuest {
   node: string
   isHaManaged: boolean
-  /** Absent if its configuration was not read. */
+  /** The guest's `startup` option. Undefined if we didn't read its configuration. */
   startup: Startup | undefined
 }
 
-/** An assumption: guests that obey are off after this time. */
+/** How long we assume that a group of well-behaved guests takes to shut down. */
 const groupSeconds = 30
-/** An assumption: the guests of a node share its disks, and each needs a task. */
+/** The extra time that we assume per guest, since a node's guests share its disks and each needs its own task. */
 const secondsPerGuest = 1
-/** HA takes up to three rounds of 10 s to release its guests. */
+/** HA takes up to three rounds of 10 seconds to release its guests. */
 const haSeconds = 30
 
-/** The start order is only in the configuration of each guest, so every guest in the sample costs a request. */
+/** How many guests we read the start order of. Each one costs a request, as it is only in the guest's configuration. */
 const sampleSize = 12
 
-/** There is no time for a cluster that has neither a rule nor a measured shutdown. */
+/** Returns the time needed, or `undefined` if the cluster has neither a UPS rule nor a measured shutdown. */
 export async function findNeededTime(sources: ShutdownSources): Promise<NeededTime | undefined> {
   const { rule, record } = sources
   const measured = record?.lastMeasured
@@ -60,26 +62,29 @@ export async function findNeededTime(sources: ShutdownSources): Promise<NeededTi
   return { seconds: Math.max(estimatedSeconds, measuredSeconds + addedCount * secondsPerGuest), basis: 'estimated' }
 }
 
-/** One group of the start order is assumed to have a guest that must be forced. */
+/** Estimates the duration of a shutdown, using the formula in the example at the top of this file. */
 function estimateSeconds(guests: readonly StoppableGuest[], rule: UpsRule): number {
   const forceAfterSeconds = Math.ceil(rule.forceAfterMs / 1000)
-  const orders = new Set<number | undefined>()
+  const startOrders = new Set<number | undefined>()
   const countsByNode = new Map<string, number>()
   for (const { node, startup } of guests) {
-    if (startup) orders.add(startup.order)
+    if (startup) startOrders.add(startup.order)
     countsByNode.set(node, (countsByNode.get(node) ?? 0) + 1)
   }
 
-  const otherGroupsSeconds = Math.max(0, orders.size - 1) * Math.min(groupSeconds, forceAfterSeconds)
+  const otherGroupsSeconds = Math.max(0, startOrders.size - 1) * Math.min(groupSeconds, forceAfterSeconds)
   const fullestNodeSeconds = Math.max(0, ...countsByNode.values()) * secondsPerGuest
   const releaseSeconds = guests.some(({ isHaManaged }) => isHaManaged) ? haSeconds : 0
   return releaseSeconds + forceAfterSeconds + otherGroupsSeconds + fullestNodeSeconds + nodeReserveSeconds
 }
 
-/** Start orders come from a sample of the guests, and for the others from the last shutdown. */
+/**
+ * Returns the running guests, or `undefined` if they can't be read. Reads the start order for a sample of them, and
+ * takes that of the others from the last shutdown.
+ */
 async function readRunningGuests({ proxmox, record }: ShutdownSources): Promise<StoppableGuest[] | undefined> {
   if (!proxmox) return undefined
-  // The wait is short, because people need the state of the UPS most when the nodes do not answer.
+  // Use a short timeout, because users most need the UPS status when the nodes aren't responding.
   const resources = await proxmox.pace.tryWithin('probe', (signal) => proxmox.resources({ signal }))
   if (!resources || resources.hidden?.some(({ list }) => list === 'guests')) return undefined
 
@@ -98,6 +103,6 @@ async function readRunningGuests({ proxmox, record }: ShutdownSources): Promise<
   }))
 }
 
-/** Guests that others depend on tend to be the oldest, and so to have the lowest VMIDs. */
+/** Picks the guests with the lowest VMIDs, since guests that others depend on tend to be the oldest. */
 const pickSample = (guests: readonly Guest[]): Guest[] =>
   guests.toSorted((a, b) => a.vmid - b.vmid).slice(0, sampleSize)

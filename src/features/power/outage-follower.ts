@@ -1,10 +1,12 @@
 /**
- * Makes sure that a shutdown of the whole cluster hides no failure once it is over.
+ * Makes sure that real failures aren't hidden after a planned shutdown of the whole cluster.
  *
- * `cluster shutdown` and `cluster start` store an expectation: a list of events, such as a node going offline, that
- * open no incident. That leaves two gaps. A guest that never starts again causes no new event, so after a start the
- * guests that stayed off are reported here. And people may press the power buttons without ever running
- * `cluster start`, so the expectation is ended here once the cluster has had quorum for ten minutes.
+ * `cluster shutdown` and `cluster start` store an "expectation": a list of events, such as a node going offline, that
+ * shouldn't open an incident. That leaves two gaps, which this class closes:
+ *
+ * 1. A guest that never starts again causes no new event. So after a start, we report the guests that stayed off.
+ * 2. Someone may press the power buttons and never run `cluster start`. So we end the expectation once the cluster has
+ *    had quorum for ten minutes.
  */
 
 import { sidOf } from '../../cluster/guests/ha-state.ts'
@@ -25,22 +27,31 @@ interface Options {
   expectations: Pick<Expectations, 'findWholeCluster' | 'amendWholeCluster'>
   events: Pick<EventLog<object>, 'view'>
   readCluster: ReadCluster
-  /** Turns events into incidents. */
+  /** Opens incidents for the events. */
   report(events: readonly ClusterEvent[]): Promise<void>
-  /** The wall clock, in milliseconds. */
+  /** Returns the real time in milliseconds. */
   now(): number
 }
 
 const intervalMs = 5000
-/** By then the nodes have booted and Ceph has settled, so a new problem is no longer one of the shutdown. */
+/**
+ * How long the cluster must have had quorum before we consider it back. By then the nodes have booted and Ceph has
+ * settled, so new problems aren't caused by the shutdown.
+ */
 const backAfterMs = 10 * 60_000
-/** The further time that people have to arm HA and to switch on the other nodes. */
+/** The extra time that users then get to arm HA and power on the remaining nodes. */
 const restoreTimeoutMs = 20 * 60_000
 
-/** Runs in every worker process. It reads the watcher's stored view, and asks Proxmox only once after a start. */
+/**
+ * Runs in every worker process. Works from the cluster state that the watcher has stored, and only queries Proxmox once
+ * after each start.
+ */
 export class OutageFollower {
   readonly #options: Options
-  /** Where Quorum goes down with the cluster, the watcher has not seen the outage, so earlier times prove nothing. */
+  /**
+   * We only count the time with quorum from this moment. If this process went down with the cluster, the watcher never
+   * saw the outage, so its earlier timestamps prove nothing.
+   */
   readonly #createdAtMs: number
 
   constructor(options: Options) {
@@ -53,7 +64,7 @@ export class OutageFollower {
     return loops.start({ name: 'after-shutdown', cluster, intervalMs }, ({ signal }) => this.check(signal))
   }
 
-  /** Does what is due now. `start` calls this every five seconds. */
+  /** Runs one round of checks. `start` calls this every five seconds. */
   async check(signal: AbortSignal = new AbortController().signal): Promise<void> {
     const { cluster, expectations, events, now } = this.#options
     const [expectation, view] = await Promise.all([expectations.findWholeCluster(cluster), events.view()])
@@ -61,7 +72,8 @@ export class OutageFollower {
 
     const isStartOver = expectation && findWholeClusterChange(expectation) === 'comes-up' && now() >= expectation.overBy
     if (isStartOver && !expectation.areGuestsChecked) {
-      // A cluster without quorum is an incident already, which says more than a list of all its guests.
+      // Skip this unless the watcher sees a cluster with quorum. Otherwise there is already an incident, which is more
+      // useful than a list of all the guests.
       if (view.state === 'fresh') await this.#reportUnstartedGuests(expectation, view, signal)
       await expectations.amendWholeCluster(expectation, { ...expectation, areGuestsChecked: true })
     }
@@ -78,6 +90,7 @@ export class OutageFollower {
     const { guests } = await readCluster({ isWanted, wait: 'routine', signal })
 
     const at = view.clock ?? new Date(now()).toISOString()
+    // Convert the end of the start from our clock to Proxmox's.
     const startEndedAtMs = Date.parse(at) - (now() - until)
     const unstarted = guests.filter((observed) => isWanted(observed.guest) && isLeftOff(observed, startEndedAtMs))
     if (unstarted.length === 0) return
@@ -89,6 +102,7 @@ export class OutageFollower {
     await report(unstarted.slice(0, maxAffected).map(toEvent))
   }
 
+  /** Ends the expectation, and notes in an unfinished shutdown record that the cluster was brought back by hand. */
   async #noteReturn(expectation: Expectation | undefined): Promise<void> {
     const { cluster, power, expectations, now } = this.#options
     if (expectation && expectation.until > now()) {
@@ -101,7 +115,10 @@ export class OutageFollower {
   }
 }
 
-/** @param startEndedAtMs on the clock of Proxmox. A guest that somebody has stopped since is meant to be off. */
+/**
+ * Returns whether the start left the guest off. A guest that someone has stopped since then is meant to be off.
+ * @param startEndedAtMs on Proxmox's clock
+ */
 function isLeftOff({ running, isUnreachable, stopRequestedAt = 0 }: ObservedGuest, startEndedAtMs: number): boolean {
   const isOff = running === false || isUnreachable === true
   return isOff && stopRequestedAt <= startEndedAtMs

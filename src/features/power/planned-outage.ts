@@ -1,10 +1,10 @@
 /**
- * Distinguishes a cluster that was shut down on purpose from one that has failed, so that nobody is sent to check the
- * network.
+ * Tells a cluster that was shut down on purpose from one that has failed, so that we don't send users to check the
+ * network for nothing.
  *
- * Both look the same to the API client: no node answers. The difference is the record that `cluster shutdown` stores in
- * Redis. While that record is open, the error "Proxmox is unreachable" keeps its code, but says when and why the
- * cluster was shut down and offers `cluster start`.
+ * Both look the same to the API client, since no node responds. The difference is the record that `cluster shutdown`
+ * stores in Redis. Until the cluster is back, the "Proxmox is unreachable" error keeps its code, but its text says when
+ * and why the cluster was shut down and suggests `cluster start`.
  */
 import { type ErrorText, Unavailable, type UserError } from '../../core/errors.ts'
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
@@ -36,31 +36,37 @@ const outageTexts = defineTexts({
 export const isPowerJob = ({ worker }: { worker: string }): boolean =>
   worker === 'cluster-shutdown' || worker === 'cluster-start'
 
-/** For the job that has stopped a guest. Those that the shutdown of the cluster has stopped are meant to run again. */
+/**
+ * Given the job that stopped a guest, returns whether the guest is meant to stay off. That isn't the case after a
+ * cluster shutdown, or if there is no such job.
+ */
 export const leavesGuestOff = (job: { worker: string } | undefined): boolean => job !== undefined && !isPowerJob(job)
 
-/** When the last node got its command. It is 0 if none did. */
+/** Returns when the last node was told to shut down, or 0 if none was. */
 const findLastCommandMs = ({ nodes }: ShutdownRecord): number =>
   Math.max(0, ...nodes.map(({ commandedAtMs = 0 }) => commandedAtMs))
 
-/** Whether the cluster is on its way down, off or on its way up: neither `cluster start` nor people have brought it back. */
+/**
+ * Returns whether the cluster is shutting down, off or starting, and hasn't yet been brought back by `cluster start` or
+ * by hand.
+ */
 export function isUnfinished(record: ShutdownRecord | undefined): record is ShutdownRecord {
   if (!record || record.phase === 'started') return false
 
-  // A later shutdown continues the record, so a return counts only if it came after the last command.
+  // A later shutdown reuses the record, so ignore a return by hand from before the last node shutdown.
   const { backByHandAtMs } = record
   return backByHandAtMs === undefined || backByHandAtMs < findLastCommandMs(record)
 }
 
 /**
- * Whether a cluster that still answers is on its way down. The job of a shutdown lasts until the nodes are silent.
- * @param liveJobs the jobs of the cluster that have not ended
+ * Returns whether the shutdown job is still running, which it does until the nodes stop responding.
+ * @param liveJobs the cluster's unfinished jobs
  */
 export function isShuttingDown(record: ShutdownRecord | undefined, liveJobs: readonly { id: string }[]): boolean {
   return isUnfinished(record) && liveJobs.some(({ id }) => id === record.shown.job)
 }
 
-/** Why a cluster does not answer, and the next step. There is no result unless its nodes were shut down on purpose. */
+/** Explains why the cluster isn't responding. Returns `undefined` unless its nodes were shut down on purpose. */
 async function describePlannedOutage(
   power: Power,
   cluster: string,
@@ -73,6 +79,7 @@ async function describePlannedOutage(
   if (commandedAtMs === 0) return undefined
 
   const { outage } = await power.readUpsState(cluster)
+  // Attribute the shutdown to NUT (Network UPS Tools) if it requested one while mains power was fine.
   const orderedBy = record.orderedBy === 'ups' && outage?.isOrderedOnMains ? 'nut' : record.orderedBy
 
   const texts = outageTexts[locale.language]
@@ -81,20 +88,24 @@ async function describePlannedOutage(
   return { title: interpolate(texts.title, values), says: interpolate(texts[orderedBy], values), hint, button }
 }
 
-/** The same as a message of its own, for a place in which nobody has typed a command. */
+/** Builds a standalone message saying that the cluster is shut down, for use outside a command's reply. */
 export async function buildShutdownNotice(power: Power, cluster: string, locale: Locale): Promise<Message | undefined> {
   const outage = await describePlannedOutage(power, cluster, locale)
   return outage && { title: outage.title, state: 'info', text: `${outage.says} ${outage.hint}` }
 }
 
-/** A node without power does not refuse connections, so a request to it often times out and counts as slow. */
+/**
+ * Returns whether the error code can mean that the nodes are off. `proxmox-slow` counts too, because requests to a node
+ * without power often time out instead of being refused.
+ */
 export const isNoAnswer = (code: string | undefined): boolean =>
   code === 'proxmox-unreachable' || code === 'proxmox-slow'
 
-/** Returns a replacement text for the error, keyed by its code, if it comes from a cluster that was shut down. */
+/** Returns a replacement text for the error, keyed by its code, if a planned shutdown caused it. Otherwise `{}`. */
 export async function explainOutage(power: Power, error: UserError | Unavailable, locale: Locale): Promise<OwnErrors> {
   if (!(error instanceof Unavailable) || !isNoAnswer(error.code)) return {}
 
+  // The service is named after its cluster, such as `Proxmox main`.
   const cluster = error.service.replace(/^Proxmox /, '')
   const outage = await describePlannedOutage(power, cluster, locale)
   return outage ? { [error.code]: outage } : {}

@@ -1,24 +1,27 @@
 /**
- * The types and the service through which commands and jobs learn about the power of a cluster: its UPS, and its last
+ * Types for a cluster's power supply, and the `Power` service through which commands and jobs read its UPS and its last
  * shutdown.
  *
- * A UPS is read through Network UPS Tools (NUT). The optional UPS rule in quorum.yaml shuts the cluster down before the
- * battery is empty, and starts it again when the mains are back.
+ * We read a UPS through Network UPS Tools (NUT). An optional "UPS rule" in quorum.yaml shuts the cluster down before
+ * the battery runs out, and starts it again when mains power returns.
  */
 
 import type { OwnPlaceSources } from '../../cluster/hosts/own-place.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 import type { UpsState } from './ups/outage.ts'
 
-/** What a UPS reports. Not every model measures its charge and its runtime. */
+/** The status of a UPS. Not every model reports its charge and remaining runtime. */
 export interface UpsStatus {
-  /** `calibration`: it runs on battery on purpose, and the mains are there. */
+  /** Where the power comes from. `calibration` is a deliberate battery test while mains power is available. */
   source: 'mains' | 'battery' | 'calibration'
-  /** The UPS or the primary of NUT says that the battery is about to end. */
+  /** Whether the UPS, or NUT's primary `upsmon`, says that the battery is about to run out. */
   isBatteryLow: boolean
-  /** NUT has announced that the UPS will cut its output (FSD). That counts as a low battery, whatever the mains do. */
+  /**
+   * Set if NUT has announced a forced shutdown (FSD), meaning that the UPS will cut its output. We treat that as a low
+   * battery even if mains power is available.
+   */
   isForcedShutdown?: boolean
-  /** That announcement was somebody's order while the mains were there, so the power has not failed. */
+  /** Set if someone requested that forced shutdown while mains power was fine. */
   isOrderedOnMains?: boolean
   chargePercent?: number
   runtimeSeconds?: number
@@ -26,52 +29,57 @@ export interface UpsStatus {
   thresholds?: UpsThresholds
 }
 
-/** Something that a person should look at, and that shuts nothing down. */
+/** A condition that someone should look into, but that doesn't cause a shutdown. */
 export type UpsWarning =
   | {
       kind: 'replace-battery' | 'bypass' | 'overload' | 'output-off' | 'discharging' | 'forced-flag'
       detail?: undefined
     }
-  /** `detail` is the text of the alarm, or the unfamiliar words. */
+  /** `detail` is the alarm's text, or the status words that we don't recognize. */
   | { kind: 'alarm' | 'unfamiliar'; detail: string }
 
-/** When the UPS calls its battery low, at which NUT's `upsmon` begins a shutdown of its own. */
+/** The levels at which the UPS reports a low battery, which makes NUT's `upsmon` begin its own shutdown. */
 export interface UpsThresholds {
-  /** `battery.runtime.low` */
+  /** The NUT variable `battery.runtime.low`. */
   lowRuntimeSeconds?: number
-  /** `battery.charge.low` */
+  /** The NUT variable `battery.charge.low`. */
   lowChargePercent?: number
 }
 
-/** Why a UPS gave no status. None of these means that the power has failed. */
+/** Why we couldn't read a UPS's status. None of these means that the power has failed. */
 export type UpsFault = 'unreachable' | 'stale' | 'no-driver' | 'unknown-ups' | 'denied' | 'switched-off' | 'unreadable'
 
 export type UpsReading =
   | { state: 'not-configured' }
-  /** `presumed`: the UPS fell silent on battery, and the shutdown goes on with this status. */
+  /** If the UPS stopped responding while a shutdown was due, `presumed` is the status that we continue with. */
   | { state: 'unknown'; fault: UpsFault; presumed?: UpsStatus }
   | ({ state: 'read' } & UpsStatus)
 
 export interface UpsRule {
+  /** On battery, the countdown to a shutdown begins when the remaining runtime falls to this. */
   runtimeLeftMs: number
+  /** How long users have to abort the shutdown. */
   countdownMs: number
-  /** On battery, a guest that has not shut down after this time is stopped by force. */
+  /** On battery, how long a guest gets to shut down before it is forced off. */
   forceAfterMs: number
-  /** The mains must be back for this long before the cluster is started. */
+  /** How long mains power must have been back before we start the cluster. */
   stableForMs: number
 }
 
 export interface Power extends OwnPlaceSources {
-  /** The newest shutdown of the cluster. */
+  /** Returns the record of the cluster's latest shutdown, if there is one. */
   readShutdown(cluster: string): Promise<ShutdownRecord | undefined>
   saveShutdown(cluster: string, record: ShutdownRecord): Promise<void>
 
-  /** Asks the UPS now, and judges its answer as the monitor does. A silent UPS takes a few seconds. */
+  /**
+   * Queries the UPS and interprets the result in the same way as the background monitor. Takes a few seconds if the UPS
+   * doesn't respond.
+   */
   readUps(cluster: string): Promise<UpsReading>
-  /** The answer alone, in which `FSD` is only a warning. It needs no Redis and does not throw. */
+  /** Queries the UPS without using earlier readings, so `FSD` is only a warning. Needs no Redis and never throws. */
   readRawUps(cluster: string): Promise<UpsReading>
-  /** What the monitor has stored. It does not ask the UPS. */
+  /** Returns the state that the background monitor has stored, without querying the UPS. */
   readUpsState(cluster: string): Promise<UpsState>
-  /** There is none unless quorum.yaml turns it on. */
+  /** Returns the cluster's UPS rule, or `undefined` unless it is enabled in quorum.yaml. */
   findUpsRule(cluster: string): UpsRule | undefined
 }

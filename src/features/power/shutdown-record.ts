@@ -1,23 +1,30 @@
 /**
- * What `cluster shutdown` stores in Redis, so that `cluster start` can put the cluster back as it was.
+ * The record that `cluster shutdown` stores in Redis, so that `cluster start` can restore the cluster as it was.
  *
- * Outside HA, Proxmox does not remember which guests ran: a node that boots starts those with the option `onboot`. The
- * record therefore lists the guests that ran and those that were off, and what the shutdown changed in HA and Ceph. A
- * start removes each entry that it has restored, so a record that is not `started` describes the work that remains.
+ * Apart from HA guests, Proxmox doesn't remember which guests were running: a booting node just starts those with the
+ * `onboot` option. The record therefore lists the guests that were running and those that were off, and what the
+ * shutdown changed in HA and Ceph.
+ *
+ * A start removes each entry once it has restored it, so until the phase is `started`, the record describes the
+ * remaining work.
  */
 import type { Startup } from '../../cluster/guests/config/startup.ts'
 import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 
 /**
- * `stopping`: a shutdown runs, or has ended before the nodes got their command. `down`: the nodes have got it. `starting`: a start
- * runs, or has ended with work left. `started`: nothing is left to put back.
+ * How far the cycle of shutdown and start has got:
+ *
+ * - `stopping`: a shutdown is running, or ended before the nodes were told to shut down.
+ * - `down`: the nodes have been told to shut down.
+ * - `starting`: a start is running, or ended with work left to do.
+ * - `started`: there is nothing left to restore.
  */
 export type ShutdownPhase = 'stopping' | 'down' | 'starting' | 'started'
 
 export type OrderedBy = 'person' | 'ups'
 
-/** A guest that ran when the shutdown began. */
+/** A guest that was running when the shutdown began. */
 export interface RecordedGuest {
   vmid: number
   kind: 'qemu' | 'lxc'
@@ -25,9 +32,9 @@ export interface RecordedGuest {
   node: string
   startup: Startup
   isHaManaged: boolean
-  /** When its shutdown began, on the clock of Proxmox. Its downtime counts from then. */
+  /** When the guest's shutdown began, on Proxmox's clock. Its downtime is counted from then. */
   stoppedAtSeconds?: number
-  /** It ignored the shutdown and was stopped by force. */
+  /** Set if the guest ignored the shutdown request and was forced off. */
   wasForced?: boolean
 }
 
@@ -35,16 +42,21 @@ export interface RecordedGuest {
 export interface RecordedNode {
   name: string
   isCephMonitor: boolean
-  /** Stored before the command is sent. Quorum has not shut down a node that lacks it. */
+  /** When we told the node to shut down. Stored before sending, so if it is missing, we haven't shut the node down. */
   commandedAtMs?: number
-  /** The same moment on the clock of Proxmox. The node is back once it has booted after it. */
+  /** The same moment on Proxmox's clock. The node is back once it has booted after this time. */
   commandedAtSeconds?: number
 }
 
-/** `disarmed`: with the mode `ignore`. `guests-stopped`: guests were stopped through HA, which sets them to `stopped`. */
+/**
+ * What the shutdown did to HA:
+ *
+ * - `disarmed`: it disarmed HA with the mode `ignore`.
+ * - `guests-stopped`: it stopped guests through HA, which sets their HA state to `stopped`.
+ */
 export type HaRelease = 'none' | 'disarmed' | 'guests-stopped'
 
-/** A shutdown that ran to its end. */
+/** The measurements of a shutdown that ran to completion. */
 export interface MeasuredShutdown {
   durationMs: number
   guestCount: number
@@ -52,35 +64,40 @@ export interface MeasuredShutdown {
 }
 
 /**
- * Each change is stored here before it is made, so the record may name more than was done, and never less. A shutdown that finds a
- * record in another phase than `started` continues it, because the guests that it lists are still owed their start.
+ * We store each change here before making it, so the record may list more than was done, but never less.
+ *
+ * If a new shutdown finds a record that isn't in the phase `started`, it continues that record, because the guests
+ * listed there still need to be started again.
  */
 export interface ShutdownRecord {
-  /** The job that began this record. */
+  /** The ID of the job that created this record. */
   id: string
   phase: ShutdownPhase
   orderedBy: OrderedBy
   beganAtMs: number
-  /** When a shutdown job has last shown that it runs. */
+  /** When a shutdown job last updated the record to show that it is still running. */
   updatedAtMs?: number
-  /** When the guests were read, on the clock of Proxmox. It tells each from a later guest with the same VMID. */
+  /** When the guests were read, on Proxmox's clock. Used to tell them from later guests that reuse a VMID. */
   seenAtSeconds: number
-  /** The newest shutdown job and its card. */
+  /** The latest shutdown job, and the chat message (`card`) that shows its progress. */
   shown: { job: string; card: string; target: Target; language: Language; tz: string }
 
   guests: RecordedGuest[]
-  /** The guests that existed and did not run. Proxmox starts those with `onboot` by itself. */
+  /** The guests that were already off. Proxmox starts them on boot anyway if they have `onboot`. */
   offVmids: number[]
   nodes: RecordedNode[]
   haChange: HaRelease
-  /** The HA resources that were `started` and are set to `ignored`. Resources in any other state are not changed. */
+  /** The HA resources that we changed from `started` to `ignored`. We leave those in other states alone. */
   ignoredSids?: string[]
-  /** The flags that were not set before. */
+  /** The Ceph flags that the shutdown set, excluding any that were already set. */
   cephFlags: string[]
 
-  /** When the cluster had had quorum for ten minutes without a shutdown or start: people run it, although this record is open. */
+  /**
+   * When we concluded that the cluster was brought back by hand, after it had quorum for ten minutes without a shutdown
+   * or start. The record stays open.
+   */
   backByHandAtMs?: number
 
-  /** This shutdown once it has ended, and until then the one before it. */
+  /** The measurements of this shutdown once it has finished, and of the previous one until then. */
   lastMeasured?: MeasuredShutdown
 }

@@ -1,10 +1,11 @@
 /**
- * Explains in an incident's thread why each of its nodes went down. This "verdict" is judged from the node's logs, so
- * it has to wait until the node is back and its API answers.
+ * Posts in an incident's chat thread why each of its nodes went down, for example because of a reboot or a lost
+ * network. We work out this "verdict" from the node's logs, so it has to wait until the node is back and its API
+ * responds.
  *
- * Every worker runs a poster. Its list of waiting incidents is only in memory, and is rebuilt from the stored incidents
- * after a restart. A crash or a second worker can make the logs be read twice, but a verdict is added only if that
- * return of the node has none yet.
+ * Every worker process runs a poster. The list of waiting incidents is only kept in memory, and is rebuilt from the
+ * stored incidents after a restart. A crash or a second worker can cause the logs to be read twice, but each return of
+ * a node still gets only one verdict.
  */
 
 import { readVerdict } from '../../../cluster/nodes/logs/read-verdict.ts'
@@ -27,15 +28,18 @@ interface Options {
   outbox: Outbox
   posts: readonly IncidentChannel[]
   trail: Pick<AuditTrail, 'list'>
-  /** The wall clock, in milliseconds. */
+  /** Returns the real time in milliseconds, for scheduling retries. */
   now(): number
-  /** The clock for the times in incidents, in milliseconds. */
+  /** Returns the current time in milliseconds on the clock that incidents use. */
   incidentNow(): number
-  /** Tells the clock with which the watcher dates events. The lab needs none: there it is `incidentNow`. */
+  /**
+   * Used to find the offset of the clock that the cluster watcher stamps events with. Omitted in the lab (the simulated
+   * cluster), where that clock is `incidentNow`.
+   */
   events?: Pick<EventLog<object>, 'lastPoll'> | undefined
 }
 
-/** An incident with a node that has no verdict yet. */
+/** The retry schedule of an incident that has a node without a verdict. */
 interface RetryState {
   attempts: number
   nextAttemptMs: number
@@ -44,14 +48,16 @@ interface RetryState {
 const intervalMs = 1000
 const changesPerPage = 100
 const maxRetryDelayMs = 60_000
-/** A node whose API has not answered for this long after its return gets no verdict in the thread. */
+/** Once an incident's resolution and the node's return are both this old, we stop trying to get a verdict. */
 const giveUpAfterMs = 24 * 3600_000
 
-/** Retries a node that does not answer with a growing delay, up to a minute. */
+/** Posts the verdicts for one cluster. Retries an unresponsive node with exponential backoff, up to a minute. */
 export class VerdictPoster {
   readonly #options: Options
   readonly #stop = new AbortController()
+  /** The incidents that still need a verdict, by ID. */
   readonly #waiting = new Map<string, RetryState>()
+  /** The sequence number up to which we have read the log of changed incidents. */
   #changeSeq = 0
   #sinceSeconds: number | undefined
   #loop: RunningLoop | undefined
@@ -73,39 +79,42 @@ export class VerdictPoster {
     await this.#loop?.stop()
   }
 
-  /** One round. While no node waits for a verdict, it asks Proxmox nothing. */
+  /** Runs one round of the loop. Doesn't query Proxmox about any node unless an incident is waiting for a verdict. */
   async postDue(): Promise<void> {
     const { now } = this.#options
-    this.#sinceSeconds ??= await this.#readStart()
+    this.#sinceSeconds ??= await this.#readFirstStartSeconds()
     await this.#readChangedIncidents()
 
-    for (const [id, waiting] of this.#waiting) {
-      if (waiting.nextAttemptMs > now()) continue
+    for (const [id, retry] of this.#waiting) {
+      if (retry.nextAttemptMs > now()) continue
 
-      waiting.nextAttemptMs = now() + Math.min(intervalMs * 2 ** waiting.attempts, maxRetryDelayMs)
-      waiting.attempts += 1
-      // If this throws, the incident waits, and the next round goes on with the others.
-      await this.#judgeNodes(id)
+      retry.nextAttemptMs = now() + Math.min(intervalMs * 2 ** retry.attempts, maxRetryDelayMs)
+      retry.attempts += 1
+      // The next attempt is already scheduled, so if this throws, the next round continues with the other incidents.
+      await this.#postVerdicts(id)
     }
   }
 
-  /** The first start of a release with verdicts. Nodes that were back before it get none. */
-  async #readStart(): Promise<number> {
+  /**
+   * Returns when this installation first ran a release that posts verdicts, storing the current time if that is now.
+   * Nodes that came back before then don't get a verdict.
+   */
+  async #readFirstStartSeconds(): Promise<number> {
     const { store, proxmox, incidentNow } = this.#options
     const { signal } = this.#stop
 
-    // The watcher may not have run yet, so events can get either clock.
+    // Events may be stamped with our clock or Proxmox's, and we may not know which yet, so use the earlier one.
     return store.readVerdictStart(proxmox.cluster, async () => {
-      const ownSeconds = Math.floor(incidentNow() / 1000)
+      const localSeconds = Math.floor(incidentNow() / 1000)
       const nodeSeconds = await bestEffort(
         proxmox.nodeTime('localhost', { signal }),
         'It only sets when verdicts begin.',
       )
-      return Math.min(ownSeconds, nodeSeconds ?? ownSeconds)
+      return Math.min(localSeconds, nodeSeconds ?? localSeconds)
     })
   }
 
-  /** The watcher dates events with Proxmox's clock if an HA manager tells it, and otherwise with ours. */
+  /** Returns the current time on the clock of events: Proxmox's if an HA manager reports it, and otherwise ours. */
   async #readEventClockSeconds(): Promise<number> {
     const { events, incidentNow } = this.#options
     const poll = await events?.lastPoll()
@@ -113,7 +122,10 @@ export class VerdictPoster {
     return (incidentNow() + skewMs) / 1000
   }
 
-  /** It follows all changes, since a node can return days after a person has resolved its incident. */
+  /**
+   * Adds changed incidents that need a verdict to `#waiting`. We look at resolved incidents too, because a node can
+   * come back days after a user has resolved its incident.
+   */
   async #readChangedIncidents(): Promise<void> {
     const { store, proxmox } = this.#options
 
@@ -123,59 +135,69 @@ export class VerdictPoster {
       this.#changeSeq = seq
 
       for (const incident of incidents) {
-        const isWaiting = incident.cluster === proxmox.cluster && this.#hasQuestions(incident)
+        const isWaiting = incident.cluster === proxmox.cluster && this.#needsVerdict(incident)
         if (isWaiting) this.#waiting.set(incident.id, { attempts: 0, nextAttemptMs: 0 })
       }
     }
   }
 
-  /** A damaged incident must not keep the others from their verdicts. `IncidentUpdater` reports it. */
-  #hasQuestions(incident: Incident): boolean {
+  /**
+   * Returns whether the incident needs a verdict. Ignores a corrupt incident so that it can't block the others;
+   * `IncidentUpdater` reports it.
+   */
+  #needsVerdict(incident: Incident): boolean {
     try {
-      return this.#listQuestions(incident).length > 0
+      return this.#listUnexplainedAbsences(incident).length > 0
     } catch {
       return false
     }
   }
 
-  #listQuestions(incident: Incident): UnexplainedAbsence[] {
+  #listUnexplainedAbsences(incident: Incident): UnexplainedAbsence[] {
     const { state, resolved } = incident
     const isLongAgo = (atMs: number): boolean => this.#options.incidentNow() - atMs > giveUpAfterMs
     const isLongResolved = state === 'resolved' && resolved !== undefined && isLongAgo(Date.parse(resolved.at))
 
-    const questions = listOpenQuestions(incident, this.#sinceSeconds ?? Infinity)
-    return questions.filter(({ absence }) => !isLongResolved || !isLongAgo(absence.backAtSeconds * 1000))
+    const absences = listOpenQuestions(incident, this.#sinceSeconds ?? Infinity)
+    return absences.filter(({ absence }) => !isLongResolved || !isLongAgo(absence.backAtSeconds * 1000))
   }
 
-  async #judgeNodes(id: string): Promise<void> {
+  /** Reads and posts the missing verdicts of an incident. Nodes that don't respond are left for the next attempt. */
+  async #postVerdicts(id: string): Promise<void> {
     const { store, proxmox, trail } = this.#options
     const incident = await store.get(id)
-    const questions = incident ? this.#listQuestions(incident) : []
-    if (questions.length === 0) {
+    const absences = incident ? this.#listUnexplainedAbsences(incident) : []
+    if (absences.length === 0) {
       this.#waiting.delete(id)
       return
     }
 
     const members = await this.#readMembers()
     const sources = { proxmox, members, trail, options: { signal: this.#stop.signal } }
-    for (const question of questions) {
-      if (!listUpNodes(members).includes(question.node)) continue
+    for (const unexplained of absences) {
+      if (!listUpNodes(members).includes(unexplained.node)) continue
 
       const nowSeconds = await this.#readEventClockSeconds()
-      const reading = await readVerdict(sources, question.node, { ...question.absence, nowSeconds })
+      const reading = await readVerdict(sources, unexplained.node, { ...unexplained.absence, nowSeconds })
       if (reading.outcome === 'no-answer' || reading.verdict.cause === 'unread') continue
 
-      await this.#post(id, reading.verdict, question)
+      await this.#post(id, reading.verdict, unexplained)
     }
   }
 
-  /** A node without quorum calls itself online, so nobody counts as back then. A cluster that does not answer has its own incident. */
+  /**
+   * Returns the cluster's members. Returns none if the cluster has no quorum, since a node then reports itself as
+   * online without really being back, or if it doesn't respond, which is reported as a separate incident.
+   */
   async #readMembers(): Promise<ClusterMember[]> {
     const status = await observe(this.#options.proxmox.clusterStatus({ signal: this.#stop.signal }))
     return !status.isKnown || status.value.cluster?.quorate === false ? [] : status.value.members
   }
 
-  /** After a crash between storing and posting, `IncidentUpdater` posts what was not shown. */
+  /**
+   * Stores the verdict, retrying if the incident was changed concurrently, and then posts it. If we crash in between,
+   * `IncidentUpdater` posts it later.
+   */
   async #post(id: string, verdict: LogVerdict, { absence }: UnexplainedAbsence): Promise<void> {
     const { store, incidentNow } = this.#options
 

@@ -1,8 +1,13 @@
 /**
- * What people type in a hurry while Quorum counts down to a shutdown.
+ * Recognizes what users type in a hurry while Quorum is counting down to a shutdown during a power cut, in English and
+ * Spanish. There are three shortcuts:
  *
- * A wrong abort lets the battery run out under the guests. So the whole line must ask for it: "no, stop!" does, while
- * "stop web1", "abort?" and "no, apagar" do not.
+ * - `abortShortcut` turns "stop!" or "don't shut down" into `cluster abort`.
+ * - `suggestAbortShortcut` shows an Abort button if the message only probably means that.
+ * - `ackShortcut` turns "on it" into `incident ack`.
+ *
+ * A mistaken abort lets the battery run out while the guests are still running, so the whole message must ask for it.
+ * "no, stop!" does, but "stop web1", "abort?" and "no, apagar" (no, shut down) don't.
  */
 
 import type { Shortcut } from '../../../core/command.ts'
@@ -10,20 +15,22 @@ import { normalizeWord } from '../../../core/normalize-word.ts'
 import { isPowerCut } from '../../incidents/power-cut.ts'
 import { isAbortable } from './ups-situation.ts'
 
-const shutdown = '(?:(?:the|this|that) )?(?:(?:cluster|ups) )?(?:shut ?down|shutting down|count ?down|timer)'
-const machines = '(?:it|anything|everything|the (?:cluster|nodes|servers))'
-const apagado = '(?:(?:el|este|ese|la) )?(?:apagado(?: del cluster)?|cuenta(?: regresiva| atras)?|conteo)'
-const maquinas = '(?:nada|todo|el cluster|los (?:nodos|servidores))'
+// Regex fragments for the phrases below, such as "the cluster shutdown" and "the nodes", in both languages.
+const shutdownEn = '(?:(?:the|this|that) )?(?:(?:cluster|ups) )?(?:shut ?down|shutting down|count ?down|timer)'
+const machinesEn = '(?:it|anything|everything|the (?:cluster|nodes|servers))'
+const shutdownEs = '(?:(?:el|este|ese|la) )?(?:apagado(?: del cluster)?|cuenta(?: regresiva| atras)?|conteo)'
+const machinesEs = '(?:nada|todo|el cluster|los (?:nodos|servidores))'
 
+/** Patterns for a whole clause, in lowercase and without accents or apostrophes. */
 const abortPhrases: readonly string[] = [
-  `(?:abort|cancel|stop|call off)(?: (?:it|that|this|${shutdown}))?`,
-  `(?:halt|hold|no) ${shutdown}`,
+  `(?:abort|cancel|stop|call off)(?: (?:it|that|this|${shutdownEn}))?`,
+  `(?:halt|hold|no) ${shutdownEn}`,
   'call it off',
-  `(?:dont|do not) (?:shut|power|turn|switch)(?: ${machines})? ?(?:down|off)(?: ${machines})?`,
-  `keep ${machines} (?:running|on|up)`,
-  `(?:(?:abort|cancel|anul)(?:a|ar|e|en)|parar?|deten(?:er|ga|gan)?)(?:lo| eso| ${apagado})?`,
+  `(?:dont|do not) (?:shut|power|turn|switch)(?: ${machinesEn})? ?(?:down|off)(?: ${machinesEn})?`,
+  `keep ${machinesEn} (?:running|on|up)`,
+  `(?:(?:abort|cancel|anul)(?:a|ar|e|en)|parar?|deten(?:er|ga|gan)?)(?:lo| eso| ${shutdownEs})?`,
   'alto|detente',
-  `(?:que )?no (?:lo |los |se )?(?:apague[sn]?|apagar)(?: ${maquinas})?`,
+  `(?:que )?no (?:lo |los |se )?(?:apague[sn]?|apagar)(?: ${machinesEs})?`,
 ]
 
 const ackPhrases: readonly string[] = [
@@ -31,10 +38,15 @@ const ackPhrases: readonly string[] = [
   'enterad[oa]|reconocer|reconocido|(?:yo )?me encargo',
 ]
 
-const courtesies = /\b(?:please|pls|(?:right )?now|yet|wait|por favor|porfa|ya|ahora(?: mismo)?|todavia|espera)\b/g
+/** Words such as "please" and "now", which we remove before matching. */
+const fillerWords = /\b(?:please|pls|(?:right )?now|yet|wait|por favor|porfa|ya|ahora(?: mismo)?|todavia|espera)\b/g
+/** Matches a clause that is empty or just "no", as in "no, stop!". Such clauses are skipped. */
 const interjection = /^(?:no ?)*$/
 
-/** Tells whether each clause of a line is one of the phrases, which may be repeated. */
+/**
+ * Creates a function that returns whether every clause of a message is one of the phrases. A phrase may be repeated, as
+ * in "stop stop stop".
+ */
 function createMatcher(phrases: readonly string[]): Shortcut['matches'] {
   const pattern = new RegExp(`^(${phrases.join('|')})(?: \\1)*$`)
 
@@ -42,7 +54,7 @@ function createMatcher(phrases: readonly string[]): Shortcut['matches'] {
     const clauses = normalizeWord(text)
       .replace(/['’]/g, '')
       .split(/[¡!.,;]/)
-      .map((clause) => clause.replace(courtesies, '').replace(/\s+/g, ' ').trim())
+      .map((clause) => clause.replace(fillerWords, '').replace(/\s+/g, ' ').trim())
       .filter((clause) => !interjection.test(clause))
     return clauses.length > 0 && clauses.every((clause) => pattern.test(clause))
   }
@@ -54,20 +66,25 @@ export const abortShortcut: Shortcut = {
     const { outage } = await services.power.readUpsState(cluster)
     if (!outage) return undefined
 
-    // A person who types it too early, too late or after a colleague needs to hear that.
+    // Also run the command if it's too early, too late or a colleague was faster, so that the user is told so.
     const hasJustEnded = outage.stage === 'shutting-down' || outage.stage === 'aborted'
     const hasNotBegun = outage.stage === 'watching' && !outage.countdown
     return isAbortable(outage) || hasNotBegun || hasJustEnded ? 'cluster abort' : undefined
   },
 }
 
+/** Matches a message that starts with "abort", unless it mentions a job, as in "abort job j-123". */
 const beginsWithAbort = /^\W*(?:no\W+)?abort\w*\b(?!.*\b(?:job|trabajo|j-))/
+/** Matches a message such as "cancel the shutdown, we have a generator". */
 const opposesShutdown = /^\W*(?:cancel\w*|stop|don.?t|do not|parar?|deten\w*|no)\b.*\b(?:shut|count ?down|apag|cuenta)/
 
-/** A line that says more, such as "abort, the generator is on", gets the card of `ups` with the deadline and Abort. */
+/**
+ * Handles a longer message, such as "abort, the generator is on". It runs `ups`, whose reply shows the deadline and an
+ * Abort button.
+ */
 export const suggestAbortShortcut: Shortcut = {
   matches(text) {
-    const line = normalizeWord(text).replace(courtesies, '')
+    const line = normalizeWord(text).replace(fillerWords, '')
     return !abortShortcut.matches(text) && (beginsWithAbort.test(line) || opposesShutdown.test(line))
   },
   async findLine({ cluster, services }) {
@@ -76,12 +93,15 @@ export const suggestAbortShortcut: Shortcut = {
   },
 }
 
-/** It means the power cut although other incidents are open, except in the thread of one of those. */
+/**
+ * Acknowledges the power cut's incident during a countdown, even if other incidents are open. In an incident's thread,
+ * it acknowledges that incident instead.
+ */
 export const ackShortcut: Shortcut = {
   matches: createMatcher(ackPhrases),
   async findLine({ cluster, incidentOfThread, services }) {
     const incidents = await services.incidents.list({ cluster, live: true, limit: 100 })
-    const counting = incidents.find((incident) => isPowerCut(incident) && incident.powerCut?.countdownEndsAt)
-    return counting && `incident ack ${incidentOfThread ?? counting.id}`
+    const countdownIncident = incidents.find((incident) => isPowerCut(incident) && incident.powerCut?.countdownEndsAt)
+    return countdownIncident && `incident ack ${incidentOfThread ?? countdownIncident.id}`
   },
 }

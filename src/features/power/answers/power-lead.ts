@@ -1,9 +1,9 @@
 /**
- * Puts the UPS at the top of the answers that people take for "all is well": `status`, `down`, `health`, `why` and the
- * brief.
+ * Adds the state of the UPS to the replies that users rely on to see that all is well: `status`, `down`, `health`,
+ * `why` and the brief. Each exported `Lead` takes a reply (a "card") and returns it with any urgent notice on top.
  *
- * Proxmox knows nothing of a power cut, so a cluster with a minute of battery left looks healthy to it. The card then
- * becomes:
+ * Proxmox doesn't know about power cuts, so a cluster with a minute of battery left looks healthy to it. We change the
+ * reply to:
  *
  *     ❌ Power failure: main runs on battery, about 9 min left
  *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]
@@ -20,33 +20,36 @@ import { isAbortable, type OnBattery, readUpsSituation, type UpsSituation } from
 
 type LeadContext = Parameters<Lead>[1]
 
-/** For a verdict on the whole cluster. A green title is that verdict, and no longer true, so it is dropped. */
+/**
+ * Adds a power cut or UPS warning to a reply about the whole cluster. An "all is well" title is no longer true, so it
+ * is replaced. In a power cut, a title that reports another problem moves into the text.
+ */
 export const leadWithUps: Lead = async (card, context) => {
   const situation = await readUpsSituation(context.services.power, context.cluster)
   if (situation.kind === 'fine') return card
   if (situation.kind !== 'on-battery') return withUpsWarning(card, situation, context)
 
   const hasOwnProblem = card.state !== 'ok' && card.state !== 'running' && (!card.error || card.text !== undefined)
-  return withPowerCut(hasOwnProblem ? withOpening(card, `${card.title}.`) : card, situation, context)
+  return withPowerCut(hasOwnProblem ? prependText(card, `${card.title}.`) : card, situation, context)
 }
 
-/** For an answer about one guest or node, which a worn battery does not concern. */
+/** Adds a power cut to a reply about one guest or node. Warnings such as a worn battery aren't relevant there. */
 export const leadWithPowerCut: Lead = async (card, context) => {
   const situation = await readUpsSituation(context.services.power, context.cluster)
   if (situation.kind !== 'on-battery') return card
 
   const { nothingToDo } = context.services.strings[context.locale.language].ha.outlook
   const fields = card.fields?.filter(({ value }) => value !== nothingToDo) ?? []
-  return withPowerCut(withOpening({ ...card, fields }, `${card.title}.`), situation, context)
+  return withPowerCut(prependText({ ...card, fields }, `${card.title}.`), situation, context)
 }
 
-/** For an answer that already describes the battery, and so only needs the countdown. */
+/** Adds only the countdown, for a reply that already describes the battery. */
 export const leadWithCountdown: Lead = async (card, context) => {
   const { outage } = await context.services.power.readUpsState(context.cluster)
   return card.state === 'ok' ? card : withCountdown(card, outage, context)
 }
 
-/** The rule runs in real time, while the cards of a lab show the simulated clock. */
+/** Converts a real time to the clock shown in messages. They differ in the lab, whose clock is simulated. */
 const toCardTime = (ms: number, { services }: LeadContext): number => ms + services.health.now() - Date.now()
 
 function withPowerCut(card: Message, situation: OnBattery, context: LeadContext): Message {
@@ -64,14 +67,14 @@ function withPowerCut(card: Message, situation: OnBattery, context: LeadContext)
   sentences.push(...(status.warnings ?? []).map((warning) => describeUpsWarning(warning, locale.language)))
 
   const stages: Partial<Record<string, string>> = texts.stages
-  const next = outage && stages[outage.stage]
-  if (next) sentences.push(next)
+  const nextStepText = outage && stages[outage.stage]
+  if (nextStepText) sentences.push(nextStepText)
 
   const runtime = formatDuration(status.runtimeSeconds ?? 0)
   const title = interpolate(texts.titles[chooseTitle(situation)], { cluster, runtime })
-  const result = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, context)
+  const result = withCountdown(prependText({ ...card, title }, sentences.join(' ')), outage, context)
 
-  // A card with an error keeps its state, because scripts recognise the error by it.
+  // Leave the state of an error reply alone, because scripts use it to detect the error.
   if (!card.error) result.state = 'failed'
   return result
 }
@@ -82,6 +85,7 @@ function chooseTitle({ status, lastAnswerAtMs }: OnBattery): keyof (typeof leadT
   return status.runtimeSeconds === undefined ? 'battery' : 'runtime'
 }
 
+/** Adds the shutdown deadline and an Abort button, if there is a shutdown that can still be aborted. */
 function withCountdown(card: Message, outage: OnBattery['outage'], context: LeadContext): Message {
   if (!outage || !isAbortable(outage)) return card
 
@@ -96,7 +100,7 @@ function withCountdown(card: Message, outage: OnBattery['outage'], context: Lead
   const deadline = leftSeconds > 0 ? interpolate(texts.deadline, values) : texts.due
 
   const abort: Action = { ...commandButton('cluster abort', texts.abort), style: 'danger' }
-  return amendButtons(withOpening(card, deadline), (actions) => [abort, ...actions])
+  return amendButtons(prependText(card, deadline), (actions) => [abort, ...actions])
 }
 
 function withUpsWarning(
@@ -122,4 +126,4 @@ function withUpsWarning(
   return { ...withWarning, state: 'warning', title: interpolate(texts.titles[situation.kind], { cluster }) }
 }
 
-const withOpening = (card: Message, opening: string): Message => amendText(card, (text) => `${opening}\n${text}`)
+const prependText = (card: Message, opening: string): Message => amendText(card, (text) => `${opening}\n${text}`)

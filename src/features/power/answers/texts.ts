@@ -1,3 +1,6 @@
+/**
+ * The texts that `power-lead.ts` adds to replies such as `status` during a power cut, or when the UPS has a problem.
+ */
 import { defineTexts } from '../../../core/language.ts'
 
 const en = {
@@ -13,6 +16,7 @@ const en = {
   due: 'Quorum may shut the cluster down at any moment, unless you abort it.',
   abort: 'Abort',
   lastAnswer: 'Last reading, on {time}:',
+  // What happens next, by the stage of the outage. A running countdown uses `deadline` or `due` instead.
   stages: {
     'no-rule': 'Quorum shuts nothing down by itself. Before the battery ends: `cluster shutdown`',
     watching: 'If the battery runs low, Quorum counts down and shuts the cluster down.',

@@ -1,9 +1,9 @@
 /**
- * Finds what an answer in the chat must say about the cluster's UPS, without waiting for a UPS that does not respond.
+ * Finds out what a chat reply should say about the cluster's UPS, without being slowed down by an unresponsive UPS.
  *
- * A monitor in each worker process polls the UPS and stores its state. That state is one poll old, and is not updated
- * while no worker runs. So the UPS is also asked directly, through its server of Network UPS Tools (NUT), but for at
- * most 300 ms. Without a reply in that time, the stored state decides.
+ * A monitor in each worker process polls the UPS and stores its state. But that state is as old as the last poll, and
+ * isn't updated at all while no worker is running. So we also query the UPS directly through its NUT (Network UPS
+ * Tools) server. If that takes more than 300 ms, we fall back to the stored state.
  */
 import { tryWithin } from '../../../core/try-within.ts'
 import type { Power, UpsFault, UpsReading, UpsStatus, UpsWarning } from '../power.ts'
@@ -12,9 +12,9 @@ import { hasEnded, type Outage, type UpsState } from '../ups/outage.ts'
 export interface OnBattery {
   kind: 'on-battery'
   status: UpsStatus
-  /** The monitor has none yet in the first seconds of a cut. */
+  /** The monitor's record of the power cut. Undefined in the first seconds, before the monitor has noticed it. */
   outage: Outage | undefined
-  /** When the UPS last gave a status. It is set only if the UPS has stopped answering. */
+  /** When the UPS last reported a status. Only set if it has stopped responding. */
   lastAnswerAtMs?: number
 }
 
@@ -24,10 +24,12 @@ export type UpsSituation =
   | { kind: 'warning'; warnings: UpsWarning[]; isBatteryLow: boolean }
   | OnBattery
 
-/** NUT's server answers from its memory, within milliseconds. */
+/** A short timeout is enough, because the NUT server responds from memory within milliseconds. */
 const readTimeoutMs = 300
+/** The timeout if the monitor already knows that the UPS isn't responding. */
 const silentUpsTimeoutMs = 20
 
+/** Returns whether the automatic shutdown is counting down or waiting to retry, so that a user can abort it. */
 export const isAbortable = ({ stage }: Outage): boolean => stage === 'counting' || stage === 'shutdown-retry'
 
 export async function readUpsSituation(power: Power, cluster: string): Promise<UpsSituation> {
@@ -41,6 +43,7 @@ export async function readUpsSituation(power: Power, cluster: string): Promise<U
     return judgeWarnings(reading.warnings ?? [], { isBatteryLow: reading.isBatteryLow && reading.source === 'mains' })
   }
 
+  // We have no fresh status, so use the stored one if it says that the UPS is on battery.
   if (outage?.status.source === 'battery' && !outage.isStatusOutdated) {
     const onBattery: OnBattery = { kind: 'on-battery', status: outage.status, outage }
     return reading ? { ...onBattery, lastAnswerAtMs: outage.readAtMs } : onBattery
@@ -51,11 +54,11 @@ export async function readUpsSituation(power: Power, cluster: string): Promise<U
   return judgeWarnings(warnings, { isBatteryLow: false })
 }
 
-/** There is no reading if the UPS is slow, while the monitor still gets its answers. */
+/** Queries the UPS with a short timeout. Returns `undefined` if it timed out but the monitor still gets responses. */
 async function readQuickly(power: Power, cluster: string, { silence }: UpsState): Promise<UpsReading | undefined> {
   if (!silence || silence.phase === 'back') return tryWithin(readTimeoutMs, () => power.readUps(cluster))
 
-  // The UPS may have been removed from quorum.yaml since the silence was stored. `readUps` reports that at once.
+  // Query even a silent UPS, in case it was removed from quorum.yaml since. `readUps` reports that immediately.
   const reading = await tryWithin(silentUpsTimeoutMs, () => power.readUps(cluster))
   return reading ?? { state: 'unknown', fault: silence.fault }
 }

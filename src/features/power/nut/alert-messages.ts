@@ -1,9 +1,10 @@
 /**
- * Builds the chat messages about a UPS that gives no status or warns of something, such as a worn battery.
+ * Builds the chat messages for a UPS that has stopped reporting its status, or that has a warning such as a worn
+ * battery.
  *
- * The UPS monitor calls this in every poll. The name of a message contains the time at which its problem began, such as
- * `silent-1700000000000`. The outbox recognises a message by that name, so it posts it once and edits it afterwards. An
- * edit notifies nobody, so a UPS that answers again also gets a second message.
+ * The UPS monitor calls this on every poll. Each message has a name that includes the time at which its problem began,
+ * such as `silent-1700000000000`. The outbox, which delivers our chat messages, posts a name once and edits that
+ * message from then on. An edit doesn't notify anyone, so when the UPS responds again we also post a second message.
  */
 import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
@@ -45,11 +46,13 @@ const texts = defineTexts({
 
 type MessagesByName = Record<string, Message>
 
+/** Returns the messages to post or update for the current state, keyed by name. */
 export function buildAlertMessages(state: UpsState, cluster: string, context: RenderContext): MessagesByName {
   const { silence, outage, alerts = [] } = state
   const situation = outage?.status.source === 'battery' ? 'inOutage' : 'onMains'
   const messages = silence ? buildSilenceMessages(silence, situation, cluster, context) : {}
 
+  // Only include the warnings that have changed recently (`isOffered`).
   for (const alert of alerts.filter(({ isOffered }) => isOffered)) {
     messages[`${alert.warning.kind}-${alert.firstAtMs}`] = buildWarningMessage(alert, cluster, context)
   }

@@ -1,33 +1,46 @@
 /**
- * Tracks the problems of a UPS other than a power cut: it gives no status ("silence"), or it warns of something, such
- * as a worn battery. The functions are pure: they take the stored state and one poll, and return the next state.
+ * Tracks UPS problems other than a power cut: the UPS doesn't report a status ("silence"), or it has a warning such as
+ * a worn battery. The functions are pure. They take the stored state and one poll, and return the next state.
  *
- * A problem begins in the phase `grace`, and becomes `alerted` only if it lasts, because a self-test or one lost reply
- * should not notify anybody. A problem that has ended is remembered for a while. If it returns in that time, its old
- * message is edited, so that a loose cable does not fill the channel.
+ * A problem starts in the `grace` phase and only becomes `alerted` if it persists, because a self-test or a single lost
+ * response shouldn't notify anyone. We remember a problem for a while after it ends. If it comes back in that time, we
+ * edit its old chat message, so that a loose cable doesn't flood the channel.
  */
 import type { UpsWarning } from '../power.ts'
 import { silenceGraceMs, type UpsPoll, type UpsSilence, type WarningAlert } from '../ups/outage.ts'
 
-/** A UPS that falls silent again within this time gets no second alert. */
+/** If the UPS goes silent again within this time, we reuse the earlier alert. */
 const silenceRelapseWindowMs = 10 * 60_000
 const warningRelapseWindowMs = 60 * 60_000
 
-/** A self-test shows these for a while. The time for `OFF` is the default of upsmon's `OFFDURATION`. */
+/**
+ * How long these warnings must persist, since a self-test also causes them for a while. The time for `output-off` is
+ * the default of upsmon's `OFFDURATION`.
+ */
 const selfTestMs: Partial<Record<UpsWarning['kind'], number>> = { 'output-off': 30_000, discharging: 60_000 }
-/** Any other warning needs a second reading. */
+/** How long any other warning must persist, so that it is confirmed by a second reading. */
 const confirmMs = 1000
 
-/** Each poll offers a message to the outbox for this long. The outbox forgets old messages, and would post a lasting warning again. */
+/**
+ * How long after a change we keep passing a warning's message to the outbox (`isOffered`). We have to stop at some
+ * point, because the outbox forgets old messages and would post a long-lasting warning again.
+ */
 const offerForMs = 60_000
 
+/**
+ * Returns the next state of the silence, or `undefined` if there is nothing left to track. The phases are:
+ *
+ * - `grace` → `alerted` if the silence persists
+ * - `alerted` → `back` when the UPS responds again
+ * - `back` → `relapse` if it goes silent again soon. Like `grace`, that becomes `alerted` if it persists.
+ */
 export function followSilence(silence: UpsSilence | undefined, { reading, nowMs }: UpsPoll): UpsSilence | undefined {
   if (reading.state === 'unknown') {
     const { fault } = reading
     if (!silence) return { firstAtMs: nowMs, sinceMs: nowMs, fault, phase: 'grace' }
     if (silence.phase === 'back') return { ...silence, sinceMs: nowMs, fault, phase: 'relapse' }
 
-    // The first fault stays on the alert, so that faults which take turns cause no edits.
+    // Once alerted, keep the same fault, so that alternating faults don't cause constant edits.
     const isGraceOver = silence.phase !== 'alerted' && Math.abs(nowMs - silence.sinceMs) >= silenceGraceMs
     return isGraceOver ? { ...silence, fault, phase: 'alerted' } : silence
   }
@@ -44,14 +57,15 @@ export function followSilence(silence: UpsSilence | undefined, { reading, nowMs 
   }
 }
 
-export function followWarnings(alerts: readonly WarningAlert[], facts: UpsPoll): WarningAlert[] {
-  const { reading, nowMs } = facts
-  if (reading.state === 'unknown') return alerts.map((alert) => endOffer(alert, facts))
+/** Advances the known warnings and starts tracking new ones. Their phases don't change while the UPS is silent. */
+export function followWarnings(alerts: readonly WarningAlert[], poll: UpsPoll): WarningAlert[] {
+  const { reading, nowMs } = poll
+  if (reading.state === 'unknown') return alerts.map((alert) => endOffer(alert, poll))
 
   const { warnings = [] } = reading
   const updated = alerts.flatMap((alert) => {
     const current = warnings.find(({ kind }) => kind === alert.warning.kind)
-    return followWarning(endOffer(alert, facts), current, nowMs) ?? []
+    return followWarning(endOffer(alert, poll), current, nowMs) ?? []
   })
   const added = warnings
     .filter(({ kind }) => !alerts.some(({ warning }) => warning.kind === kind))
@@ -59,6 +73,7 @@ export function followWarnings(alerts: readonly WarningAlert[], facts: UpsPoll):
   return [...updated, ...added]
 }
 
+/** Returns the next state of one warning, or `undefined` to forget it. `current` is undefined if it has cleared. */
 function followWarning(alert: WarningAlert, current: UpsWarning | undefined, nowMs: number): WarningAlert | undefined {
   const lastedMs = Math.abs(nowMs - alert.sinceMs)
   const enter = (phase: WarningAlert['phase']): WarningAlert => {
@@ -78,7 +93,10 @@ function followWarning(alert: WarningAlert, current: UpsWarning | undefined, now
   }
 }
 
-/** The first poll of a process ends no offer, because the process before it may have been killed before it made one. */
+/**
+ * Clears `isOffered` after `offerForMs`. Never does so on a process's first poll, because the previous process may have
+ * been killed before it passed the message to the outbox.
+ */
 function endOffer(alert: WarningAlert, { nowMs, witnessed }: UpsPoll): WarningAlert {
   const isDone = witnessed.sinceOwnPollMs !== undefined && Math.abs(nowMs - alert.sinceMs) >= offerForMs
   return isDone ? { ...alert, isOffered: false } : alert

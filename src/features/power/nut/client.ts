@@ -1,10 +1,10 @@
 /**
- * Reads a UPS from `upsd`, the server of Network UPS Tools (NUT), which speaks a line-based protocol over TCP.
+ * Reads the status of a UPS from `upsd`, the server of Network UPS Tools (NUT), which uses a line-based TCP protocol.
  *
- * Each reading opens a connection and sends one command, `LIST VAR <name>`, which needs no account. The client never
- * logs in, because NUT's primary waits for every client that has logged in before it shuts down.
+ * Each reading opens a connection and sends one command, `LIST VAR <name>`, which doesn't need an account. We never log
+ * in, because NUT's primary waits for all logged-in clients before it shuts down.
  *
- * A failure is returned as the state `unknown` with a reason. It does not mean that the power has failed.
+ * Failures are returned as the state `unknown` with a reason. They don't mean that the power has failed.
  */
 import { connect } from 'node:net'
 import type { UpsFault, UpsReading } from '../power.ts'
@@ -17,12 +17,12 @@ interface NutUps {
 }
 
 const defaultTimeoutMs = 3000
-/** A UPS lists a few kilobytes, and a large power strip some tens. */
+/** A typical UPS responds with a few kilobytes, and a large power strip with a few dozen. */
 const maxReplyBytes = 256 * 1024
 
-/** Does not throw. The time limit covers the whole exchange, from the look-up of the name to the last line. */
+/** Reads the UPS, and never throws. The timeout covers everything from the DNS lookup to the last line. */
 export async function readNutUps(ups: NutUps, { timeoutMs = defaultTimeoutMs } = {}): Promise<UpsReading> {
-  // Anything but one plain word could add a second command to the request.
+  // Only allow a plain word as the name, because anything else could inject a second command.
   if (!/^[\w.-]+$/.test(ups.name)) return { state: 'unknown', fault: 'unknown-ups' }
 
   const reply = await listVariables(ups, timeoutMs)
@@ -50,7 +50,7 @@ function listVariables({ address, name }: NutUps, timeoutMs: number): Promise<Nu
     socket.on('data', (bytes: Buffer) => {
       if (socket.bytesRead > maxReplyBytes) return fail('unreadable')
 
-      // The protocol is ASCII, and in Latin-1 no character can be split between two packets.
+      // Decode as Latin-1, in which no character can be split across packets. The protocol itself is ASCII.
       const reply = parser.add(bytes.toString('latin1'))
       if (reply !== 'incomplete') finish(reply)
     })

@@ -1,21 +1,25 @@
 /**
- * What one process has witnessed of a UPS, and how that corrects the stored times of an outage.
+ * Protects the timers of a power outage, such as the shutdown countdown, from clock changes and gaps in polling.
  *
- * Workers share an outage through Redis, so its times are those of the wall clock, which NTP or a person can set. Each
- * process also measures the time since its own last poll with the monotonic clock. The newest stored poll of any worker
- * cannot be older than that. If the wall clock says an hour where the process has measured 2 s, the clock was set, and
- * the stored times move with it.
+ * Workers share the outage's state through Redis, so its timestamps use the system clock, which NTP or an admin can
+ * change. Each process therefore also measures the time since its own last poll on the monotonic clock. The latest
+ * stored poll can't be older than that. So if the system clock says that an hour has passed but we measured 2 seconds,
+ * the clock was changed, and we shift the stored timestamps to match.
  */
 import { uptime } from 'node:os'
 import { type Outage, type PollerMemory, silenceGraceMs, type UpsPoll } from '../ups/outage.ts'
 import { hasWarning } from './status.ts'
 
-/** A poll has the time at which it began, and the UPS may take 3 s to answer, so the polls of two workers can overlap. */
+/**
+ * Smaller differences don't count as a clock change. A poll is stamped when it begins and the UPS can take 3 seconds to
+ * respond, so two workers' polls can overlap.
+ */
 const overlapMs = 4000
 
-/** A worker restarts after a crash within this time. After a longer absence, the outage may have ended unseen. */
+/** The longest gap in polling that a worker restart explains. After a longer one, the outage may have ended unseen. */
 const maxShortAbsenceMs = 5 * 60_000
 
+/** Remembers when this process last polled the UPS, and whether it has ever seen a status without the `FSD` flag. */
 export class UpsObserver {
   readonly #monotonicNow: () => number
   #polledAtMs: number | undefined
@@ -25,14 +29,14 @@ export class UpsObserver {
     this.#monotonicNow = monotonicNow
   }
 
-  /** Call it at the moment at which the poll reads the wall clock. */
+  /** Returns what this process knows for a new poll. Call it at the same moment as the poll reads the system clock. */
   recall(): PollerMemory {
     const monotonicMs = this.#monotonicNow()
     const sinceOwnPollMs = this.#polledAtMs === undefined ? undefined : Math.round(monotonicMs - this.#polledAtMs)
     return { monotonicMs, sinceOwnPollMs, machineUptimeMs: uptime() * 1000, hasSeenNoFlag: this.#hasSeenNoFlag }
   }
 
-  /** Call it once this poll, or that of a faster worker, is stored. */
+  /** Records a poll. Call it once this poll, or that of a faster worker, has been stored. */
   note({ reading, witnessed }: UpsPoll): void {
     this.#polledAtMs = witnessed.monotonicMs
     if (reading.state === 'read' && !hasWarning(reading, 'forced-flag')) this.#hasSeenNoFlag = true
@@ -43,12 +47,15 @@ export type PollMoment = Pick<UpsPoll, 'nowMs' | 'witnessed'>
 
 const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - (outage.polledAtMs ?? outage.readAtMs)
 
-/** Returns a copy of the outage in which every wait has as long to go as if nobody had set the clock. */
+/**
+ * Returns a copy of the outage with its timestamps shifted by any clock change, so that no wait gets longer or shorter.
+ */
 export function followClock(stored: Outage, { nowMs, witnessed }: PollMoment): Outage {
   const outage = structuredClone(stored)
   if (witnessed.sinceOwnPollMs === undefined) return outage
 
   const wallClockElapsedMs = measureSincePoll(outage, nowMs)
+  // A negative elapsed time means that the clock went back. Any more than we measured means that it went forward.
   const clockJumpMs =
     wallClockElapsedMs < 0 ? wallClockElapsedMs : Math.max(0, wallClockElapsedMs - witnessed.sinceOwnPollMs)
   if (Math.abs(clockJumpMs) < overlapMs) return outage
@@ -62,12 +69,13 @@ export function followClock(stored: Outage, { nowMs, witnessed }: PollMoment): O
   return outage
 }
 
-/** For how long no worker has followed the outage. After a `long` absence, nothing that was read before is a reason to shut down. */
+/** Classifies how long no worker has polled the UPS. After a `long` gap, earlier readings must not cause a shutdown. */
 export function judgePollGap(outage: Outage, { nowMs, witnessed }: PollMoment): 'none' | 'short' | 'long' {
   const absenceMs = Math.abs(measureSincePoll(outage, nowMs))
   if (absenceMs < silenceGraceMs) return 'none'
 
-  // A machine that has booted has got its power back. One without a hardware clock goes on from the time of its halt.
+  // If this machine rebooted during the gap, it has had its power back. Check the uptime, because a machine without a
+  // hardware clock resumes from the time at which it halted, which makes the gap look short.
   const hasBooted = witnessed.machineUptimeMs < absenceMs + silenceGraceMs
   return hasBooted || absenceMs > maxShortAbsenceMs ? 'long' : 'short'
 }

@@ -1,9 +1,12 @@
 /**
- * Parses the reply of a server of Network UPS Tools (NUT) to the command `LIST VAR`, which lists the variables of a
- * UPS.
+ * Parses a NUT (Network UPS Tools) server's reply to the `LIST VAR` command, which lists the variables of a UPS.
  *
- * The reply is either one line such as `ERR DATA-STALE`, or a line `BEGIN LIST VAR ups`, one line such as
- * `VAR ups battery.charge "100"` for each variable, and `END LIST VAR ups`. TCP may split it at any byte.
+ * The reply is either a single line such as `ERR DATA-STALE`, or a list:
+ *
+ *     BEGIN LIST VAR ups
+ *     VAR ups battery.charge "100"
+ *     VAR ups ups.status "OL"
+ *     END LIST VAR ups
  */
 import type { UpsFault } from '../power.ts'
 
@@ -20,12 +23,13 @@ const faultsByError = new Map<string, UpsFault>([
 
 const unreadable: NutReply = { state: 'failed', fault: 'unreadable' }
 
-/** Collects one reply from the pieces in which it arrives. A list counts only with its last line. */
+/** Parses one reply incrementally, since TCP can split it at any byte. */
 export class ReplyParser {
   readonly #variables = new Map<string, string>()
   #hasBegun = false
   #partialLine = ''
 
+  /** Adds a chunk of text. Returns `incomplete` until an error or the list's last line has arrived. */
   add(text: string): NutReply | 'incomplete' {
     const lines = (this.#partialLine + text).split('\n')
     this.#partialLine = lines.pop() ?? ''
@@ -47,14 +51,14 @@ export class ReplyParser {
     }
     if (line.startsWith('END LIST VAR ')) return { state: 'listed', variables: this.#variables }
 
-    // Drivers pass on what a device calls itself, so one odd line must not hide the status.
+    // Skip malformed lines. Drivers pass device names through as they are, and an odd one must not hide the status.
     const variable = parseVariable(line)
     if (variable) this.#variables.set(variable.name, variable.value)
     return 'incomplete'
   }
 }
 
-/** Parses `VAR ups ups.status "OL"`. A backslash escapes the next character, and a single word needs no quotes. */
+/** Parses a line such as `VAR ups ups.status "OL"`. Handles backslash escapes and unquoted single words. */
 function parseVariable(line: string): { name: string; value: string } | undefined {
   const [, name, quoted, bare] = /^VAR \S+ (\S+) (?:"((?:[^"\\]|\\.)*)"|([^\s"]+))$/.exec(line) ?? []
   const escaped = quoted ?? bare
