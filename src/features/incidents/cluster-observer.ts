@@ -1,9 +1,11 @@
 /**
- * Supplies incidents with the state of their guests, both now and before the failure.
+ * Tells incidents what state their guests are in now, and what state they were in before the failure.
  *
- * Proxmox alone cannot tell what a failure has hit: it lists the guests of an offline node with an outdated or
- * `unknown` status. So each reading is combined with the watcher's inventory, which remembers the names and which
- * guests ran. If the cluster does not answer in time, the inventory alone is used, so that the alert still goes out.
+ * Proxmox alone can't tell us what a failure has hit, because it lists the guests of an offline node with an outdated
+ * or `unknown` status. So we combine what we read from the cluster with the inventory of the watcher, the process that
+ * polls the cluster and remembers the guests' names and which of them were running.
+ *
+ * If the cluster doesn't respond in time, we use the inventory alone, so that the alert still goes out.
  */
 import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
@@ -25,28 +27,34 @@ export type ReadCluster = (options: ReadingOptions) => Promise<ClusterReading>
 export interface ObserverOptions {
   readCluster: ReadCluster
   events: Pick<EventLog, 'read' | 'wait' | 'loadState' | 'lastPolledAt' | 'view'>
-  /** Why HA could not start a guest elsewhere. It is read ahead, because a failed node can no longer be asked. */
+  /**
+   * The cached reasons why HA couldn't start a guest elsewhere. They are read in advance, while its node is still up.
+   */
   startBlockers?: StartBlockerCache
-  /** How often the watcher polls. */
+  /** How often the watcher polls the cluster. */
   pollMs: number
-  /** Milliseconds: the wall clock, and the clock of incidents, which in the lab can run fast or stand still. */
+  /** The wall clock, in milliseconds. */
   now(): number
+  /** The clock that incidents use, in milliseconds. In the lab, it can run fast or stand still. */
   incidentNow(): number
-  /** The simulator's clock, in milliseconds. Without it, Proxmox's clock is ours plus the skew that the watcher measures. */
+  /**
+   * The simulator's clock, in milliseconds. If omitted, we take Proxmox's clock to be ours plus the skew that the
+   * watcher measures.
+   */
   clusterTime?: (() => number) | undefined
 }
 
 type Options = ObserverOptions & { signal: AbortSignal }
 
-/** Incident cards show a lack of quorum or of answers only after this time. */
+/** How long the cluster must be unreachable or without quorum, beyond one poll, before incidents show it. */
 const staleAfterMs = 6000
-/** Without a poll for this long, the watcher counts as stopped. */
+/** We assume that the watcher has stopped if it hasn't polled for this long. */
 const watcherStoppedAfterMs = 30_000
-/** With a long polling interval, the watcher counts as stopped only after this many intervals. */
+/** With a long polling interval, the watcher must also have missed this many polls. */
 const missedPollsUntilStopped = 5
 const refreshIntervalMs = 6000
 
-/** Reads the cluster for incidents, and only while one of them depends on it. */
+/** Reads the cluster on behalf of incidents, but only while an incident or event needs the data. */
 export class ClusterObserver {
   readonly #options: Options
   #lastRefresh = { now: 0, incidentNow: 0 }
@@ -55,7 +63,7 @@ export class ClusterObserver {
     this.#options = options
   }
 
-  /** Whether the data is current, and the guests if an incident depends on them. */
+  /** Returns how current our view of the cluster is and, if any of the incidents needs it, the state of the guests. */
   async observe(incidents: readonly Incident[]): Promise<Observation> {
     const { events, now, incidentNow, pollMs } = this.#options
     const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
@@ -67,20 +75,22 @@ export class ClusterObserver {
     if (view === undefined) return observation
 
     const awaitedBoots = view.awaitedBoots ?? []
+    // `unseen` means that no node responds, so there is no point in trying to read the guests.
     const fresh = view.state === 'unseen' ? {} : await this.#readIfDue(incidents.filter(needsGuests))
     const reading = this.#addFailovers({ ...fresh, awaitedBoots }, incidents)
-    // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
+    // Estimate Proxmox's current time. Uptimes are subtracted from it, so the time of the last poll won't do.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
     const observed = { ...observation, ...reading, seenAt }
 
     if (view.state === 'fresh') return observed
+    // The cluster is unreachable or has no quorum. Only mark the data as stale once that has lasted a while.
     const isBriefGap = now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs
     if (isBriefGap) return { ...observed, isQuorate: false }
     return { ...observed, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
   }
 
-  /** Reads the guests of these incidents. The result is empty if they were read a moment ago or cannot be read. */
+  /** Reads the guests of these incidents. Returns `{}` if they were read a moment ago or can't be read. */
   async #readIfDue(incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, signal } = this.#options
     const now = this.#options.now()
@@ -98,25 +108,28 @@ export class ClusterObserver {
     return reading.isKnown ? distrustLostNodes(reading.value, incidents) : {}
   }
 
-  /** Adds guests' names to events, because Proxmox's HA and tasks identify a guest only by its number. */
+  /** Adds guest names to events, because Proxmox's HA and tasks only identify a guest by its VMID. */
   async addGuestNames(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]> {
     const lacksName = ({ guest, values }: ClusterEvent): boolean => guest !== undefined && values?.name === undefined
     if (!events.some(lacksName)) return events
 
-    const known = listKnownGuests(await this.#readWatchState())
+    const knownGuests = listKnownGuests(await this.#readWatchState())
     return events.map((event) => {
-      const name = lacksName(event) ? known.get(event.guest!)?.name : undefined
+      const name = lacksName(event) ? knownGuests.get(event.guest!)?.name : undefined
       return name === undefined ? event : { ...event, values: { ...event.values, name } }
     })
   }
 
-  /** Every node that a card about these events may name, also if the cluster could not be read. */
+  /** Lists every node that a message about these events may mention. Works even if the cluster couldn't be read. */
   async listNodeNames(events: readonly ClusterEvent[], { nodes }: Partial<ClusterReading>): Promise<string[]> {
     const names = nodes?.map(({ name }) => name) ?? Object.keys((await this.#readWatchState()).nodes ?? {})
     return [...new Set([...names, ...events.flatMap(({ node }) => node ?? [])])]
   }
 
-  /** Reads the cluster and which guests ran before these events, unless they are about neither guests nor nodes. */
+  /**
+   * Reads the cluster, including which guests were running before these events, and falls back to the inventory if that
+   * fails. Returns `{}` if none of the events needs this data.
+   */
   async readFor(events: readonly ClusterEvent[], incidents: readonly Incident[]): Promise<Partial<ClusterReading>> {
     const { readCluster, signal } = this.#options
     if (!events.some(needsReading)) return {}
@@ -130,19 +143,22 @@ export class ClusterObserver {
     const isWanted = (guest: string): boolean => isOutage || wantedGuests.has(guest)
 
     const state = await this.#readWatchState()
-    const known = listKnownGuests(state)
+    const knownGuests = listKnownGuests(state)
     try {
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
       const readsHa = events.some((event) => event.kind === 'node.lost' || isOutageEvent(event))
       const reading = await readCluster({ isWanted, checksVisibility, readsHa, wait: 'urgent', signal })
-      const guests = reading.guests.map((observed) => addHistory(observed, known.get(observed.guest)))
+      const guests = reading.guests.map((observed) => addHistory(observed, knownGuests.get(observed.guest)))
       return this.#addFailovers({ ...reading, guests, awaitedBoots: listAwaitedBoots(state) }, openIncidents)
     } catch {
-      return this.#addFailovers(buildReadingFromInventory(state, known, events), openIncidents)
+      return this.#addFailovers(buildReadingFromInventory(state, knownGuests, events), openIncidents)
     }
   }
 
-  /** What an incident has stored of a guest comes first, so that all worker processes make the same prediction. */
+  /**
+   * Adds a prediction of how HA will recover each guest. We prefer the start blockers that an incident has stored over
+   * our own cache, so that all worker processes make the same prediction.
+   */
   #addFailovers(reading: Partial<ClusterReading>, incidents: readonly Incident[]): Partial<ClusterReading> {
     const { guests, ha, awaitedBoots = [] } = reading
     if (!guests) return reading
@@ -151,7 +167,7 @@ export class ClusterObserver {
     const findBlockers = (sid: string, node: string) =>
       findStored(sid, node) ?? this.#options.startBlockers?.find(sid, node)
 
-    // The HA service of a node that is still booting is silent, but not dead.
+    // Leave out the HA service (LRM) of a node that is still booting. It is silent, but not dead.
     const entries = ha?.entries.filter(({ type, node }) => type !== 'lrm' || !awaitedBoots.includes(node)) ?? []
     return { ...reading, guests: addFailovers(guests, ha && { ...ha, entries }, findBlockers) }
   }
@@ -161,13 +177,13 @@ export class ClusterObserver {
   }
 }
 
-/** Stands in for a cluster that cannot be read, with what the watcher last knew of it. */
+/** Builds a substitute reading from what the watcher last knew, for when the cluster can't be read. */
 function buildReadingFromInventory(
   state: Partial<WatchState>,
-  known: ReadonlyMap<string, KnownGuest>,
+  knownGuests: ReadonlyMap<string, KnownGuest>,
   events: readonly ClusterEvent[],
 ): Partial<ClusterReading> {
-  const guests = [...known].map(([guest, { name, node, haState, isRunning }]) => {
+  const guests = [...knownGuests].map(([guest, { name, node, haState, isRunning }]) => {
     return { guest, name, node, haState, running: undefined, ranBefore: isRunning }
   })
   if (events.at(-1)?.kind !== 'cluster.unseen') return { guests, isQuorate: false }
@@ -178,13 +194,17 @@ function buildReadingFromInventory(
 
 const listAffectedGuests = ({ affected }: Incident): string[] => affected.map(({ guest }) => guest)
 
+/** Returns whether a node or cluster failure has HA guests that are still down. */
 const awaitsHa = (incident: Incident): boolean =>
   followsGuests(incident) && guestsStillDown(incident).some(({ haState }) => haState !== undefined)
 
 const needsReading = (event: ClusterEvent): boolean =>
   (event.guest !== undefined && !isFaultEvent(event)) || event.kind.startsWith('node.') || isOutageEvent(event)
 
-/** A node that left while the others still had quorum shows its HA guests as stopped, although HA may have started them elsewhere. */
+/**
+ * Marks the HA guests of a failed node as unknown while the cluster has no quorum. A node that left while the others
+ * still had quorum shows these guests as stopped, although HA may have started them elsewhere.
+ */
 function distrustLostNodes(reading: ClusterReading, incidents: readonly Incident[]): ClusterReading {
   if (reading.isQuorate) return reading
 
@@ -197,15 +217,19 @@ function distrustLostNodes(reading: ClusterReading, incidents: readonly Incident
   return { ...reading, guests }
 }
 
-/** Adds what Proxmox no longer shows after a failure. A guest of which nothing is known may have been running. */
-function addHistory(observed: ObservedGuest, known: KnownGuest | undefined): ObservedGuest {
+/**
+ * Adds what Proxmox no longer shows after a failure: the guest's name and whether it was running. If we know nothing
+ * about a guest, we assume that it was.
+ */
+function addHistory(observed: ObservedGuest, knownGuest: KnownGuest | undefined): ObservedGuest {
   const wasStopped = observed.stopRequestedAt !== undefined && observed.haState === undefined
-  // A guest that is paused, frozen, halted or silent on a node that answers did not get so through this failure.
+  // This failure didn't affect a guest that a user stopped, or that is paused, frozen, halted or unresponsive on a node
+  // that is still responding.
   if (wasStopped || findTrouble(observed)?.kind === 'state' || observed.condition === 'silent')
     return { ...observed, ranBefore: false }
 
   if (observed.listedStatus === 'unknown') {
-    return { ...observed, name: known?.name ?? observed.name, ranBefore: known?.isRunning ?? true }
+    return { ...observed, name: knownGuest?.name ?? observed.name, ranBefore: knownGuest?.isRunning ?? true }
   }
-  return { ...observed, ranBefore: observed.listedStatus !== 'stopped' || known?.isRunning === true }
+  return { ...observed, ranBefore: observed.listedStatus !== 'stopped' || knownGuest?.isRunning === true }
 }

@@ -1,30 +1,30 @@
 /**
- * The table of what each kind of cluster event means for incidents: which problem it begins, and which it ends.
+ * Defines what each kind of cluster event means for incidents: which problem it begins, and which problems it ends.
  *
- * A problem is identified by a key with placeholders. For example, `storage.lost` for the storage nas on pve1 begins
- * the problem `storage nas pve1`, and `storage.back` ends the same key. Its subject, `storage nas`, names the incident,
- * so the loss of that storage on a second node is another problem in the same incident.
+ * Problems are identified by keys with placeholders. For example, `storage.lost` for the storage nas on pve1 begins the
+ * problem `storage nas pve1`, and `storage.back` ends it. The event's subject, `storage nas`, identifies the incident.
+ * So if a second node loses the same storage, that is another problem in the same incident.
  */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import { interpolateUnchecked } from '../../core/language.ts'
 import { readFault } from './faults/guest-fault.ts'
 import type { Problem } from './incidents.ts'
 
-/** What an event means for incidents. `placeholderValues` fills places such as `{node}`. */
+/** What an event means for incidents. Placeholders such as `{node}` are filled from `placeholderValues`. */
 interface Effect {
-  /** Subject of the incident that it begins, unless it belongs to an existing one. */
+  /** The subject of the incident that the event opens, unless it belongs to an existing incident. */
   subject: string
-  /** Key of the problem that it begins. */
+  /** The key of the problem that the event begins. */
   begins?: string
-  /** Keys of the problems that it ends. */
+  /** The keys of the problems that the event ends. */
   ends?: readonly string[]
-  /** It also ends what the failure of its node caused: frozen guests, a dead LRM and lost storages on that node. */
+  /** Set if the event also ends the problems that its node's failure caused (see `nodeFailureKinds`). */
   endsNodeFailure?: true
-  /** No guest stops because of it, so it alerts nobody when it joins an existing incident. */
+  /** Set if no guest stops because of the event, so that it doesn't alert anyone when it joins an existing incident. */
   isHarmless?: true
 }
 
-// The keys of problems are stored, so each kind of fault keeps its own.
+// Problem keys are stored with incidents, so each kind of fault has to keep its own key.
 const guestFaults = ['died {guest}', 'frozen {guest}', 'halted {guest}']
 const silences = ['silent {guest}', 'agent-silent {guest}']
 
@@ -46,11 +46,11 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'guest.error': { subject: 'guests on {node}', begins: 'guest {guest}' },
   'guest.error-cleared': { subject: 'guest {guest}', ends: ['guest {guest}'] },
   'guest.no-target': { subject: 'guests on {node}', begins: 'guest {guest}' },
-  // HA freezes guests when their node reboots, so the loss of the node that follows belongs to the same incident.
+  // HA freezes guests when their node reboots. Use the node as subject, so that its loss joins the same incident.
   'guest.frozen': { subject: 'node {node}', begins: 'guest {guest}' },
   'guest.stuck': { subject: 'guests on {node}', begins: 'guest {guest}' },
   'guest.not-started': { subject: 'guests on {node}', begins: 'guest {guest}' },
-  // It begins no problem: the guest itself keeps the incident open, until it runs or is deleted.
+  // No problem is needed here, because the guest itself keeps the incident open until it runs or is deleted.
   'guest.left-off': { subject: 'guests on {node}' },
   'guest.restarted': { subject: 'guest {guest}' },
   'guest.unmanaged': { subject: 'guest {guest}', ends: ['guest {guest}'] },
@@ -121,10 +121,12 @@ const effects: Readonly<Record<EventKind, Effect>> = {
   'ups.back': { subject: 'power', ends: ['power'] },
 }
 
-/** `quorum.margin` with a margin above 0: the cluster can lose a node again. */
+/**
+ * The effect of `quorum.margin` with a margin above 0, which means that the cluster can afford to lose a node again.
+ */
 const marginRestoredEffect: Effect = { subject: 'margin', ends: ['margin'] }
 
-/** Kinds of a newer version are shown, but begin and end nothing. */
+/** Looks up an event's effect. An unknown kind, from a newer Quorum version, is shown but begins and ends nothing. */
 const findEffect = ({ kind, values }: ClusterEvent): Effect =>
   kind === 'quorum.margin' && Number(values?.margin) > 0 ? marginRestoredEffect : (effects[kind] ?? { subject: kind })
 
@@ -134,7 +136,7 @@ const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, val
   guest: guest ?? node,
   storage,
   item: values?.item,
-  // A task for several guests cannot be matched with a later success, so it has a key of its own.
+  // A task for several guests can't be matched with a later success, so it gets a unique key.
   task: guest === undefined ? (upid ?? key) : `${guest} ${values?.type}`,
   backup: guest ?? upid ?? key,
   replication: values?.job ?? upid ?? key,
@@ -146,11 +148,12 @@ export const getIncidentSubject = (event: ClusterEvent): string =>
 export const isHarmless = (event: ClusterEvent): boolean =>
   event.severity === 'info' || findEffect(event).isHarmless === true
 
-/** The problem that an event begins, if any. A crash after which the guest was restarted begins none. */
+/** Returns the problem that an event begins, if any. For example, a crash followed by a restart begins none. */
 export function toProblem(event: ClusterEvent): Problem | undefined {
   const { kind, at, guest } = event
   const { begins } = findEffect(event)
   if (begins === undefined) return undefined
+  // No event ends a failed backup that isn't about one particular guest, so a user has to resolve it.
   const byHand = kind === 'backup.failed' && guest === undefined ? true : undefined
   const key = interpolateUnchecked(begins, placeholderValues(event))
   return {
@@ -164,9 +167,10 @@ export function toProblem(event: ClusterEvent): Problem | undefined {
   }
 }
 
+/** The kinds of problems that a node's failure causes on that node, and that end with the failure. */
 const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead', 'node.boot-stalled']
 
-/** Returns whether a problem is over according to the event. */
+/** Returns a predicate that tells whether the event ends a problem. */
 export function matchEndedProblems(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {
   const { ends = [], endsNodeFailure } = findEffect(event)
   const keys = ends.map((key) => interpolateUnchecked(key, placeholderValues(event)))
@@ -174,8 +178,8 @@ export function matchEndedProblems(event: ClusterEvent): (problem: Pick<Problem,
     keys.includes(key) || (endsNodeFailure === true && node === event.node && nodeFailureKinds.includes(kind))
 }
 
-/** Problems of guests also end without an event, once the guest is seen running. */
+/** Returns whether the problem is one that also ends without an event, as soon as its guest is seen running. */
 export const isGuestProblem = ({ key }: Pick<Problem, 'key'>): boolean => key.startsWith('guest ')
 
-/** The storage of a problem that `storage.lost` has begun. */
+/** Extracts the storage from the key of a `storage.lost` problem, such as `nas` from `storage nas pve1`. */
 export const getLostStorage = ({ key }: Pick<Problem, 'key'>): string | undefined => /^storage (\S+)/.exec(key)?.[1]

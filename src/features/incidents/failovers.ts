@@ -1,9 +1,10 @@
 /**
- * Keeps in an incident what HA will do with the guests of a failed node.
+ * Stores with an incident our prediction of what HA will do with the guests of a failed node.
  *
- * That depends on each guest's disks, bridges and devices, which only its own node gives out. So the worker reads them
- * in advance, and the incident stores them. Every process can then repeat the prediction from the incident while the
- * node is down, for example after somebody has changed a group.
+ * The prediction depends on each guest's start blockers: the disks, bridges or devices that would prevent it from
+ * starting on another node. Only the guest's own node can report those, so a worker process reads them in advance and
+ * the incident stores them. Any process can then redo the prediction while the node is down, for example after an admin
+ * has changed an HA group.
  */
 import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
@@ -15,11 +16,11 @@ import {
 import type { ObservedGuest } from './affected.ts'
 import type { AffectedGuest, Incident } from './incidents.ts'
 
-/** Returns a function that looks up the start blockers which these incidents have stored. */
+/** Returns a function that looks up the start blockers stored in these incidents, by guest and node. */
 export function indexStoredBlockers(incidents: readonly Incident[]): FindStartBlockers {
   const blockersByGuest = new Map<string, readonly StartBlocker[]>()
   for (const { guest, node, state, failover, isTied } of incidents.flatMap(({ affected }) => affected)) {
-    // A guest that runs again may have been changed since.
+    // Ignore guests that aren't down anymore, because they may have been reconfigured since.
     if (state !== 'down') continue
 
     if (failover?.startBlockers) blockersByGuest.set(`${guest} ${failover.node}`, failover.startBlockers)
@@ -28,14 +29,18 @@ export function indexStoredBlockers(incidents: readonly Incident[]): FindStartBl
   return (sid, node) => blockersByGuest.get(`${sid} ${node}`)
 }
 
-/** Earlier releases stored that a guest can start on no other node, but not why. */
+/**
+ * Builds a generic blocker for an incident from an earlier release, which only stored that a guest can't start on any
+ * other node (`isTied`), but not why.
+ */
 function blockEverywhere(sid: string): StartBlocker {
   return { code: 'ha-local-disk', values: { key: `${vmidOfSid(sid)}.conf`, storage: '', nodes: '' } }
 }
 
 /**
- * Adds to each HA guest its start blockers and, if its node does not answer, the prediction of its recovery.
- * @param ha left out if it was not read
+ * Adds to each HA guest its start blockers and, if its node isn't responding, the prediction of its recovery.
+ *
+ * @param ha HA's state and rules, or `undefined` if they weren't read.
  */
 export function addFailovers(
   guests: readonly ObservedGuest[],
@@ -54,7 +59,7 @@ export function addFailovers(
   })
 }
 
-/** Returns the stored prediction, if it is about the node on which the guest still is. */
+/** Returns the stored prediction for a guest, unless the guest has since moved to another node. */
 export function findStoredRecovery({ node, failover, isTied }: AffectedGuest): PredictedRecovery | undefined {
   if (failover && failover.node === node) return failover.recovery
   return isTied ? { outcome: 'down', code: 'local-disk' } : undefined

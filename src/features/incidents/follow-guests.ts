@@ -1,12 +1,13 @@
 /**
- * Updates the guests of an open incident from a fresh reading of the cluster, between events.
+ * Updates the guests of an open incident from a fresh reading of the cluster, in between events.
  *
- * Events do not tell everything. A guest outside of Proxmox's high availability (HA) simply starts again when its node
- * boots, or stays stopped. An admin may stop or delete it meanwhile. And a node that runs HA guests resets itself about
- * a minute after it has lost quorum (self-fencing), possibly between two readings.
+ * Events don't tell us everything. A guest that HA doesn't manage simply starts again when its node boots, or stays
+ * stopped. An admin may stop or delete it in the meantime. And a node with HA guests resets itself about a minute after
+ * it loses quorum (self-fencing), possibly between two readings.
  *
- * So each guest becomes `running`, `down` or `off` (stopped on purpose) by what its node shows. Its downtime is dated
- * from its uptime and the predicted reset where these are known, instead of the time of the reading.
+ * So we set each guest to `running`, `down` or `off` (stopped on purpose) according to what its node shows. Where
+ * possible, we compute its downtime from its uptime and the node's predicted reset instead of from the time of the
+ * reading.
  */
 import {
   adoptReportedDowntime,
@@ -23,12 +24,13 @@ import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
-/** HA works in rounds, so one of its guests counts as stopped only after this time without an event. */
+/** HA works in cycles, so we only consider an HA guest to have stayed stopped after this long without an event. */
 const haStartTimeoutMs = 60_000
 
 /**
- * Updates all guests of an incident. Returns the same object if nothing changed.
- * @param at ISO 8601, Proxmox's clock: when the cluster was read
+ * Updates all guests of an incident. Returns the same object if nothing has changed.
+ *
+ * @param at When the cluster was read, in ISO 8601 on Proxmox's clock.
  */
 export function followGuests(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
   const { guests, isQuorate, deletedGuests = [] } = reading
@@ -37,6 +39,7 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
   const observedBySid = new Map(guests.map((observed) => [observed.guest, observed]))
   return mapGuests(incident, (guest) => {
     const observed = observedBySid.get(guest.guest)
+    // The guest is missing from the list. That only means something if the cluster has quorum.
     if (!observed) {
       if (!isQuorate) return guest
       if (deletedGuests.includes(guest.guest)) return markDeleted(guest)
@@ -46,14 +49,14 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
     }
     if (isBetweenNodes(guest, observed, reading)) return guest
 
-    // Nothing moves without quorum: a node that has the guest elsewhere has missed its last move.
+    // Guests can't move without quorum, so a node that lists the guest elsewhere has missed its last move.
     const isOutdated = isQuorate === false && observed.node !== guest.node && !observed.running
     if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
     return followGuest(guest, observed, incident, reading, at)
   })
 }
 
-/** In a live migration, there is a moment in which neither node shows the VM as working. */
+/** Returns whether the VM seems to be in that moment of a live migration in which neither node shows it as working. */
 function isBetweenNodes(
   guest: AffectedGuest,
   observed: ObservedGuest,
@@ -68,7 +71,9 @@ function isBetweenNodes(
   return isLive || hasJustMoved
 }
 
-/** No node answers, so the state of every guest is unknown, and a reset that was predicted may have happened. */
+/**
+ * Marks the guests as down when no node responds. Their state is then unknown, and a predicted reset may have happened.
+ */
 export function forgetGuestStates(incident: Incident, at: string): Incident {
   if (!followsGuests(incident)) return incident
   const next = mapGuests(incident, (guest) =>
@@ -83,6 +88,11 @@ function mapGuests(incident: Incident, update: (guest: AffectedGuest) => Affecte
   return JSON.stringify(affected) === JSON.stringify(incident.affected) ? incident : { ...incident, affected }
 }
 
+/**
+ * Updates one guest's record. The cases are, in order: it has been replaced by another guest with the same VMID, it is
+ * running normally, it was stopped on purpose, its node is unreachable, its state is still changing or unknown, it has
+ * a process that doesn't work, or it is stopped.
+ */
 function followGuest(
   recorded: AffectedGuest,
   observed: ObservedGuest,
@@ -93,10 +103,11 @@ function followGuest(
   if (recorded.isDeleted || (recorded.state !== 'down' && !followsGuests(incident))) return recorded
 
   const sinceMs = Date.parse(recorded.downSince ?? incident.openedAt)
-  // If Quorum's clock is behind that of the cluster, the guest's own creation can seem later than the failure.
+  // Compare with `createdAtMs` too. If our clock is behind the cluster's, the guest's own creation can appear to be
+  // later than the failure.
   if ((observed.replacedAt ?? 0) > Math.max(sinceMs, recorded.createdAtMs ?? 0)) return markDeleted(recorded)
 
-  // A reading without a prediction keeps the last one, so that a single failed request does not change the card.
+  // Keep the last prediction if this reading has none, so that one failed request doesn't change the chat message.
   const failover = observed.failover?.recovery ? observed.failover : recorded.failover
   const guest = { ...recorded, node: observed.node, haState: observed.haState, failover }
   const runsWhileFrozen = observed.running === true && observed.haState === 'freeze'
@@ -107,28 +118,33 @@ function followGuest(
   if (guest.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return markOff(guest)
 
   const down = markLost(guest, observed, estimateStopTime(guest, incident, at))
-  // A node that has reset itself can vote again before any reading has missed it, and its API comes later.
+  // A node that has reset itself can rejoin the cluster before any reading has shown it missing. Its API comes up
+  // later, so treat it as unreachable until then.
   const wasThereAtBoot = reading.awaitedBoots?.includes(observed.node) && !hasMigratedIn(observed, incident)
   const mayHaveReset = reading.isQuorate === false || wasThereAtBoot
   const isBootingWithoutApi = mayHaveReset && reading.nodesWithoutApi?.includes(observed.node)
   if (observed.isUnreachable || isBootingWithoutApi) return down
   if (observed.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
-  // A single request without an answer changes nothing, unless the guest was seen running on another node.
+  // A single unanswered request changes nothing, unless we last saw the guest on another node.
   if (observed.running === undefined) return recorded.node === observed.node ? guest : down
 
   const trouble = findTrouble(observed)
   if (trouble) return { ...down, trouble }
 
+  // The guest is stopped (`isSeenStopped`). Only set `stopped` once we no longer expect it to start automatically.
   if (reading.awaitedBoots?.includes(observed.node)) return { ...down, isSeenStopped: true, stopped: undefined }
 
-  // Proxmox starts no guest at boot until the node has quorum.
+  // Proxmox doesn't start guests at boot until the node has quorum.
   const lacksQuorum = hasProblem(incident, 'quorum') || reading.isQuorate === false
   const mayStartByHa = observed.haState !== undefined && msBetween(incident.lastAt, at) < haStartTimeoutMs
   if ((lacksQuorum || mayStartByHa) && !recorded.stopped) return { ...down, isSeenStopped: true }
   return { ...down, isSeenStopped: true, stopped: true }
 }
 
-/** HA on a booting node can take a VM back, live, before the node's API answers. */
+/**
+ * Returns whether the VM has moved to its node since the last failure. HA can live-migrate a VM back to a booting node
+ * before that node's API responds.
+ */
 function hasMigratedIn({ guest, node }: ObservedGuest, { timeline }: Incident): boolean {
   const events = timeline.flatMap(({ event }) => event ?? [])
   const arrival = events.findLastIndex(
@@ -138,30 +154,32 @@ function hasMigratedIn({ guest, node }: ObservedGuest, { timeline }: Incident): 
   return guest.startsWith('vm:') && arrival > loss
 }
 
+/** Marks a guest as running, and works out from its uptime when its downtime ended. */
 function followRunning(guest: AffectedGuest, { uptime }: ObservedGuest, incident: Incident, at: string): AffectedGuest {
-  // The uptime of a process that hung or was halted includes the time in which it did not work.
+  // Don't use the uptime of a process that hung or was halted, since it includes the time when it wasn't working.
   if (guest.trouble && guest.trouble.kind !== 'unlisted') return markRunning(guest, Date.parse(at), incident)
 
   const startedAtMs = uptime === undefined ? 0 : Date.parse(at) - uptime * 1000
 
-  // Its node may have reset itself and started it again between two readings.
+  // Detect a restart that we missed. The node may have reset itself and started the guest between two readings.
   const stoppedAt = estimateStopTime(guest, incident, at)
   const hasRestarted = guest.state === 'running' && guest.node === guest.from && startedAtMs > Date.parse(stoppedAt)
   const running = markRunning(hasRestarted ? markDown(guest, stoppedAt) : guest, startedAtMs, incident)
 
-  // The watcher may have reported this start before any reading showed the guest running.
+  // The watcher may have reported this start, with a more exact downtime, before we saw the guest running.
   const isFirstDowntime = guest.downSeconds === undefined && running.downSeconds !== undefined
   return isFirstDowntime ? adoptReportedDowntime(running, incident) : running
 }
 
-/** When a guest that was running has stopped: when its node reset itself, or else when that was noticed. */
+/** Estimates when a running guest stopped: when its node reset itself or, if it didn't, when we noticed. */
 function estimateStopTime({ node = '', downSeconds }: AffectedGuest, incident: Incident, noticedAt: string): string {
-  // A node that was still seen after its predicted reset is no longer listed as resetting.
+  // A node that we still saw after its predicted reset has been removed from `resetting`.
   if (!incident.outage?.resetting.includes(node)) return noticedAt
 
   const resetAt = selfFencingTime(incident, node)
   if (resetAt === undefined || downSeconds !== undefined || msBetween(resetAt, noticedAt) < 0) return noticedAt
 
+  // The node didn't reset itself if the cluster regained quorum before that was due.
   const quorumBackAt = incident.problems.findLast(({ key }) => key === 'quorum')?.over ?? noticedAt
   return msBetween(resetAt, quorumBackAt) >= 0 ? resetAt : noticedAt
 }

@@ -1,9 +1,9 @@
 /**
- * Follows the maintenance windows that last until their node is back.
+ * Ends the maintenance windows that last "until the node is back" (`oncall maintenance pve1 for:until-back`).
  *
- * Such a window loses its end when the node is seen offline, and ends when the node is online again. The cluster is
- * asked, because the watcher has no event for the return of a node that it has never seen online. Any number of workers
- * may do this at once.
+ * When the node is seen offline, we remove the window's end time. When the node is online again, we end the window. We
+ * query the cluster directly, because the watcher emits no event for the return of a node that it has never seen
+ * online. Any number of worker processes may do this at the same time.
  */
 import { hasQuorum, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { observe } from '../../core/observed.ts'
@@ -16,7 +16,7 @@ import { isOpenEnded, watcherIdentity } from './oncall/oncall.ts'
 export const followWindowsIntervalMs = 5000
 const maxIncidents = 1000
 
-/** It sends no request unless the cluster has such a window. */
+/** Updates these windows for one cluster. Sends no request to Proxmox unless the cluster has such a window. */
 export async function followWindows(
   proxmox: Proxmox,
   { oncall, incidents }: Pick<Services, 'oncall' | 'incidents'>,
@@ -27,11 +27,11 @@ export async function followWindows(
   )
   if (windows.length === 0) return
 
-  // A node without quorum calls all others offline.
+  // Only trust a node that has quorum. One without it reports all other nodes as offline.
   const status = await observe(proxmox.clusterStatus())
   if (!status.isKnown || !hasQuorum(status.value)) return
 
-  // Until its incident has learned of the return, the end of the window would page somebody.
+  // Wait until the node's incident has seen it return. Ending the window earlier would page someone.
   const isStillReported = async (node: string | undefined): Promise<boolean> => {
     const open = await incidents.list({ cluster, live: true, limit: maxIncidents })
     return open.some(({ problems }) => problems.some((problem) => isActive(problem) && problem.key === `node ${node}`))

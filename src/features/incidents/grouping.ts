@@ -1,9 +1,9 @@
 /**
- * Decides which incident an event belongs to, so that one failure makes one chat card and one alert.
+ * Decides which incident an event belongs to, so that one failure results in one chat message (card) and one alert.
  *
- * A failed node causes many events: its loss, its fencing, the recovery of each guest elsewhere, a lost storage,
- * missing copies in Ceph. The rules below attach them to the incident that the first one opened. Each rule has an
- * example that is run as a test, so a new rule needs one too.
+ * A failed node causes many events: its loss, its fencing, the recovery of each guest on another node, a lost storage,
+ * missing copies in Ceph. The rules below attach all of them to the incident that the first event opened. Each rule has
+ * an example that is run as a test, so a new rule needs one too.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import {
@@ -20,43 +20,47 @@ import { isOutage, isOutageEvent } from './outage.ts'
 import { coversOutage, isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { msBetween } from './timeline.ts'
 
-/** Guests that fail within this time are assumed to have one cause. */
+/** We assume that guests that fail within this time of each other have a common cause. */
 const commonCauseWindowMs = 60_000
-/** A problem that returns this soon after it ended reopens its incident, so that a flapping node has only one card. */
+/** A problem that returns this soon after it ended reopens its incident, so that a flapping node gets only one card. */
 const reopenWindowMs = 60_000
-/** Consequences, such as guests that fail back, are added to the thread of a resolved incident for this long. */
+/** For this long, a resolved incident still collects consequences, such as guests that move back to their node. */
 const consequenceWindowMs = 15 * 60_000
-/** Ceph shows what it has lost with a node within this time, also if that ran its manager. */
+/** Ceph reports what it has lost with a node within this time, even if that node ran the Ceph manager. */
 const cephReactionMs = 5 * 60_000
-/** Events that need no action share a card, until there is a pause of this length or the card is this old. */
+/** Events that need no action share one card, called a notice, until there is a pause of this length. */
 const maxNoticePauseMs = 120_000
+/** Once a notice is this old, further events go on a new one. */
 const maxNoticeAgeMs = 30 * 60_000
 
-/** An event of an example. `after`: seconds since the previous one. */
+/** An event in a rule's example. `after` is the number of seconds since the previous event. */
 type ExampleEvent = Pick<ClusterEvent, 'kind'> & Partial<ClusterEvent> & { after?: number }
 
 const resolvedByPerson = 'a person resolves the incident'
 
 export interface GroupingRule {
   name: string
-  /** Run as a test: by this rule, the last event must join the incident of the first. */
+  /** A test case. This rule must attach the last event to the incident of the first. */
   example: readonly [ExampleEvent, ...(ExampleEvent | typeof resolvedByPerson)[]]
-  /** Which incidents the rule applies to. `notices`: cards that collect events which need no action. */
+  /** Which incidents the rule applies to. `notices` are the cards that collect events which need no action. */
   among: 'open' | 'resolved' | 'notices'
-  /** Guests that die or freeze on a working node stay out of other incidents, so only rules with this flag apply to them. */
+  /**
+   * Set if the rule also applies to guest faults, such as a guest that dies or freezes on a working node. Other rules
+   * skip those events, which keeps them out of unrelated incidents.
+   */
   includesFaults?: true
-  /** The resolved incident is opened again. */
+  /** Set if a match reopens the resolved incident. */
   reopens?: true
   matches(incident: Incident, event: ClusterEvent): boolean
 }
 
 /**
- * Rules are tried from top to bottom, each on the newest incident first; the first match wins. An event that matches
- * none begins an incident of its own.
+ * The rules are tried from top to bottom, each on the newest incident first, and the first match wins. An event that
+ * matches no rule opens a new incident.
  */
 export const groupingRules: readonly GroupingRule[] = [
   {
-    // It comes first, because the subject of an incident of several guests names only one of them.
+    // This rule comes first, because the subject of an incident with several guests only mentions one of them.
     name: 'the fault of a guest changes or ends',
     example: [
       { kind: 'guest.io-error', guest: 'vm:100', node: 'pve1' },
@@ -128,7 +132,7 @@ export const groupingRules: readonly GroupingRule[] = [
     matches: (incident, event) => isAboutNode(incident, event, event.from),
   },
   {
-    // Before the next rule, so that the incident in which the guest is down wins over a newer one.
+    // This comes before the next rule, so that the incident in which the guest is down wins over a newer one.
     name: 'a guest that is still down',
     example: [
       { kind: 'node.lost', node: 'pve1' },
@@ -148,7 +152,8 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'open',
     matches: (incident, event) =>
-      // An outage lists all guests of the cluster, and would hide every new problem of one that runs.
+      // Don't add a new problem to a cluster outage. An outage lists all guests, so it would hide every new problem of
+      // a running guest.
       (!isOutage(incident) || toProblem(event) === undefined) &&
       incident.affected.some(({ guest }) => guest === event.guest),
   },
@@ -298,7 +303,9 @@ export const groupingRules: readonly GroupingRule[] = [
   },
 ]
 
-/** The incident that an event belongs to and the rule that says so. Without one, the event begins a new incident. */
+/**
+ * Returns the incident that an event belongs to and the rule that matched, or `undefined` if it needs a new incident.
+ */
 export function findIncidentFor(
   incidents: readonly Incident[],
   event: ClusterEvent,
@@ -321,7 +328,7 @@ function categorize({ isNotice, state }: Incident): GroupingRule['among'] {
   return state === 'resolved' ? 'resolved' : 'open'
 }
 
-/** Whether the event repeats a problem that the incident has, or shows that it is over. */
+/** Returns whether the event repeats or ends one of the incident's active problems. */
 function repeatsOrEndsProblem({ problems }: Incident, event: ClusterEvent): boolean {
   const key = toProblem(event)?.key
   const isEnded = matchEndedProblems(event)
@@ -332,7 +339,10 @@ function endsIncidentFault(incident: Incident, event: ClusterEvent): boolean {
   return endsFault(event) && repeatsOrEndsProblem(incident, event)
 }
 
-/** Whether the cluster can lose a node again, soon after a node or the quorum of this incident has returned. */
+/**
+ * Returns whether the event says that the cluster can afford to lose a node again, and this incident's node, quorum or
+ * QDevice has recently come back.
+ */
 function isReturnOfVotes({ problems }: Incident, { kind, values, at }: ClusterEvent): boolean {
   if (kind !== 'quorum.margin' || !(Number(values?.margin) > 0)) return false
   return problems.some(
@@ -340,24 +350,33 @@ function isReturnOfVotes({ problems }: Incident, { kind, values, at }: ClusterEv
   )
 }
 
-/** The health checks that the loss of a node raises. */
+/** The Ceph health checks that the loss of a node triggers. */
 const nodeLossChecks = ['MGR_DOWN', 'SLOW_OPS', 'FS_WITH_FAILED_MDS']
 
-/** Whether a problem of Ceph began together with the failure of the incident's node. It is reported minutes later. */
+/**
+ * Returns whether a Ceph problem began around the time that the incident's node failed. We compare its start time
+ * (`since`), because the event is only reported minutes later.
+ */
 function isCephLossOfNode({ node, problems }: Incident, { kind, values, at, since = at }: ClusterEvent): boolean {
   const isNodeLossCheck = kind === 'ceph.unhealthy' && nodeLossChecks.includes(String(values?.item))
   if (kind !== 'ceph.degraded' && kind !== 'ceph.unavailable' && !isNodeLossCheck) return false
   return problems.some(({ key, at }) => key === `node ${node}` && Math.abs(msBetween(at, since)) <= cephReactionMs)
 }
 
-/** Nodes list their tasks with a delay, so a failure can be reported after the success that followed it. */
+/**
+ * Returns whether the event reports a failed task or backup that a later success has already resolved. Nodes list their
+ * tasks with a delay, so a failure can be reported after the success that followed it.
+ */
 export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): boolean {
   if (event.kind !== 'task.failed' && event.kind !== 'backup.failed') return false
   const key = toProblem(event)?.key
   return problems.some((problem) => problem.key === key && problem.over && msBetween(event.at, problem.over) > 0)
 }
 
-/** Whether the incident is about this node. Lost quorum, lost connections and Ceph concern the whole cluster. */
+/**
+ * Returns whether the incident is about `node`. Always `false` for events that concern the whole cluster: lost quorum,
+ * a lost connection and Ceph.
+ */
 function isAboutNode(incident: Incident, { kind }: ClusterEvent, node: string | undefined): boolean {
   const concernsWholeCluster = isOutageEvent({ kind }) || kind.startsWith('ceph.')
   return !concernsWholeCluster && node !== undefined && incident.node === node

@@ -1,23 +1,24 @@
 /**
- * Tells how a handover stands: one person's offer of an incident to a colleague.
+ * Determines the status of a handover, which is one user's offer to pass an incident to a colleague.
  *
- * The offer changes nothing about who has the incident or when its alerts resume. Only the colleague's acceptance does,
- * so an offer that nobody answers cannot leave an incident unattended. The incident holds the newest offer; actions.ts
- * changes it, and a page (oncall/pages/) delivers it.
+ * The offer alone doesn't change who owns the incident or when its alerts resume. Only the colleague's acceptance does,
+ * so an unanswered offer can't leave an incident unattended. The incident stores its newest offer, actions.ts updates
+ * it, and a page (see oncall/pages/) delivers it to the colleague.
  */
 import type { HandoverOutcome, Incident, IncidentHandover } from './incidents.ts'
 
-/** Returns the offer that waits for an answer, if there is one. */
+/** Returns the offer that is waiting for an answer, if there is one. */
 export function findPendingHandover(incident: Incident): IncidentHandover | undefined {
   const { handover } = incident
   return handover && judgeHandover(incident, handover.page) === 'pending' ? handover : undefined
 }
 
-/** Returns what has become of the offer that the page with this id delivered. */
+/** Returns the outcome of the offer that was delivered by the page with the ID `page`. */
 export function judgeHandover(incident: Incident, page: string): HandoverOutcome | 'pending' {
   const { handover, state, reopenedAt, timeline } = incident
   if (handover?.page !== page) {
-    // The page is sent just before its offer is recorded, so an offer that the timeline lacks is still to come.
+    // This isn't the incident's current offer. If it is in the timeline, a newer offer has replaced it. Otherwise it is
+    // about to be recorded, because the page is sent first.
     const wasReplaced = timeline.some(({ act }) => act?.once === page)
     if (wasReplaced) return 'withdrawn'
     return state === 'resolved' ? 'resolved' : 'pending'

@@ -1,9 +1,10 @@
 /**
- * What the `incident` commands and the buttons on an incident's card share: finding an incident, and changing it.
+ * Helpers for finding and changing an incident, shared by the `incident` commands and the buttons on an incident's chat
+ * message.
  *
- * People can shorten an id (`4f2` for `i-4f2a9c01`) or leave it out. The search covers only clusters in which the
- * caller is at least a viewer, so other incidents look as if they did not exist. If two people both acknowledge or both
- * resolve, the slower one gets an error that names the faster one.
+ * Users can shorten an ID (`4f2` for `i-4f2a9c01`) or omit it. We only search the clusters in which the user is at
+ * least a viewer, so other incidents appear not to exist. If two users both acknowledge or both resolve an incident,
+ * the second gets an error that says who was first.
  */
 import type { CommandStrings, Explanation, PlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -20,10 +21,13 @@ import { type ActionResult, type Incident, isUnresolved, type PersonAction } fro
 
 type Context = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'channel' | 'cluster' | 'path' | 'services'>
 
-/** Incidents are searched among this many of the newest. */
+/** How many of the newest incidents we search. */
 const maxSearched = 200
 
-/** The newest incidents of the command's cluster, or of all, as far as the person may see them. */
+/**
+ * Returns the newest incidents that the user may see, in the command's cluster or, if it has none, in all clusters.
+ * With `live`, only returns unresolved incidents.
+ */
 export async function visibleIncidents(context: Context, { live = false } = {}): Promise<Incident[]> {
   const { services, cluster } = context
   const baseFilter = { live, limit: maxSearched }
@@ -39,7 +43,9 @@ async function filterVisible({ services, caller, channel }: Context, incidents: 
 }
 
 /**
- * Finds an incident by its id or the beginning of it. Without an id it takes the newest open one, or else the newest.
+ * Finds an incident by its ID or a prefix of it. Without an ID, returns the newest open incident or, if none is open,
+ * the newest.
+ *
  * @throws UserError `unknown-incident`
  */
 export async function findIncident(context: Context, typedId: string | undefined): Promise<Incident> {
@@ -53,7 +59,7 @@ async function findNewest(context: Context): Promise<Incident | undefined> {
   return incidents.find(isUnresolved) ?? incidents[0]
 }
 
-/** People may leave out the `i-` and the end of an id, as long as only one incident fits. */
+/** Users may omit the `i-` and the end of an ID. Returns `undefined` unless exactly one visible incident matches. */
 async function findById(context: Context, typedId: string): Promise<Incident | undefined> {
   const { incidents } = context.services
   const normalizedId = typedId.trim().toLowerCase()
@@ -68,7 +74,9 @@ async function findById(context: Context, typedId: string): Promise<Incident | u
 }
 
 /**
- * Like `findIncident`, for an operator who wants to change it: without an id there must not be several open ones.
+ * Like `findIncident`, but for changing the incident. Requires the operator role, and an ID if several incidents are
+ * open.
+ *
  * @throws UserError `unknown-incident`, `which-incident`, `not-allowed`
  */
 export async function findIncidentToChange(context: Context, typedId: string | undefined): Promise<Incident> {
@@ -92,8 +100,9 @@ export async function findIncidentToChange(context: Context, typedId: string | u
 }
 
 /**
- * Applies an action and returns the changed incident.
- * @throws UserError with the person who was faster, or the time when the incident ended
+ * Applies an action and returns the updated incident.
+ *
+ * @throws UserError if the action isn't possible, for example because another user was first or the incident has ended.
  */
 export async function changeIncident(
   id: string,
@@ -105,14 +114,14 @@ export async function changeIncident(
   const result = await services.incidents.act(id, action, where)
   if (!result.done && result.why === 'unknown') throw new UserError('unknown-incident', { given: id })
 
-  // Workers follow a page for an hour only, and a handover can end later than that.
+  // Update the handover's page ourselves. Workers only track a page for an hour, and a handover can end later.
   const { handover } = result.incident
   if (handover) await services.pages.followHandover(handover.page)
   if (result.done) return result.incident
   throw explainRefusal(result, locale, services)
 }
 
-/** Returns the error for an action that the incident's state does not allow. */
+/** Builds the error for an action that the incident's state doesn't allow. */
 export function explainRefusal(
   result: Extract<ActionResult, { done: false; incident: Incident }>,
   locale: Locale,
@@ -134,7 +143,7 @@ export function explainRefusal(
   return new UserError('already-resolved', { incident: id, who: nameOf(resolved.by), at })
 }
 
-/** For `--explain`: the button that does the same. */
+/** Builds the output of `--explain`, which points to the button that does the same as the command. */
 export const explainButton = (button: 'ack' | 'note' | 'resolve', { strings }: RenderContext): Explanation => ({
   shell: [],
   clicks: [interpolate(strings.incidents.pressButton, { label: strings.actions[button] })],

@@ -1,10 +1,11 @@
 /**
- * Reads and changes incidents for commands, buttons and on-call.
+ * Reads and changes incidents on behalf of commands, buttons and the on-call notifier.
  *
- * Bots and workers change the same incident without locks. A change is stored only if the incident's version is still
- * the one that was read; otherwise it is applied again to the newer version. The order is audit entry, store, chat
- * card. So a crash can leave an audit entry for an action that was not stored, and a stored change whose card a worker
- * posts a few seconds later.
+ * Bot and worker processes change the same incident without locks. We only store a change if the incident still has the
+ * version that we read. Otherwise we apply the change again to the newer version.
+ *
+ * An action is first written to the audit log, then stored, and then posted to the chat. A crash can therefore leave an
+ * audit entry for an action that wasn't stored, or a stored change that a worker posts a few seconds later.
  */
 import type { AuditKind, WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
@@ -19,6 +20,7 @@ import type { PendingProblem } from './separate-expected.ts'
 interface Options {
   store: IncidentStore
   outbox: Outbox
+  /** Returns the channels in which a cluster's incidents are posted. */
   posts(cluster: string): readonly IncidentChannel[]
   audit: WriteAudit
   samePerson(a: Identity, b: Identity): boolean
@@ -34,7 +36,10 @@ const auditKinds: Record<PersonAction['kind'], AuditKind> = {
   resolve: 'resolved',
 }
 
-/** Notices, the cards for events that need no action, are not returned as incidents. */
+/**
+ * Implements `Incidents`. It hides notices, which are stored like incidents but only collect events that need no
+ * action.
+ */
 export class IncidentService implements Incidents {
   readonly #options: Options
 
@@ -78,6 +83,7 @@ export class IncidentService implements Incidents {
     const line = `incident ${kind} ${id}${textSuffix}`
     await audit({ kind: auditKinds[kind], who: by, cluster: initial.cluster, line, action: kind, ...where })
 
+    // Retry with the latest version until no other process gets in between.
     for (let incident: Incident | undefined = initial; incident; incident = await this.get(id)) {
       const result = applyAction(incident, action, { now: now(), samePerson })
       if (!result.done) return result
@@ -98,7 +104,10 @@ export class IncidentService implements Incidents {
     return this.#options.store.changed(after, limit)
   }
 
-  /** Fails if another process has changed the incident. After a crash before `postIncident`, a worker posts the change. */
+  /**
+   * Stores and posts a change. Returns `false` if another process has changed the incident first. If we crash before
+   * `postIncident`, a worker posts the change.
+   */
   async #tryToStore(before: Incident, after: Incident): Promise<boolean> {
     if (after === before) return true
 

@@ -1,13 +1,18 @@
 /**
- * Stores incidents in Redis, for any number of processes and without locks.
+ * Stores incidents in Redis so that any number of processes can change them without locks.
  *
- * A commit is one Lua script. It checks that neither the incidents' versions nor the position in the cluster's event
+ * Each commit is one Lua script. It checks that neither the incidents' versions nor our position in the cluster's event
  * log have changed, and then writes both. So if two workers apply the same events, one commit fails, and a crash never
- * leaves events applied but unread. Records are sealed (signed with Quorum's key) against other writers.
+ * leaves events applied but marked as unread. Records are sealed (signed with Quorum's key), so that we detect changes
+ * by anyone else.
  *
- * The script also maintains the indexes: `all` (by creation), `order` (by last change), `live:CLUSTER` (may still get
- * events), and the pair `due` and `from`. These two record that a change is not in the chat yet and where its thread
- * must continue, so another process can post it after a crash.
+ * The script also maintains these indexes:
+ *
+ * - `all`: the incidents by creation time.
+ * - `order`: the incidents by last change.
+ * - `live:CLUSTER`: the incidents that may still receive events.
+ * - `due` and `from`: which incidents have a change that isn't in the chat yet, and where in the timeline posting has
+ *   to resume. This lets another process post the change after a crash.
  */
 import { clockSlackMs } from '../../core/time.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
@@ -17,18 +22,22 @@ import { type Incident, isActive } from './incidents.ts'
 import type { PendingProblem } from './separate-expected.ts'
 
 const retentionSeconds = 180 * 24 * 3600
-/** Resolved incidents accept further events for this long. */
+/** How long a resolved incident still accepts events. */
 const recentMs = 30 * 60_000
-/** How many of the newest a list considers. */
+/** How many of the newest incidents `newest` returns. */
 const maxListed = 500
-/** Workers show a change that another process stored only if that one has not done so within this time. */
+/** How long we give a process to post the change that it stored, before a worker posts it instead. */
 const showAfterMs = 5000
 
 /**
- * Stores changed incidents and the position up to which events were read, in one step. Returns 0 and stores nothing if
- * somebody else has changed one of the incidents, or the position, in the meantime.
- * KEYS seq order all live due from cursor, then one per incident; ARGV cursorBefore ('-': unchanged) cursorAfter now
- * seconds, then seven per incident: id versionBefore version sealed learntMs isListed lastShown
+ * Atomically stores changed incidents and the new position in the event log. Returns 0 and stores nothing if another
+ * process has changed one of the incidents, or the position, in the meantime.
+ *
+ * - KEYS 1-7: `seq`, `order`, `all`, `live`, `due`, `from`, `cursor`. Then one key per incident.
+ * - ARGV 1-4: the previous cursor (`-` to leave it unchanged), the new cursor, the current time, the retention in
+ *   seconds.
+ * - Then seven per incident, starting at index `a`: ID, previous version, new version, sealed record, creation time,
+ *   whether to list it, and the `seq` of its last timeline entry before the change.
  */
 const commitScript = `
 if ARGV[1] ~= '-' and (redis.call('GET', KEYS[7]) or '') ~= ARGV[1] then return 0 end
@@ -52,7 +61,7 @@ end
 if ARGV[1] ~= '-' then redis.call('SET', KEYS[7], ARGV[2]) end
 return 1`
 
-/** Marks an incident as shown, unless it has changed in the meantime. KEYS incident due from; ARGV id version. */
+/** Marks an incident as posted, unless it has changed since. KEYS: incident, `due`, `from`. ARGV: ID, version. */
 const markShownScript = `
 if redis.call('HGET', KEYS[1], 'version') == ARGV[2] then
   redis.call('ZREM', KEYS[2], ARGV[1])
@@ -60,25 +69,27 @@ if redis.call('HGET', KEYS[1], 'version') == ARGV[2] then
 end
 return 1`
 
-/** Up to where the events of a cluster have been applied to incidents. */
+/** How far a cluster's event log has been applied to incidents. */
 export interface ReadPosition {
   cursor: number
-  /** The stored text, which `commit` compares. */
+  /** The position as it is stored in Redis. `commit` compares this to detect a concurrent change. */
   raw: string
-  /** Problems that jobs expected and that are not over yet. */
+  /** The ongoing problems that aren't incidents because a job was expected to cause them. */
   pending: readonly PendingProblem[]
-  /** It does not carry our seal: somebody else wrote to Redis. */
+  /** Set if the stored position doesn't have our signature, which means that someone else wrote to Redis. */
   isForged?: true
 }
 
-/** With the events that made the changes: where reading began, and the new position. */
+/** The range of events that caused a commit's changes: the position where we began reading, and the new one. */
 export interface CommittedEvents {
   from: ReadPosition
   to: number
   pending: readonly PendingProblem[]
 }
 
-/** Each incident's version is also stored outside of the sealed record, so that the Lua script can compare it. */
+/**
+ * Each incident is a Redis hash with the sealed record and, for the Lua script to compare, a plain copy of its version.
+ */
 export class IncidentStore {
   readonly #redis: Redis
   readonly #keyPrefix: string
@@ -86,7 +97,7 @@ export class IncidentStore {
   readonly #trackRecord: TrackRecord
   readonly #now: () => number
 
-  /** @param now this host's clock, also in the lab, whose simulated clock can stop */
+  /** @param now This host's real clock, even in the lab, whose simulated clock can stop. */
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, now = Date.now) {
     this.#redis = redis
     this.#keyPrefix = `${prefix}:incidents`
@@ -102,7 +113,10 @@ export class IncidentStore {
     return this.#recordCrypto.unwrap<Incident>('incident', id, await this.#redis.hget(this.#incidentKey(id), 'sealed'))
   }
 
-  /** An unresolved incident also counts as missing if the list of its cluster lacks it: nobody would be paged for it. */
+  /**
+   * Returns an incident's version for the monitor that detects lost records. An unresolved incident also counts as
+   * missing if it isn't in its cluster's `live` set, because nobody would be paged for it.
+   */
   async #readRevision(id: string): Promise<RecordState | undefined> {
     const incident = await this.get(id)
     if (!incident) return undefined
@@ -111,15 +125,17 @@ export class IncidentStore {
     return isListed ? { revision: version } : undefined
   }
 
-  /** Leaves out the ids of incidents that do not exist. */
+  /** Returns the incidents with these IDs, skipping any that don't exist. */
   async getAll(ids: readonly string[]): Promise<Incident[]> {
     const incidents = await Promise.all(ids.map((id) => this.get(id)))
     return incidents.filter((incident) => incident !== undefined)
   }
 
   /**
-   * Unresolved incidents, and resolved ones that may still get events.
-   * @param now milliseconds, the clock of incidents
+   * Returns a cluster's unresolved incidents and the resolved ones that may still receive events. Removes the others
+   * from the `live` set.
+   *
+   * @param now The time on the clock that incidents use, in milliseconds.
    */
   async recent(cluster: string, now: number): Promise<Incident[]> {
     const key = this.#key(`live:${cluster}`)
@@ -142,13 +158,15 @@ export class IncidentStore {
     return position ? { ...position, raw } : { cursor: 0, raw, pending: [], isForged: true }
   }
 
-  /** Stores all changes atomically. Stores nothing and returns false if another process changed the same data first. */
+  /**
+   * Stores all changes atomically. Stores nothing and returns `false` if another process changed the same data first.
+   */
   async commit(
     cluster: string,
     changes: readonly { before: Incident | undefined; after: Incident }[],
     read?: CommittedEvents,
   ): Promise<boolean> {
-    // `commitScript` documents the order of keys and arguments.
+    // See `commitScript` for the order of the keys and arguments.
     const sharedKeys = ['seq', 'order', 'all', `live:${cluster}`, 'due', 'from', `cursor:${cluster}`].map(this.#key)
     const incidentArgs = changes.flatMap(({ before, after }) => [
       after.id,
@@ -172,17 +190,17 @@ export class IncidentStore {
     return true
   }
 
-  /** Newest first. */
+  /** Returns the most recently created incidents, newest first. */
   async newest(): Promise<Incident[]> {
     return this.getAll(await this.#redis.zrevrange(this.#key('all'), 0, maxListed - 1))
   }
 
-  /** See `Incidents.changed`. */
+  /** Returns the incidents that changed after the sequence number `after`, and the number to continue from. */
   async changed(after: number, limit: number): Promise<{ seq: number; incidents: Incident[] }> {
     const newest = Number((await this.#redis.get(this.#key('seq'))) ?? 0)
     if (newest === after) return { seq: after, incidents: [] }
 
-    // Redis lost its data and counts from the beginning again.
+    // If the counter is lower than before, Redis has lost its data, so start from the beginning.
     const from = newest < after ? 0 : after
     const rows = await this.#redis.zrangebyscore(
       this.#key('order'),
@@ -193,11 +211,15 @@ export class IncidentStore {
       0,
       limit,
     )
+    // The reply alternates between IDs and their sequence numbers.
     const ids = rows.filter((_, i) => i % 2 === 0)
     return { seq: Number(rows.at(-1) ?? from), incidents: await this.getAll(ids) }
   }
 
-  /** Since when the nodes of a cluster get verdicts, in seconds on Proxmox's clock. The first process that asks sets it. */
+  /**
+   * Returns the time since which we record why a cluster's nodes went down (verdicts), in seconds on Proxmox's clock.
+   * The first process to call this sets it.
+   */
   async readVerdictStart(cluster: string, readClock: () => Promise<number>): Promise<number> {
     const key = this.#key(`verdicts-since:${cluster}`)
     const isSet = (await this.#redis.exists(key)) === 1
@@ -205,9 +227,10 @@ export class IncidentStore {
     return Number(await this.#redis.get(key))
   }
 
-  /** Incidents that changed a while ago and whose cards do not show it, because a process crashed. */
+  /** Returns the incidents that changed a while ago but haven't been posted to the chat, because a process crashed. */
   async notShown(): Promise<Incident[]> {
     const overdue = await this.#redis.zrangebyscore(this.#key('due'), '-inf', this.#now() - showAfterMs)
+    // Also include changes that are dated in the future because the clock has been set back.
     const beforeClockStep = await this.#redis.zrangebyscore(this.#key('due'), this.#now() + clockSlackMs, '+inf')
     const ids = [...overdue, ...beforeClockStep]
     const incidents = await this.getAll(ids)
@@ -216,7 +239,7 @@ export class IncidentStore {
     return incidents
   }
 
-  /** The `seq` up to which the timeline has been posted. */
+  /** Returns the timeline `seq` up to which an incident with unposted changes has been posted. */
   async shownUpTo(id: string): Promise<number> {
     return Number((await this.#redis.hget(this.#key('from'), id)) ?? 0)
   }
@@ -226,7 +249,10 @@ export class IncidentStore {
   }
 }
 
-/** Whether the incident accepts no more events. One that a person resolved still does while a problem is active. */
+/**
+ * Returns whether the incident no longer accepts events. If a user resolved it, it accepts them while a problem is
+ * active.
+ */
 function isFinished({ state, resolved, learntAt, problems }: Incident, now: number): boolean {
   if (state !== 'resolved') return false
 
