@@ -1,13 +1,15 @@
 /**
- * Moves a dead node's guests without HA to another node. Proxmox cannot read their configurations while their node is
- * down, so the plan goes by the volumes that the target sees, and the job checks each configuration once it has moved.
+ * The `node rescue` command, which moves the guests that aren't under HA from a dead node to another node.
  *
- * A guest belongs to the node in whose directory under /etc/pve its configuration file is. High availability (HA) moves
- * these files for its own guests; for the others Proxmox has no API. So workers/nodes/node-rescue.ts shows the `mv`
- * lines to a person.
+ * A guest belongs to the node whose directory under /etc/pve holds its configuration file. HA moves these files for its
+ * own guests, but Proxmox has no API to move the others. So workers/nodes/node-rescue.ts shows `mv` commands for the
+ * user to run.
  *
- * If the node is only cut off, its guests still run, and a second copy would destroy their disks. So the command is
- * refused while the node answers.
+ * Proxmox can't read a guest's configuration while its node is down. We therefore pick the guests by the disk volumes
+ * that the target can see, and the job checks each configuration after it has been moved.
+ *
+ * If the node is only cut off, its guests are still running and a second copy would destroy their disks. We reject the
+ * command while the node still responds.
  */
 
 import { z } from 'zod'
@@ -40,7 +42,7 @@ import { wholeNode } from '../../src/core/work/subjects.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
 import nodeRescue from '../../workers/nodes/node-rescue.ts'
 
-/** The lines of this many guests fit into one message on every chat platform. */
+/** How many guests to move at a time, so that their `mv` commands fit in one message on every chat platform. */
 const maxGuestCount = 15
 
 const text = defineTexts({
@@ -154,14 +156,18 @@ export default defineCommand({
     }
     if (!status.cluster?.quorate) throw userError('rescue-no-quorum', { node })
 
+    // Select the guests. "Stranded" guests aren't under HA, so we can move them. "Held" guests are under HA but in a
+    // state in which HA doesn't recover them, and the user has to change that state first.
     const heldGuests = findHeldGuests(snapshot, node)
     const namedGuests = args.guests === undefined ? undefined : findNamedGuests(snapshot, args.guests, cluster)
-    const wanted = namedGuests ?? findStrandedGuests(snapshot, node)
-    const blockingGuests = wanted.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => wanted.includes(guest))
+    const requestedGuests = namedGuests ?? findStrandedGuests(snapshot, node)
+    const blockingGuests =
+      requestedGuests.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => requestedGuests.includes(guest))
     refuseHeldGuests(blockingGuests, node)
-    if (wanted.length === 0) throw userError('rescue-nothing', { node })
-    refuseOtherGuests(snapshot, node, wanted, userError)
+    if (requestedGuests.length === 0) throw userError('rescue-nothing', { node })
+    refuseOtherGuests(snapshot, node, requestedGuests, userError)
 
+    // Choose the target. A "closed" node is one that is drained, in maintenance mode or not ready for HA.
     const drainedNodes = drains.map((drain) => drain.node)
     const closed = findClosedNodes(snapshot, drainedNodes)
     const wantedTarget = args.target ?? chooseTarget(await readNodesWithoutCaches(proxmox, snapshot), closed)
@@ -169,6 +175,7 @@ export default defineCommand({
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
     if (args.target === undefined && isClosedByHa) throw userError('rescue-closed-target', { node, target })
 
+    // Only move the guests of which the target can see at least one disk.
     const storages = snapshot.storages.filter(
       (storage) => storage.node === target && storage.content.some(isDiskContent),
     )
@@ -181,8 +188,8 @@ export default defineCommand({
         .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content))
         .map(({ storage }) => storage)
 
-    const movable = wanted.filter((guest) => findDiskStorages(guest).length > 0)
-    const staying = wanted.filter((guest) => !movable.includes(guest))
+    const movable = requestedGuests.filter((guest) => findDiskStorages(guest).length > 0)
+    const staying = requestedGuests.filter((guest) => !movable.includes(guest))
     const stayingValues = staying[0] && { target, guests: staying.map(guestTitle).join(', '), first: staying[0].vmid }
     if (movable.length === 0 && unread.size > 0)
       throw new UserError('storages-unread', { storages: [...unread.keys()].join(', ') })
@@ -223,6 +230,7 @@ export default defineCommand({
   },
 })
 
+/** Throws if one of the guests isn't on the dead node, or is managed by HA. */
 function refuseOtherGuests(
   snapshot: HaSnapshot,
   node: string,
@@ -234,7 +242,10 @@ function refuseOtherGuests(
   if (otherGuest) throw userError('rescue-other-guest', { name: guestTitle(otherGuest), node, guest: otherGuest.vmid })
 }
 
-/** Memory counts in whole GiB, since it changes every second and people confirm this choice. */
+/**
+ * Picks the online node with the most free memory, preferring nodes that aren't closed. We compare whole GiB, because
+ * the exact value changes every second and the user has to confirm the choice.
+ */
 function chooseTarget(nodes: readonly Node[], closed: ClosedNodes): string {
   const freeGib = (node: Node): number => Math.floor(freeMemoryOf(node) / GiB)
   const online = nodes.filter(isUp)

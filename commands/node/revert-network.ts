@@ -1,8 +1,9 @@
 /**
- * Discards a node's pending network changes. It asks for confirmation, since they may be somebody else's work.
+ * The `node revert-network` command, which discards a node's pending network changes. It asks for a confirmation, since
+ * they may be someone else's work. workers/nodes/node-revert-network.ts discards them.
  *
- * Proxmox saves network edits as pending until somebody applies them, and then applies all of them together. `node
- * network` therefore refuses a node that has any. workers/nodes/node-revert-network.ts discards them.
+ * Proxmox keeps network edits pending until someone applies them, and then applies all of them together. That is why
+ * `node network` rejects a node that has pending changes.
  */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -54,7 +55,7 @@ export default defineCommand({
     const { changes } = await proxmox.hostNetwork(node, { signal })
     if (changes === undefined) throw userError('nothing-pending', { node }).withMetGoal()
 
-    // The header of the diff has only file names and times.
+    // Strip the diff's `---` and `+++` header lines, which only contain file names and times.
     const diff = changes.replace(/^--- .*\n\+\+\+ .*\n/, '')
     return planJob(nodeRevertNetwork.job({ node }), {
       title: translate('title', { node }),

@@ -1,9 +1,10 @@
 /**
- * Changes the settings of a node that are given. Proxmox does that only while the node is online.
+ * The `node set` command, which changes the specified settings of a node. Proxmox only allows this while the node is
+ * online. workers/nodes/node-set.ts makes the changes.
  *
- * Another node uses the Wake-on-LAN address to power this one on. The enterprise repositories of Proxmox and of Ceph
- * need a subscription, so `repository:no-subscription` disables them and adds the free counterpart of each, where
- * Proxmox offers one. workers/nodes/node-set.ts makes the changes.
+ * - `wakeonlan:` sets the MAC address that another node uses to power this one on.
+ * - `repository:no-subscription` disables the enterprise repositories of Proxmox and Ceph, which need a subscription,
+ *   and adds the free counterpart of each where Proxmox offers one. It accepts several nodes.
  */
 import { z } from 'zod'
 import { findCephRelease } from '../../src/cluster/hosts/packages/repositories.ts'
@@ -17,7 +18,7 @@ import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeSet from '../../workers/nodes/node-set.ts'
 
-const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
+const macAddressPattern = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
 
 export default defineCommand({
   aliases: { es: ['ajustar'] },
@@ -90,12 +91,12 @@ export default defineCommand({
     { input: 'node set pve3', refuses: 'no-setting' },
   ],
   checkValues({ args: { wakeonlan }, userError }) {
-    if (wakeonlan && !macAddress.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
+    if (wakeonlan && !macAddressPattern.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
   },
   async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { wakeonlan, repository } = args
     if (!wakeonlan && !repository) throw userError('no-setting')
-    if (wakeonlan && !macAddress.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
+    if (wakeonlan && !macAddressPattern.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
 
     const { nodes } = await proxmox.resources({ signal })
     const names = [...new Set(args.node.split(',').map((typed) => findNode(nodes, typed, cluster).name))]
@@ -103,6 +104,7 @@ export default defineCommand({
 
     const node = names[0]!
     const currentMac = await proxmox.wakeAddress(node, { signal })
+    // For each node, find the enterprise repositories to disable and the Ceph repositories to add.
     const changes = await requestEach(names, async (node) => {
       const disable = repository ? await proxmox.enterpriseRepositories(node, { signal }) : []
       disable.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
@@ -156,7 +158,10 @@ export default defineCommand({
   },
 })
 
-/** Finds the no-subscription repository of each release of Ceph that loses its enterprise repository, if Proxmox offers one. */
+/**
+ * Finds the free replacements for the enterprise Ceph repositories that are being disabled. Returns their IDs in
+ * Proxmox (`handles`), and the Ceph releases for which Proxmox offers none.
+ */
 async function findCephReplacements(
   proxmox: ProxmoxPort,
   node: string,

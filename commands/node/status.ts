@@ -1,9 +1,10 @@
 /**
- * One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a while.
+ * The `node status` command, which shows one node's state, load, version, storages and guests. Without a node, it runs
+ * `node list` instead.
  *
- * A node that does not answer gets a short card with next steps. For one that does, the card is green only if the
- * cluster has quorum, no guest is in trouble, all its storages are available, and there is no warning about a drain or
- * about high availability (HA).
+ * We query the node itself, because the cluster keeps showing a failed node's last report for a while. If the node
+ * doesn't respond, we show a short message with next steps. If it does, the message is only green if the cluster has
+ * quorum, no guest is in trouble, all storages are available, and there are no warnings, such as about a drain or HA.
  */
 import { z } from 'zod'
 import { guestStateCell } from '../../src/cluster/guests/describe-guest.ts'
@@ -113,18 +114,19 @@ export default defineCommand({
     const node = listedNode.name
     const isOffline = hasLeftCluster(listedNode)
     const listedGuests = resources.guests.filter((guest) => guest.node === node && !guest.template)
-    const liveReading = readFromNodes(proxmox, isOffline ? [] : listedGuests)
-    const reading = isOffline
+    // Query the node's status and its guests in parallel. We only wait for the guests if the node responds.
+    const liveStatesRequest = readFromNodes(proxmox, isOffline ? [] : listedGuests)
+    const hostReading = isOffline
       ? unobserved('offline')
       : await observe(proxmox.hostStatus(node, { signal, wait: 'probe' }))
 
-    const liveStates: Awaited<typeof liveReading> = reading.isKnown ? await liveReading : new Map()
+    const liveStates: Awaited<typeof liveStatesRequest> = hostReading.isKnown ? await liveStatesRequest : new Map()
     const guests = listedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
     const boots = await readBootingNodes(proxmox, [listedNode])
     const boot = boots.get(node)
     const bootText = boot && describeBoot(node, boot, caller.language)
-    const writeTitle = (status: Node['status']): string => {
+    const formatTitle = (status: Node['status']): string => {
       const state = boot ? translate('booting') : describeNodeState({ ...listedNode, status }, drains, strings)
       return translate('title', { node, state })
     }
@@ -134,8 +136,9 @@ export default defineCommand({
       ? [{ name: translate('quorum'), value: describeQuorum(computeQuorum(voters), strings) }]
       : []
 
-    if (!reading.isKnown) {
-      const { reason } = reading
+    // The node is offline or didn't return its status.
+    if (!hostReading.isKnown) {
+      const { reason } = hostReading
       const mayBeUp = reason.isTimeout || reason.kind === 'error' || reason.kind === 'privilege'
       const needsPerson = isOffline && (await services.powerDevices.listUnwakeableNodes(cluster, [node])).includes(node)
       const isCutOff = isOffline && (await proxmox.cutOffNodes([node], { signal })).includes(node)
@@ -144,12 +147,13 @@ export default defineCommand({
       const card: Answer = {
         title: isCutOff
           ? translate('title', { node, state: strings.hosts.cutOffState })
-          : writeTitle(isOffline ? 'offline' : 'unknown'),
+          : formatTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
         text: bootText ?? (mayBeUp ? describeUnread(reason, strings) : text),
         fields: quorumFields,
         actions: isOffline ? buttons : [],
       }
+      // A spare node is deliberately switched off, so don't report it as a failure.
       if (spares.includes(node))
         return answer({
           ...spareNodeCard(node, strings),
@@ -159,7 +163,8 @@ export default defineCommand({
       return answer(addGuestTable(card, guests, strings))
     }
 
-    const host = reading.value
+    // The node responded. Collect the warnings and build the full message.
+    const host = hostReading.value
     const warnings: string[] = bootText ? [bootText] : []
     if (drains.some((drain) => drain.node === node)) warnings.push(interpolate(strings.hosts.drained, { node }))
     const isInMaintenance =
@@ -169,8 +174,9 @@ export default defineCommand({
     const qdeviceNote = describeQdevice(voters.qdevice, caller.language)
     if (qdeviceNote?.state === 'warning') warnings.push(qdeviceNote.text)
 
-    const startedHa = mapObserved(haEntries, (entries) => withoutAwaitedLrms(entries, boots))
-    const ha = judgeHaOn(node, startedHa, resources.nodes)
+    // Proxmox reports a booting node's HA agent (LRM) as dead until it has started, so ignore it in that case.
+    const relevantHaEntries = mapObserved(haEntries, (entries) => withoutAwaitedLrms(entries, boots))
+    const ha = judgeHaOn(node, relevantHaEntries, resources.nodes)
     warnings.push(...listHaFaults(ha, caller.language).map(({ text }) => text))
     const unprotectedCount = [...ha.guests.values()].filter(({ verdict }) => verdict === 'unprotected').length
     if (unprotectedCount > 0) warnings.push(translate('unprotected', { count: unprotectedCount }))
@@ -185,12 +191,12 @@ export default defineCommand({
       warnings.length === 0 &&
       storages.every(({ status }) => status === 'available')
 
-    const running = guests.filter(isWorking).length
+    const runningCount = guests.filter(isWorking).length
     const areGuestsKnown = guests.length > 0 && guests.every(({ vmid }) => liveStates.has(vmid))
-    const title = writeTitle('online')
+    const title = formatTitle('online')
 
     const card: Answer = {
-      title: areGuestsKnown ? translate('withGuests', { title, running, count: guests.length }) : title,
+      title: areGuestsKnown ? translate('withGuests', { title, running: runningCount, count: guests.length }) : title,
       state: isHealthy ? 'ok' : 'warning',
       fields: [
         ...warnings.map((value) => ({ name: strings.common.warning, value })),
@@ -205,7 +211,7 @@ export default defineCommand({
   },
 })
 
-/** Leaves out the HA services and the guests of other nodes. */
+/** Evaluates HA for one node, leaving out the HA agents (`lrms`) and guests of other nodes. */
 function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly Node[]): HaVerdict {
   if (!entries.isKnown) return { ...judgeHa([]), manager: { verdict: 'unknown', reason: entries.reason } }
 
@@ -218,7 +224,10 @@ function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly N
   }
 }
 
-/** @param needsPerson Quorum has no means to power the node on */
+/**
+ * Returns the advice and buttons for a node that we can't reach.
+ * @param needsPerson set if Quorum has no known way to power the node on
+ */
 function adviseOnUnreachableNode(
   { node, needsPerson, isCutOff }: { node: string; needsPerson: boolean; isCutOff: boolean },
   translate: Translate<typeof commandText.en.strings>,

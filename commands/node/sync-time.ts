@@ -1,3 +1,7 @@
+/**
+ * The `node sync-time` command, which corrects a node's clock by restarting chrony. The Proxmox API can't set a clock,
+ * but chrony corrects it in a single step when it starts (see `makestep` in chrony.conf).
+ */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { findNode } from '../../src/core/guests/find.ts'
@@ -5,7 +9,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeSyncTime from '../../workers/nodes/node-sync-time.ts'
 
-/** The API cannot set a clock, but chrony corrects it in one step after it starts (`makestep` in chrony.conf). */
 export default defineCommand({
   aliases: { es: ['sincronizar-hora'] },
   role: 'admin',

@@ -1,8 +1,9 @@
 /**
- * Refreshes the package lists of the nodes (`apt update`) and lists the available updates.
+ * The `node update-check` command, which refreshes the nodes' package lists (`apt update`) and lists the available
+ * updates.
  *
- * The refresh is a write for Proxmox, which the bot's read-only token may not send. So it is a job, run by
- * workers/nodes/node-updates.ts.
+ * Proxmox treats the refresh as a write, which the bot's read-only API token may not send. It therefore runs as a job,
+ * in workers/nodes/node-updates.ts.
  */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'

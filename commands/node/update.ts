@@ -1,12 +1,13 @@
 /**
- * Updates the nodes one by one. An admin requests it, as for `node reboot`; an operator may approve it.
+ * The `node update` command, which installs updates on the nodes one by one. As with `node reboot`, only an admin can
+ * request it, but an operator may approve it.
  *
- * For each node, workers/nodes/node-update.ts checks quorum and Ceph, migrates the guests away (a "drain"), installs,
- * reboots for a new kernel and migrates them back. The plan works out every drain in advance, so that it can refuse
- * before the first node is touched.
+ * For each node, workers/nodes/node-update.ts checks quorum and Ceph, drains the node (migrates its guests away),
+ * installs the updates, reboots if there is a new kernel, and migrates the guests back. This file works out every drain
+ * in advance, so that we can reject the command before the first node is touched.
  *
- * An API token cannot install updates. That needs a worker process with root's password, or a person who pastes one
- * line on each node.
+ * An API token can't install updates. That takes either a worker process with the root password, or a user who pastes
+ * one shell command on each node.
  */
 
 import { z } from 'zod'
@@ -128,7 +129,7 @@ export default defineCommand({
     en: [
       '(update|install updates on|apply updates to) (|the nodes|the servers|the cluster|everything|{node})',
       '(run|make) updates',
-      // An update drains each node, and reboots it for a new kernel.
+      // These count as one request, because an update already includes the drain and any reboot for a new kernel.
       '(update and reboot|drain and update|drain and update and reboot) (the nodes|everything|{node})',
       'apt upgrade',
     ],
@@ -149,10 +150,12 @@ export default defineCommand({
     const [runningUpdate] = await services.work.listUnfinished(cluster, byWorker('node-update'))
     if (runningUpdate) throw userError('update-running', { job: runningUpdate.id })
 
-    // A node at which an earlier update has stopped is finished before another one is touched.
-    const drained = (await services.drains.list(cluster)).map(({ node }) => node)
+    // Choose the nodes and their order. Drained nodes go first, so that we finish the node at which an earlier update
+    // stopped before touching another.
+    const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
+    // Skip offline nodes, but not a drained one, unless it is a spare (deliberately switched off).
     const absentNodes = listAbsentNodes(members)
-      .filter((name) => !drained.includes(name) || spares.includes(name))
+      .filter((name) => !drainedNodes.includes(name) || spares.includes(name))
       .sort()
     const chosenMembers =
       args.node === undefined
@@ -160,37 +163,49 @@ export default defineCommand({
         : [findAnyNode(members, args.node, cluster)]
     const names = chosenMembers.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
     const nodes = [
-      ...names.filter((name) => drained.includes(name)),
-      ...names.filter((name) => !drained.includes(name)),
+      ...names.filter((name) => drainedNodes.includes(name)),
+      ...names.filter((name) => !drainedNodes.includes(name)),
     ]
 
+    // Check that the cluster can do without each node in turn, and that each node can be drained.
     const voters = await requireHealthy(proxmox, nodes, caller.language, absentNodes)
     const warnings = await requireRepositories(proxmox, nodes, caller.language, { signal })
     const usesRoot = args.root && (await services.hasRootWorker(cluster))
     if (usesRoot) await requireRootAccess(services, cluster, nodes, signal)
 
     const facts = await readRunningFacts(proxmox, nodes, signal)
-    const avoid = drained.filter((node) => !nodes.includes(node))
+    const avoid = drainedNodes.filter((node) => !nodes.includes(node))
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
     for (const drain of drains) requireDrainable(drain, args, facts.model, strings)
 
     const moves = drains.flatMap((drain) => drain.moves)
     const stays = drains.flatMap((drain) => drain.stays)
-    const restarting = moves.filter((move) => kindOfMove(move) === 'restarts')
-    const copied = moves.filter(({ localDisks }) => localDisks)
-    const own = await locateQuorumIn(facts.snapshot, services.power, cluster)
-    const ownNodes = own.kind === 'node' ? [own.node, ...own.redisNodes] : own.redisNodes
+    const restartingMoves = moves.filter((move) => kindOfMove(move) === 'restarts')
+    const movesWithLocalDisks = moves.filter(({ localDisks }) => localDisks)
+    // Collect the warnings, including whether the update affects the machine on which Quorum or its Redis runs.
+    const quorumLocation = await locateQuorumIn(facts.snapshot, services.power, cluster)
+    const quorumHostNodes =
+      quorumLocation.kind === 'node' ? [quorumLocation.node, ...quorumLocation.redisNodes] : quorumLocation.redisNodes
 
     const qdeviceNote = describeQdevice(voters.qdevice, caller.language)
     if (qdeviceNote) warnings.push(qdeviceNote.text)
-    const missed = absentNodes.filter((name) => args.node === undefined || !spares.includes(name))
-    if (missed.length > 0) warnings.push(translate('absent', { nodes: missed.join(', ') }))
-    if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting, caller.language) }))
-    if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied, caller.language) }))
+    const skippedNodes = absentNodes.filter((name) => args.node === undefined || !spares.includes(name))
+    if (skippedNodes.length > 0) warnings.push(translate('absent', { nodes: skippedNodes.join(', ') }))
+    if (restartingMoves.length > 0)
+      warnings.push(translate('restarts', { guests: listGuests(restartingMoves, caller.language) }))
+    if (movesWithLocalDisks.length > 0)
+      warnings.push(translate('copies', { guests: listGuests(movesWithLocalDisks, caller.language) }))
     if (stays.length > 0 && args.reboot)
       warnings.push(translate('shutDown', { guests: listGuests(stays, caller.language) }))
-    if (ownNodes.some((node) => nodes.includes(node))) warnings.push(translate('ownNode'))
-    warnings.push(...warnOfOwnGuest(own, { moves: restarting, stays: args.reboot ? stays : [] }, facts.model, strings))
+    if (quorumHostNodes.some((node) => nodes.includes(node))) warnings.push(translate('ownNode'))
+    warnings.push(
+      ...warnOfOwnGuest(
+        quorumLocation,
+        { moves: restartingMoves, stays: args.reboot ? stays : [] },
+        facts.model,
+        strings,
+      ),
+    )
 
     const isSingleNode = !hasSecondNode(members)
     const stepsAlone = args.reboot ? 'aloneWithReboot' : 'aloneWithoutReboot'
@@ -199,7 +214,7 @@ export default defineCommand({
       name: node,
       value: isSingleNode
         ? strings.ha.onlyNode
-        : translate(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
+        : translate(drainedNodes.includes(node) ? 'drained' : 'moves', { count: moves.length }),
       tone: 'off' as const,
     }))
 
@@ -232,12 +247,15 @@ export default defineCommand({
         ]),
         clicks: nodes.map((node) => translate(isSingleNode ? 'aloneClick' : 'click', { node })),
       },
-      state: restarting.map(({ sid }) => sid).sort(),
+      state: restartingMoves.map(({ sid }) => sid).sort(),
     })
   },
 })
 
-/** `moves` are those that restart their guest, and `stays` the guests that are shut down. */
+/**
+ * Returns a warning if the update would restart or shut down the guest in which Quorum itself runs. `moves` must only
+ * contain migrations that restart their guest, and `stays` only guests that will be shut down.
+ */
 function warnOfOwnGuest(own: OwnLocation, { moves, stays }: Drain, model: ClusterModel, { hosts }: Strings): string[] {
   if (own.kind === 'unknown') return [interpolate(hosts.ownUnknown, { stated: own.stated })]
   if (own.kind !== 'guest') return []
@@ -245,11 +263,16 @@ function warnOfOwnGuest(own: OwnLocation, { moves, stays }: Drain, model: Cluste
   const isOwn = ({ sid }: { sid: string }): boolean => sid === sidOf(own.guest)
   if (!moves.some(isOwn) && !stays.some(isOwn)) return []
 
-  // The job starts the other guests after the reboot, which it cannot do for its own.
+  // The job restarts the other guests after the reboot, but can't restart the one that it runs in. That guest needs HA
+  // or `onboot` to come back.
   const comesBack = moves.some(isOwn) || model.managed.some(isOwn) || model.guests.find(isOwn)?.onBoot
   return [interpolate(hosts.ownGuest[comesBack ? 'restarts' : 'stops'], { vmid: own.guest.vmid })]
 }
 
+/**
+ * Throws if guests can't leave a node that may be rebooted, unless the user passed `shutdown:true`. Even then, it
+ * throws if one of them is under HA and the shutdown policy is `migrate` or `failover`.
+ */
 function requireDrainable(
   { node, stays }: Drain & { node: string },
   args: Args,

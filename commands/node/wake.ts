@@ -1,9 +1,10 @@
 /**
- * Powers on a node by its configured power device, or else by a Wake-on-LAN packet from another node.
+ * The `node wake` command, which powers on a node. workers/nodes/node-wake.ts then waits until it is back in the
+ * cluster.
  *
- * A power device is the node's management controller (BMC, reached through Redfish) or a webhook. It works while the
- * whole cluster is off. Wake-on-LAN does not, because Proxmox sends the packet from a node that is online.
- * workers/nodes/node-wake.ts waits until the node is back in the cluster.
+ * We use the node's power device if one is configured: either its management controller (BMC, via Redfish) or a
+ * webhook. This works even while the whole cluster is off. Otherwise we use Wake-on-LAN, which needs another node to be
+ * online, because Proxmox sends the packet from there.
  */
 
 import { z } from 'zod'
@@ -92,22 +93,22 @@ export default defineCommand({
   examples: [{ input: 'node wake pve3', refuses: 'host-is-on' }],
   async plan({ args, proxmox, cluster, translate, services, signal, userError }) {
     const { powerDevices } = services
-    const planByDevice = (payload: { node: string; isClusterSilent?: true }, via: string): Plan => {
+    const planByDevice = (payload: { node: string; isClusterSilent?: true }, clockNode: string): Plan => {
       const { node } = payload
       const device = powerDevices.powerControl(node).restore === 'redfish' ? redfish : webhook
       return planJob(nodeWake.job(payload), {
         title: translate('title', { node }),
-        node: via,
+        node: clockNode,
         fields: [{ name: translate('device'), value: device.name }],
         explain: { shell: [device.shell], clicks: [translate('deviceClick', { node })] },
       })
     }
 
-    // After a power cut no node answers, and a power device needs none.
-    const needsNoNode = hasPowerDevice(powerDevices.powerControl(args.node))
-    const limits = needsNoNode ? { signal, wait: 'probe' as const } : { signal }
-    const resources = await proxmox.resources(limits).catch((error: unknown) => {
-      if (error instanceof Unreachable && needsNoNode) return 'silent' as const
+    // After a power cut no node responds. That isn't an error if we have a power device, which needs no other node.
+    const hasDevice = hasPowerDevice(powerDevices.powerControl(args.node))
+    const callOptions = hasDevice ? { signal, wait: 'probe' as const } : { signal }
+    const resources = await proxmox.resources(callOptions).catch((error: unknown) => {
+      if (error instanceof Unreachable && hasDevice) return 'silent' as const
       throw error
     })
     if (resources === 'silent') return planByDevice({ node: args.node, isClusterSilent: true }, noNode)
@@ -125,7 +126,8 @@ export default defineCommand({
     if (sender === undefined) throw userError('nobody-wakes', { node })
     refuseAmbiguousDevice(powerControl)
 
-    // An address may have been added in a shell since the node was last read.
+    // If we know of no Wake-on-LAN address, only flag that as a likely failure (`obstacle`) and still try. Someone may
+    // have added one in a shell since we last read the node.
     const isManual = (await powerDevices.listManualPowerNodes(cluster)).includes(node)
     return planJob(nodeWake.job({ node }), {
       title: translate('title', { node }),

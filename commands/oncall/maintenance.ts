@@ -1,8 +1,13 @@
 /**
- * Starts, lists or ends maintenance windows. During a window, expected events of a node, or the failures of one
- * guest, send no alerts.
+ * The `oncall maintenance` command, which starts, lists or ends maintenance windows. During a window, we send no alerts
+ * for a node's expected events (such as going offline), or for the failures of one guest.
  *
- * The window exists only in Quorum. It is unrelated to the maintenance mode of Proxmox, and moves no guests.
+ * - `oncall maintenance pve1 for:2h` starts a window for a node.
+ * - `oncall maintenance guest:web1` mutes a guest.
+ * - `oncall maintenance end:pve1` ends a window.
+ * - Without arguments, it lists the open windows.
+ *
+ * A window only exists in Quorum. It is unrelated to Proxmox's maintenance mode, and moves no guests.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -21,7 +26,9 @@ import { describeWindowEnd, nameWindowSubject } from '../../src/features/inciden
 import { type OncallMaintenanceWindow, openEndMs } from '../../src/features/incidents/oncall/oncall.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
 
-/** With `until-back`, a node that is still online has this long to go off. */
+/**
+ * The duration for each choice of `for:`. With `until-back`, it is how long a node that is still online has to go off.
+ */
 const hoursByChoice = {
   '30m': 0.5,
   '1h': 1,
@@ -33,7 +40,7 @@ const hoursByChoice = {
   '7d': 168,
   'until-back': 24,
 }
-/** Nobody would remember a longer window when its guest or node fails. */
+/** How far ahead `until:` may be. Nobody would remember a longer window by the time its guest or node fails. */
 const maxDays = 31
 
 const args = z.object({
@@ -206,23 +213,26 @@ export default defineCommand({
   async plan(context) {
     const { args, services, cluster, proxmox, signal, userError } = context
     const now = services.oncall.now()
-    const open = (await services.oncall.windows()).filter((window) => window.until > now && window.cluster === cluster)
-    if (args.end !== undefined) return planEnd(context, open, args.end)
+    const openWindows = (await services.oncall.windows()).filter(
+      (window) => window.until > now && window.cluster === cluster,
+    )
+    if (args.end !== undefined) return planEnd(context, openWindows, args.end)
 
     if (args.guest !== undefined) {
       if (args.node !== undefined) throw userError('node-and-guest', { guest: args.guest })
       const { guests } = await readResources(proxmox, signal)
-      return planMute(context, open, findGuest(guests, args.guest, cluster))
+      return planMute(context, openWindows, findGuest(guests, args.guest, cluster))
     }
-    if (args.node === undefined) return listWindows(context, open)
+    if (args.node === undefined) return listWindows(context, openWindows)
 
     const resources = await proxmox.resources({ signal })
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
     if (nodes.includes(node)) return planNodeWindow(context, node, resources)
 
+    // The argument isn't a node, but the user may have typed a guest without `guest:`.
     if (resources.guests.some((guest) => isNamed(guest, node)))
-      return planMute(context, open, findGuest(resources.guests, node, cluster))
+      return planMute(context, openWindows, findGuest(resources.guests, node, cluster))
     throw userError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
   },
 })
@@ -232,27 +242,31 @@ const explain = { shell: [], clicks: [] }
 const isNamed = (guest: Guest, given: string): boolean =>
   [guest.name.toLowerCase(), String(guest.vmid), sidOf(guest)].includes(given.toLowerCase())
 
-/** Programs read the column of the node, so guests have one of their own, which only appears with a muted guest. */
+/**
+ * Lists the open windows. Scripts rely on the node column, so muted guests go in a separate column, which we only add
+ * if there are any.
+ */
 function listWindows(
   { translate, caller, cluster, services }: Context,
-  open: readonly OncallMaintenanceWindow[],
+  openWindows: readonly OncallMaintenanceWindow[],
 ): Plan {
-  const title = translate('list', { count: open.length })
-  if (open.length === 0) return answer({ title, text: translate('none') })
+  const title = translate('list', { count: openWindows.length })
+  if (openWindows.length === 0) return answer({ title, text: translate('none') })
 
-  const hasGuests = open.some(({ guest }) => guest !== undefined)
+  const hasGuests = openWindows.some(({ guest }) => guest !== undefined)
   const columns = [translate('id'), translate('node'), translate('until'), translate('why')]
   if (hasGuests) columns.push(translate('guest'))
 
-  const rows = open.map(({ id, node, guest, until, why = '' }) => {
+  const rows = openWindows.map(({ id, node, guest, until, why = '' }) => {
     const end = describeWindowEnd({ until }, caller, services.strings[caller.language])
     const row = [id, guest ? '' : (node ?? cluster), end, why]
     return hasGuests ? [...row, guest?.title ?? ''] : row
   })
+  // If there is a guest column (index 4), show it right after the ID.
   return answer({ title, table: hasGuests ? { columns, rows, leadingColumns: [0, 4] } : { columns, rows } })
 }
 
-/** The times and the reason of a new window, and the fields that show them. */
+/** Builds a new window from the arguments, without its node or guest, along with the fields that describe it. */
 function draftWindow({ args, services, caller, cluster, translate, userError }: Context) {
   const from = services.oncall.now()
   let until = from + hoursByChoice[args.for] * 3_600_000
@@ -275,6 +289,7 @@ function planNodeWindow(context: Context, node: string, { nodes }: Resources): P
   const { args, translate, services, caller } = context
   const { window, fields } = draftWindow(context)
 
+  // With `until-back`, the window ends when the node returns. If the node is already off, there is no time limit.
   if (args.for === 'until-back' && args.until === undefined) {
     const isOff = listAbsentNodes(nodes).includes(node)
     window.endsOnReturn = true
@@ -296,13 +311,18 @@ function planNodeWindow(context: Context, node: string, { nodes }: Resources): P
   })
 }
 
-async function planMute(context: Context, open: readonly OncallMaintenanceWindow[], listed: Guest): Promise<Plan> {
+async function planMute(
+  context: Context,
+  openWindows: readonly OncallMaintenanceWindow[],
+  guestToMute: Guest,
+): Promise<Plan> {
   const { translate, services, proxmox, caller, signal } = context
-  if (context.args.for === 'until-back') throw context.userError('until-back-for-guest', { guest: listed.vmid })
+  if (context.args.for === 'until-back') throw context.userError('until-back-for-guest', { guest: guestToMute.vmid })
 
   const { window, fields } = draftWindow(context)
+  // Record the cluster's time, so that we can tell this guest from a later one that reuses its VMID.
   const seenAtSeconds = await proxmox.nodeTime('localhost', { signal })
-  const guest = { sid: sidOf(listed), title: guestTitle(listed), seenAtSeconds }
+  const guest = { sid: sidOf(guestToMute), title: guestTitle(guestToMute), seenAtSeconds }
 
   return planAction({
     title: translate('muting', { guest: guest.title }),
@@ -310,8 +330,8 @@ async function planMute(context: Context, open: readonly OncallMaintenanceWindow
     explain,
     async act(once) {
       const { id } = await services.oncall.openWindow({ ...window, guest }, once)
-      // An earlier window that lasts longer would make the end on this card untrue.
-      const replaced = open.filter((other) => other.guest?.sid === guest.sid && other.id !== id)
+      // End the guest's earlier windows. One that lasts longer would make the end time in this reply wrong.
+      const replaced = openWindows.filter((other) => other.guest?.sid === guest.sid && other.id !== id)
       for (const other of replaced) await services.oncall.endWindow(other.id, caller.identity)
 
       const title = translate('muted', { guest: guest.title, id })
@@ -321,25 +341,32 @@ async function planMute(context: Context, open: readonly OncallMaintenanceWindow
   })
 }
 
-/** An id or a node is found without Proxmox, so that a window can be ended while the cluster does not answer. */
+/**
+ * Finds the open windows that match an ID, node or guest. An ID or node needs no Proxmox request, so that such a window
+ * can be ended while the cluster isn't responding.
+ */
 async function findWindows(
   { proxmox, cluster, signal }: Context,
-  open: readonly OncallMaintenanceWindow[],
+  openWindows: readonly OncallMaintenanceWindow[],
   given: string,
 ): Promise<OncallMaintenanceWindow[]> {
-  const found = open.filter(({ id, node }) => id === given || node?.toLowerCase() === given.toLowerCase())
-  if (found.length > 0 || !open.some(({ guest }) => guest !== undefined)) return found
+  const found = openWindows.filter(({ id, node }) => id === given || node?.toLowerCase() === given.toLowerCase())
+  if (found.length > 0 || !openWindows.some(({ guest }) => guest !== undefined)) return found
 
   const { guests } = await readResources(proxmox, signal)
   if (!guests.some((guest) => isNamed(guest, given))) return []
 
   const sid = sidOf(findGuest(guests, given, cluster))
-  return open.filter(({ guest }) => guest?.sid === sid)
+  return openWindows.filter(({ guest }) => guest?.sid === sid)
 }
 
-async function planEnd(context: Context, open: readonly OncallMaintenanceWindow[], given: string): Promise<Plan> {
+async function planEnd(
+  context: Context,
+  openWindows: readonly OncallMaintenanceWindow[],
+  given: string,
+): Promise<Plan> {
   const { translate, services, caller, userError } = context
-  const windows = await findWindows(context, open, given)
+  const windows = await findWindows(context, openWindows, given)
   const [first] = windows
   if (!first) throw userError('unknown-window', { given })
 

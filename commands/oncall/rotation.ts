@@ -1,9 +1,10 @@
 /**
- * Shows or sets the weekly rotation. One that is set here counts instead of the one in quorum.yaml.
+ * The `oncall rotation` command, which shows or sets the weekly on-call rotation. A rotation that is set here overrides
+ * the one in quorum.yaml, until `reset:true`.
  *
- * People take turns of one week, which change at the "handoff", such as `mon 09:00`. A swap, made by `oncall set` or
- * `oncall swap`, overrides the rotation for a while. So the card can name another person as on call than the order
- * suggests.
+ * Each person is on call for one week, and the next takes over at the "handoff", such as `mon 09:00`. A swap, made with
+ * `oncall set` or `oncall swap`, overrides the rotation temporarily. So the person shown as on call isn't always the
+ * first in the list.
  */
 import { z } from 'zod'
 import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
@@ -99,7 +100,8 @@ export default defineCommand({
     const listPeople = (rotation: WeeklyRotation): string => listEscalationOrder(now, { rotation, tz }, []).join(' → ')
     const describeTitle = (rotation: WeeklyRotation | undefined): string =>
       rotation ? translate('shown', { people: listPeople(rotation) }) : translate('none')
-    const describe = (rotation: WeeklyRotation | undefined): Field[] => {
+    /** Builds the fields that show who is on call now and next, including swaps, and when the handoff is. */
+    const describeRotation = (rotation: WeeklyRotation | undefined): Field[] => {
       if (!rotation) return []
       const applicableSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
       const onCallAt = (at: number): string => listEscalationOrder(at, { rotation, tz }, applicableSwaps)[0]!
@@ -117,7 +119,7 @@ export default defineCommand({
     const isChange = args.people !== undefined || args.handoff !== undefined
     if (args.reset && isChange) throw userError('reset-alone')
     if (args.reset) {
-      const fields = describe(team.configuredRotation)
+      const fields = describeRotation(team.configuredRotation)
       return planAction({
         title: translate('backToFile'),
         fields,
@@ -130,15 +132,16 @@ export default defineCommand({
     }
 
     if (!isChange) {
-      const fields = describe(current)
+      const fields = describeRotation(current)
       const by = team.chatRotation?.by
       if (current)
         fields.push({ name: translate('source'), value: by === undefined ? 'quorum.yaml' : access.nameOf(by) })
       return answer({ title: describeTitle(current), text: translate('howToSet'), fields })
     }
 
+    // `viewers` are the people in the new rotation whose role doesn't allow them to acknowledge alerts.
     const { turns, viewers } = await readRotation(args, channel, services)
-    const planFields = describe(turns)
+    const planFields = describeRotation(turns)
     const warnings = viewers.map(({ name, account }) => translate('cannotAct', { name, account }))
     return planAction({
       title: translate('set', { people: listPeople(turns) }),

@@ -1,3 +1,7 @@
+/**
+ * The `oncall set` command, which puts one member of the on-call rotation on call, starting now and for a limited time.
+ * It is stored as a temporary override (a "swap"), so the rotation itself doesn't change.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -8,7 +12,6 @@ import { quoteArg } from '../../src/syntax/write-line.ts'
 
 const hoursByChoice = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
 
-/** Puts one person first in the rotation, from now on for a limited time. */
 export default defineCommand({
   aliases: { es: ['asignar'] },
   role: 'operator',

@@ -1,3 +1,7 @@
+/**
+ * The `oncall swap` command, which exchanges the next on-call turns of two people. If one of them is on call now, the
+ * other takes over immediately.
+ */
 import { z } from 'zod'
 import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
@@ -6,7 +10,6 @@ import { arg } from '../../src/core/values/args.ts'
 import { turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
-/** Swaps the next turns of two people. If one of them is on call now, the other takes over at once. */
 export default defineCommand({
   aliases: { es: ['cambiar'] },
   role: 'operator',
@@ -81,7 +84,7 @@ export default defineCommand({
   },
 })
 
-/** Of a turn that has already begun, only the rest counts. */
+/** Returns the start and end of a person's next turn, or what is left of it if they are on call now. */
 function findNextTurn(person: string, now: number, turns: WeeklyRotation, tz: string): { from: number; until: number } {
   let turn = turnAt(now, turns, tz)
   while (turn.person !== person) turn = turnAt(turn.until, turns, tz)

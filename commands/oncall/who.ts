@@ -1,10 +1,13 @@
+/**
+ * The `oncall who` command, which shows who is on call and in which order the others are alerted. It also lists swapped
+ * turns, maintenance windows and quiet hours.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { describeWindowEnd, nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
 import { listEscalationOrder, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
-/** Shows who is alerted in which order, swapped turns, maintenance windows and quiet hours. */
 export default defineCommand({
   aliases: { es: ['quién'] },
   role: 'viewer',
@@ -62,14 +65,14 @@ export default defineCommand({
 
     const swaps = (await oncall.swaps()).filter(({ until }) => until > now)
     const windows = (await oncall.windows()).filter(({ until }) => until > now)
-    const chain = listEscalationOrder(now, plan, swaps)
-    const quiet = quietUntil(now, plan)
+    const escalationOrder = listEscalationOrder(now, plan, swaps)
+    const quietUntilMs = quietUntil(now, plan)
     const turn = plan.rotation && turnAt(now, plan.rotation, plan.tz)
 
-    const swapped = swaps.map(({ person, from, until }) =>
+    const swapLines = swaps.map(({ person, from, until }) =>
       translate('swap', { person, from: formatTime(from), until: formatTime(until) }),
     )
-    const maintenance = windows.map((window) =>
+    const windowLines = windows.map((window) =>
       translate('window', {
         id: window.id,
         what: nameWindowSubject(window),
@@ -78,15 +81,18 @@ export default defineCommand({
     )
 
     const fields = [
-      { name: translate('chain'), value: chain.join(' → ') },
+      { name: translate('chain'), value: escalationOrder.join(' → ') },
       { name: translate('until'), value: turn ? formatTime(turn.until) : '' },
-      { name: translate('swaps'), value: swapped.join('\n') },
-      { name: translate('windows'), value: maintenance.join('\n') },
-      { name: translate('hours'), value: quiet === undefined ? '' : translate('quiet', { until: formatTime(quiet) }) },
+      { name: translate('swaps'), value: swapLines.join('\n') },
+      { name: translate('windows'), value: windowLines.join('\n') },
+      {
+        name: translate('hours'),
+        value: quietUntilMs === undefined ? '' : translate('quiet', { until: formatTime(quietUntilMs) }),
+      },
     ]
     const filledFields = fields.filter(({ value }) => value !== '')
 
-    const [person] = chain
+    const [person] = escalationOrder
     if (person === undefined)
       return answer({ title: translate('nobody'), text: translate('configure'), fields: filledFields })
     return answer({ title: translate('title', { person }), fields: filledFields })
