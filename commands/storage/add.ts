@@ -1,13 +1,12 @@
 /**
- * Adds a storage to the cluster. If its LUN may contain data, another person must approve, because Proxmox overwrites
- * the first sector without a check.
+ * The `storage add` command, which adds a storage to the cluster. workers/storage/storage-add.ts adds it and then
+ * checks it on every node, because Proxmox only checks one. Passwords and keys are entered outside the chat.
  *
- * A LUN is a disk that a storage array offers over iSCSI; `base:` names the one on which an LVM storage is created. If
- * the volume group does not exist yet, the LUN is overwritten, which also needs `wipe:true`.
+ * The dangerous case is an LVM storage on a LUN (a disk that a storage array offers over iSCSI), specified with
+ * `base:`. If the volume group doesn't exist yet, Proxmox overwrites the LUN's first sector without checking for data.
+ * We therefore require `wipe:true` and a second user's approval.
  *
- * Most warnings concern high availability (HA), which can recover a guest only on a node that reaches its disks.
- * Passwords and keys are entered outside of the chat. workers/storage/storage-add.ts adds the storage and then checks
- * it on every node, because Proxmox checks only one.
+ * Most of the warnings are about HA, which can only recover a guest on a node that can reach its disks.
  */
 
 import { z } from 'zod'
@@ -40,7 +39,7 @@ import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
 import storageAdd from '../../workers/storage/storage-add.ts'
 
-/** Names of the storage types in the web interface. */
+/** The names of the storage types in the Proxmox web interface. */
 const menuNames: Record<StorageType, string> = {
   nfs: 'NFS',
   cifs: 'SMB/CIFS',
@@ -54,7 +53,7 @@ const menuNames: Record<StorageType, string> = {
   pbs: 'Proxmox Backup Server',
 }
 
-/** The storage that a person wants to add, and what is known about its place in the cluster. */
+/** The storage that the user wants to add, and what we know about how it fits into the cluster. */
 interface NewStorage {
   id: string
   type: StorageType
@@ -63,7 +62,7 @@ interface NewStorage {
   allowedNodes: Node[]
   isOnAllNodes: boolean
   isOnlyNode: boolean
-  /** The names of existing storages with the same data. */
+  /** The names of existing storages that point to the same data. */
   sameDataAs: string[]
   lun: Lun | undefined
 }
@@ -263,29 +262,34 @@ export default defineCommand({
     const unsupportedArgs = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
     if (unsupportedArgs.length > 0) throw userError('not-of-type', { type, args: unsupportedArgs.join(', ') })
 
-    const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
+    const [storageConfigs, { nodes }] = await Promise.all([
+      proxmox.storageConfig({ signal }),
+      proxmox.resources({ signal }),
+    ])
     const settings = parseSettings(args, nodes, cluster)
     const params = storageParams(type, { ...args, ...settings })
 
-    const existing = sections.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
+    const existing = storageConfigs.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
     if (existing) return answerForExisting(context, existing, { id, type, params })
 
-    const sameDataAs = sections
+    const sameDataAs = storageConfigs
       .filter((section) => hasSameData(section, { type, options: params }))
       .map(({ storage }) => storage)
-    const [twin] = sameDataAs
-    if (type === 'iscsi' && twin !== undefined) {
-      throw userError('target-taken', { storage: twin, target: String(params.target) })
+    const [duplicate] = sameDataAs
+    if (type === 'iscsi' && duplicate !== undefined) {
+      throw userError('target-taken', { storage: duplicate, target: String(params.target) })
     }
 
     const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
     const node = pickOnlineNode(allowedNodes)
     if (node === undefined) throw userError('no-node')
 
-    // Only the type lvm takes a base, and it requires a volume group.
+    // Check whether the LUN would be erased. Only the `lvm` type accepts `base:`, and that type requires a volume
+    // group, so `vg` is set whenever there is a LUN.
     const vg = String(params.vgname)
     const readers = { proxmox, volumes: services.volumes(cluster) }
     const lun = base === undefined ? undefined : await inspectLun(readers, { base, vg, node, signal })
+    // `unproved` means that the volume group doesn't exist, so the LUN may contain other data.
     const wipesLun = lun?.holds === 'unproved'
     if (base !== undefined && wipesLun && args.wipe !== true) {
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
@@ -333,7 +337,11 @@ export default defineCommand({
   },
 })
 
-/** Adding the same storage again is not an error. @throws UserError `storage-taken`, `storage-differs` */
+/**
+ * Handles a storage name that is already in use. Adding exactly the same storage again isn't an error.
+ * @throws UserError `storage-taken` if the name belongs to a different storage, or `storage-differs` if only the
+ *   settings differ
+ */
 function answerForExisting(
   { translate, userError }: Context,
   existing: StorageConfig,
@@ -366,6 +374,7 @@ function warnOfLimits(
   return warnings
 }
 
+/** Returns warnings about disks that aren't redundant. Where Proxmox can't tell, it suggests a command to check. */
 async function warnOfMissingRedundancy(
   { proxmox, translate, services, caller, signal }: Context,
   { id, type, params, allowedNodes, lun }: NewStorage,
@@ -375,17 +384,21 @@ async function warnOfMissingRedundancy(
   const options = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
   const section = { storage: id, type, content: [], shared: params.shared === true, disabled: false, options }
   const risks = await redundancyRisks(proxmox, [section], allowedNodes, signal)
+  // `unlooked` means that we couldn't inspect the disks.
   const knownRisks = risks.filter(({ code }) => code !== 'unlooked')
   const warnings = knownRisks.map((risk) => describeRisk(risk, services.strings[caller.language]))
 
-  // Only ZFS reports its redundancy. Below LVM and directories there may be a RAID that Proxmox cannot see.
+  // Only ZFS reports its redundancy. LVM and directories may sit on a RAID that Proxmox can't see.
   const isReported = type === 'zfspool' && knownRisks.length === risks.length
   const checkLine = findRedundancyCheck(type, params)
   if (!isReported && checkLine !== undefined) warnings.push(translate('redundancy', { look: checkLine }))
   return warnings
 }
 
-/** The shell command that shows whether the disks are redundant. Only the types on disks of the node have one. */
+/**
+ * Returns a shell command that shows whether the disks are redundant, or `undefined` for types that don't use the
+ * node's own disks.
+ */
 function findRedundancyCheck(type: StorageType, params: StorageParams): string | undefined {
   switch (type) {
     case 'dir':

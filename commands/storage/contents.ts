@@ -1,3 +1,7 @@
+/**
+ * The `storage contents` command, which lists the volumes (disks, backups, ISO images and templates) of one or all
+ * storages. With `content:iso`, operators also get buttons to create a VM from an image.
+ */
 import { z } from 'zod'
 import { areOnSpares, readSpareNodes } from '../../src/cluster/hosts/spare-nodes.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
@@ -19,7 +23,6 @@ import { quoteArg } from '../../src/syntax/write-line.ts'
 
 const maxRows = 60
 
-/** Lists the volumes of one or all storages. */
 export default defineCommand({
   aliases: { es: ['contenido'] },
   role: 'viewer',
@@ -106,7 +109,7 @@ export default defineCommand({
     if (storageName !== undefined) selected = selected.filter(({ storage }) => storage === storageName)
     if (content !== undefined) selected = selected.filter((storage) => storage.content.includes(content))
 
-    // LVM lists a missing group as empty.
+    // Probe the LVM storages first, because LVM lists a missing volume group as empty instead of failing.
     const selectedKeys = new Set(selected.map(getStorageKey))
     const isSelected = (row: StorageOnNode): boolean => selectedKeys.has(getStorageKey(row))
     const probed = await probeStorages(proxmox, { nodes, storages }, (row) => isSelected(row) && isVolumeGroup(row), {
@@ -120,8 +123,8 @@ export default defineCommand({
     const isNamedStorageUnread = storageName !== undefined && volumes.length === 0 && readError !== undefined
     if (isNamedStorageUnread) throw readError
 
-    const shown = volumes.toSorted((a, b) => compareVolumes(a.volume, b.volume)).slice(0, maxRows)
-    const rows = shown.map(({ storage, volume }) => [
+    const shownVolumes = volumes.toSorted((a, b) => compareVolumes(a.volume, b.volume)).slice(0, maxRows)
+    const rows = shownVolumes.map(({ storage, volume }) => [
       volume.volid,
       volume.content,
       formatSize(volume.size),
@@ -133,7 +136,8 @@ export default defineCommand({
     const arrays = new Set(selected.filter(({ type }) => type === 'iscsi').map(({ storage }) => storage))
     if (arrays.size > 0) notes.push(translate('lunsInUse', { storages: [...arrays].join(', ') }))
     else if (volumes.length === 0 && unread.size === 0) notes.push(translate('empty'))
-    if (volumes.length > shown.length) notes.push(translate('more', { shown: shown.length, count: volumes.length }))
+    if (volumes.length > shownVolumes.length)
+      notes.push(translate('more', { shown: shownVolumes.length, count: volumes.length }))
     if (unread.size > 0) notes.push(translate('unread', { storages: [...unread.keys()].join(', ') }))
 
     const card: Answer = {
@@ -141,6 +145,7 @@ export default defineCommand({
         storage: storageName ?? translate('all'),
         count: volumes.length,
       }),
+      // Warn about unreadable storages, unless they are all on spare nodes, which are deliberately switched off.
       state: areOnSpares([...unread.keys()], { storages }, spares) ? 'info' : 'warning',
     }
     if (notes.length > 0) card.text = notes.join('\n')
@@ -150,7 +155,7 @@ export default defineCommand({
     if (content === 'iso' && isRoleAtLeast(caller.role, 'operator')) {
       const installers = volumes.map(({ volume }) => volume).filter(({ volid }) => !isDriversIso(volid))
       const links = [...new Set(installers.map(getFileName))].sort().map((name) => ({
-        line: `vm create iso:${quoteArg(name)}${writePreset(suggestPreset(name))}`,
+        line: `vm create iso:${quoteArg(name)}${formatPresetArgument(suggestPreset(name))}`,
         label: translate('fromIso', { name }),
       }))
       card.actions = rowButtons(links, { line: 'vm create', label: translate('newVm') })
@@ -160,9 +165,9 @@ export default defineCommand({
   },
 })
 
-const writePreset = (preset: string | undefined): string => (preset === undefined ? '' : ` preset:${preset}`)
+const formatPresetArgument = (preset: string | undefined): string => (preset === undefined ? '' : ` preset:${preset}`)
 
-/** The content types that people look for most come first. */
+/** Sorts by content type, starting with those that users look for most, and then by ID. */
 const compareVolumes = (a: Volume, b: Volume): number =>
   rankContent(a.content) - rankContent(b.content) || a.volid.localeCompare(b.volid)
 

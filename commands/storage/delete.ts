@@ -1,10 +1,10 @@
 /**
- * Deletes one volume from a storage, unless a guest uses it.
+ * The `storage delete` command, which deletes one volume (a disk, backup, ISO image or template), unless a guest uses
+ * it. workers/storage/storage-delete.ts repeats that check just before deleting.
  *
- * A volume is a disk, backup, ISO image or template, with an id such as `local:iso/old.iso`. On a storage that is not
- * shared, the same id can name a different file on each node, so the node may have to be given. Disks and backups
- * cannot be downloaded again, so deleting them needs an approval. workers/storage/storage-delete.ts checks the use
- * again before it deletes.
+ * A volume has an ID such as `local:iso/old.iso`. On a storage that isn't shared, the same ID can refer to a different
+ * file on each node, so the user may have to specify the node. Disks and backups can't be downloaded again, so deleting
+ * them needs an approval.
  */
 
 import { z } from 'zod'
@@ -144,15 +144,19 @@ export default defineCommand({
 
 interface LocatedVolume {
   volume: Volume
-  /** The part of its ID after the storage: `iso/old.iso`. */
+  /** The part of the volume's ID after the storage, such as `iso/old.iso`. */
   name: string
   storage: string
   node: string
 }
 
-/** @throws UserError `bad-volume`, `no-volume`, `no-volume-near`, `which-node` */
+/**
+ * Finds the volume that the user typed, and a node through which it can be deleted.
+ * @throws UserError if the ID is malformed, or if the volume doesn't exist or exists on several nodes
+ */
 async function locateVolume(context: Context): Promise<LocatedVolume> {
   const { args, proxmox, cluster, services, signal, userError } = context
+  // Split `local:iso/old.iso` into the storage and the rest.
   const [, typedStorage = '', name = ''] = /^([^:\s]+):(\S+)$/.exec(args.volume.trim()) ?? []
   if (name === '') throw userError('bad-volume', { given: args.volume.slice(0, 80) })
 
@@ -167,6 +171,8 @@ async function locateVolume(context: Context): Promise<LocatedVolume> {
     .filter(({ node }) => nodeName === undefined || node === nodeName)
 
   const { volumes, unread, hidden } = await readVolumes(services.volumes(cluster), readable, { signal })
+  // `hidden` lists the storages on which our API token can't see every volume. They are also in `unread`, but that only
+  // matters if we don't find the volume.
   const [readError] = unread.values()
   const hasFailedRead = unread.size > hidden.length
   if (hasFailedRead) throw readError

@@ -1,10 +1,12 @@
 /**
- * Lets a node download a file to a storage. The file does not pass through Quorum.
+ * The `storage download` command, which makes a node download a file to a storage. The file doesn't pass through
+ * Quorum.
  *
- * Proxmox has one call for a URL and another for a container template from its own catalogue. For a URL, the file's
- * extension decides the content type and so which storages can take it. A shared storage is preferred, because every
- * node can then use the file. workers/storage/storage-download.ts checks the URL first, since Proxmox would save a web
- * page as an ISO image.
+ * The source is either a URL or the name of a container template in Proxmox's own catalog, and Proxmox has a separate
+ * API call for each. For a URL, the file extension determines the content type, and with it the storages that can hold
+ * the file. We prefer a shared storage, so that every node can use the file.
+ *
+ * workers/storage/storage-download.ts checks the URL first, because Proxmox would save even a web page as an ISO image.
  */
 
 import { z } from 'zod'
@@ -32,6 +34,7 @@ import { isDiskImage } from '../../src/core/values/disk-images.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 import storageDownload from '../../workers/storage/storage-download.ts'
 
+/** The panel of the Proxmox web interface for each content type. */
 const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }
 
 const text = defineTexts({
@@ -208,13 +211,13 @@ export default defineCommand({
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
     const onlineNode = pickOnlineNode(nodes)
 
-    // What is not a URL is taken as the name of a container template.
+    // Treat anything that isn't a URL as the name of a container template.
     const url = args.url.trim()
-    const address = parseDownloadUrl(url)
-    const { name, compression }: StoredFile = address
-      ? await planStoredFile(context, address, args.name)
+    const parsedUrl = parseDownloadUrl(url)
+    const { name, compression }: StoredFile = parsedUrl
+      ? await planStoredFile(context, parsedUrl, args.name)
       : { name: await requireTemplate(context, url, namedNode ?? onlineNode) }
-    const content = address ? detectContentType(name) : 'vztmpl'
+    const content = parsedUrl ? detectContentType(name) : 'vztmpl'
     if (!content) throw userError('what-content', { name, url })
     const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
 
@@ -230,7 +233,7 @@ export default defineCommand({
 
     const fields = [
       { name: translate('file'), value: volid },
-      { name: 'URL', value: address ? url : 'download.proxmox.com' },
+      { name: 'URL', value: parsedUrl ? url : 'download.proxmox.com' },
       { name: labels.node, value: node },
     ]
     if (total !== undefined) fields.push({ name: translate('free'), value: formatSize(total - used) })
@@ -238,12 +241,12 @@ export default defineCommand({
     if (checksum) fields.push({ name: translate('sum'), value: `${checksum.algorithm} ${checksum.sum}` })
 
     const warnings: string[] = []
-    if (address && !checksum) {
+    if (parsedUrl && !checksum) {
       warnings.push(translate('noSum'))
-      if (address.protocol === 'http:') warnings.push(translate('plain'))
+      if (parsedUrl.protocol === 'http:') warnings.push(translate('plain'))
     }
 
-    const from = address ? { url } : { template: name }
+    const from = parsedUrl ? { url } : { template: name }
     return planJob(storageDownload.job({ node, storage, content, name, checksum, compression, from }), {
       title: translate('title', { name, storage }),
       node,
@@ -251,13 +254,13 @@ export default defineCommand({
       warnings,
       explain: {
         shell: [
-          address
+          parsedUrl
             ? downloadLine({ node, storage, content, name, url, checksum, compression })
             : shellLine`pveam download ${storage} ${name}`,
         ],
         clicks: [
           translate('clickStorage', { storage, node, panel: panels[content] }),
-          address ? translate('clickUrl', { url, name }) : translate('clickTemplate', { name }),
+          parsedUrl ? translate('clickUrl', { url, name }) : translate('clickTemplate', { name }),
         ],
       },
       state: { volid },
@@ -271,7 +274,10 @@ interface StoredFile {
   compression?: Compression
 }
 
-/** Decides what a URL becomes on the storage. @throws UserError if this Proxmox cannot make a usable file of it */
+/**
+ * Returns the name under which a URL's file will be stored, and how Proxmox has to unpack it.
+ * @throws UserError if this version of Proxmox can't turn the download into a usable file
+ */
 async function planStoredFile(
   { proxmox }: CommonPlanContext,
   url: URL,
@@ -297,7 +303,10 @@ async function planStoredFile(
   }
 }
 
-/** Returns the name if Proxmox offers such a container template. @throws UserError `bad-url` */
+/**
+ * Returns `name` if Proxmox offers a container template with that name.
+ * @throws UserError `bad-url` otherwise
+ */
 async function requireTemplate(
   { proxmox, signal }: CommonPlanContext,
   name: string,
@@ -322,7 +331,7 @@ function requireChecksum(typed: string, url: string): Checksum {
 const compareSharedFirst = (a: StorageOnNode, b: StorageOnNode): number =>
   Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage)
 
-/** The storage that was named, or the first candidate. */
+/** Returns the storage that the user specified, or else the first candidate. Throws if there is no such candidate. */
 function chooseStorage(
   candidates: readonly StorageOnNode[],
   { storage, content, url }: { storage: string | undefined; content: string; url: string },

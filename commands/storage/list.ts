@@ -1,3 +1,8 @@
+/**
+ * The `storage list` command, which lists the storages with their usage, and warns about those that are nearly full,
+ * unavailable or at risk. A shared storage gets one row that lists all its nodes, and a local storage gets one row per
+ * node.
+ */
 import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
@@ -13,7 +18,6 @@ import { arg } from '../../src/core/values/args.ts'
 import { groupBy } from '../../src/core/values/group-by.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
 
-/** Lists the storages: a shared one in one row with all its nodes, a local one in a row for each node. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -74,6 +78,7 @@ export default defineCommand({
       .filter(({ node }) => nodeName === undefined || node === nodeName)
       .sort((a, b) => a.storage.localeCompare(b.storage) || a.node.localeCompare(b.node))
     const groups = groupSharedStorages(entries)
+    // Find the storages that some node can't use, ignoring spare nodes, which are deliberately switched off.
     const unreadNames = listDistinctNames(entries.filter((entry) => !hasUsage(entry) && !spares.includes(entry.node)))
 
     const warnings: string[] = []
@@ -83,14 +88,14 @@ export default defineCommand({
 
     const fullest = findFullest(groups.flat())
     const isNearlyFull = fullest !== undefined && fullest.percent >= nearlyFullPercent
-    const verdicts: string[] = []
-    if (isNearlyFull) verdicts.push(translate('full', fullest))
-    if (unreadNames.length > 0) verdicts.push(translate('unknown', { count: unreadNames.length }))
-    if (fullest && verdicts.length === 0) verdicts.push(translate('fine', fullest))
+    const summaryParts: string[] = []
+    if (isNearlyFull) summaryParts.push(translate('full', fullest))
+    if (unreadNames.length > 0) summaryParts.push(translate('unknown', { count: unreadNames.length }))
+    if (fullest && summaryParts.length === 0) summaryParts.push(translate('fine', fullest))
 
     const title = translate('title', { cluster, count: listDistinctNames(entries).length })
     const card: Answer = {
-      title: verdicts.length === 0 ? title : `${title}: ${verdicts.join(', ')}`,
+      title: summaryParts.length === 0 ? title : `${title}: ${summaryParts.join(', ')}`,
       state: warnings.length > 0 || isNearlyFull ? 'warning' : 'info',
     }
     if (warnings.length > 0) card.text = warnings.join('\n')
@@ -103,7 +108,10 @@ export default defineCommand({
   },
 })
 
-/** Proxmox lists a storage once for each node. The entries of a shared storage form a group; a local one stays alone. */
+/**
+ * Groups the entries into table rows. Proxmox lists a storage once per node, so we combine the entries of a shared
+ * storage and keep each local one separate.
+ */
 function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[][] {
   const groups = groupBy(entries, storageLabel)
   return [...groups.values()]
@@ -134,5 +142,5 @@ const listDistinctNames = (entries: readonly StorageOnNode[]) => [...new Set(ent
 const hasUsage = ({ status, used, total }: StorageOnNode) =>
   status === 'available' && used !== undefined && total !== undefined
 
-/** iSCSI targets report no size. */
+/** Builds the usage cell. An iSCSI target reports no size, so it gets a dash. */
 const describeUsage = ({ used, total }: StorageOnNode): Cell => (total === 0 ? { text: '–' } : usageCell(used!, total!))

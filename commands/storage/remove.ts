@@ -1,9 +1,9 @@
 /**
- * Removes a storage from the configuration. Its data is kept.
+ * The `storage remove` command, which removes a storage from the cluster's configuration and keeps its data.
  *
- * One storage can be built on another: for example, an LVM storage on a LUN (a disk) of an iSCSI storage, which Proxmox
- * calls its base. The command refuses to remove such a base, or a storage that a guest uses.
- * workers/storage/storage-remove.ts checks again that it is unchanged and unused.
+ * We reject the command if a guest uses the storage, or if another storage is built on it. For example, an LVM storage
+ * can sit on a LUN (disk) of an iSCSI storage, which Proxmox calls its base. workers/storage/storage-remove.ts checks
+ * again that the storage is unchanged and unused.
  */
 import { z } from 'zod'
 import { warnOfGroupsOnArray } from '../../src/cluster/guests/lun-users.ts'
@@ -76,6 +76,7 @@ export default defineCommand({
     if (dependent) throw userError('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
     const strings = services.strings[caller.language]
+    // Warn about backup jobs that use this storage, and about LVM storages that may sit on it without declaring a base.
     const jobWarnings = await warnOfBackupJobs(
       proxmox,
       section,
@@ -95,7 +96,7 @@ export default defineCommand({
       fields: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
       warnings: [...groupWarnings, ...jobWarnings, translate('stays')],
       explain: { shell: [`pvesm remove ${id}`], clicks: [translate('clickMenu', { storage: id })] },
-      // If these settings change before the job starts, the person must confirm again.
+      // If these settings change before the job starts, the user must confirm again.
       state: params,
     })
   },

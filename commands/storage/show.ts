@@ -1,3 +1,7 @@
+/**
+ * The `storage show` command, which shows a storage's settings, the nodes that can use it now, the guests that use it,
+ * and risks such as missing redundancy.
+ */
 import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeUsers, listByNode, readUsers } from '../../src/cluster/guests/storage-users.ts'
@@ -10,10 +14,9 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 
-/** Options that are of no interest to people. */
+/** Storage options that are of no interest to users. */
 const hiddenOptions = new Set(['priority', 'encryption-key', 'master-pubkey'])
 
-/** Shows the settings of a storage, which nodes can use it now, its guests, and risks such as missing redundancy. */
 export default defineCommand({
   aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
@@ -68,7 +71,8 @@ export default defineCommand({
     const section = findStorage(sections, args.storage, cluster)
     const { storage, type } = section
 
-    const [reach, { users, unread }, risks] = await Promise.all([
+    const [availability, { users, unread }, risks] = await Promise.all([
+      // `withQuickRefusal` makes the check fail fast for a dead storage, since the user is waiting.
       readStorageAvailability(withQuickRefusal(proxmox, section, snapshot), section, {
         nodes: withoutSpares(snapshot.nodes, spares),
         strings,
@@ -77,7 +81,7 @@ export default defineCommand({
       readStorageRisks(proxmox, snapshot, section, signal),
     ])
 
-    const warnings = section.disabled ? [translate('offText', { storage })] : [...reach.warnings]
+    const warnings = section.disabled ? [translate('offText', { storage })] : [...availability.warnings]
     for (const risk of risks) {
       if (risk.code !== 'unreached') warnings.push(describeRisk(risk, strings))
     }
@@ -88,12 +92,12 @@ export default defineCommand({
       .map(([name, value]) => asDetail({ name, value }))
 
     const card: Answer = {
-      title: translate('title', { storage, type, nodes: reach.summary }),
+      title: translate('title', { storage, type, nodes: availability.summary }),
       state: warnings.length > 0 ? 'warning' : 'info',
     }
     if (warnings.length > 0) card.text = warnings.join('\n')
     card.fields = [
-      ...reach.fields,
+      ...availability.fields,
       ...listSpareFields(spares, strings),
       asDetail({ name: strings.labels.content, value: section.content.join(', ') }),
       asDetail({ name: translate('shared'), value: section.shared ? strings.common.yes : strings.common.no }),

@@ -1,3 +1,7 @@
+/**
+ * The `storage templates` command, which lists the container templates that Proxmox offers for download, and the
+ * storages that already have each one.
+ */
 import { z } from 'zod'
 import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
@@ -9,7 +13,6 @@ import { arg } from '../../src/core/values/args.ts'
 
 const maxRows = 60
 
-/** Lists the container templates that Proxmox offers, and the storages that already have them. */
 export default defineCommand({
   aliases: { es: ['plantillas'] },
   role: 'viewer',

@@ -1,12 +1,12 @@
 /**
- * Changes the settings of a storage. The plan shows each value before and after.
+ * The `storage update` command, which changes a storage's settings and shows each value before and after.
  *
- * `shared` is only a claim: Proxmox then assumes that all nodes see the same data, and migrates guests without copying
- * their disks. Limiting the nodes or ending the sharing can keep high availability (HA) from recovering guests, so the
- * plan warns of both. It refuses to take away something that a guest needs.
+ * We reject a change that takes away something a guest needs. Restricting the nodes or turning off `shared` can stop HA
+ * from recovering guests, so we warn about both. Turning `shared` on doesn't share anything: Proxmox just assumes that
+ * all nodes see the same data, and migrates guests without copying their disks.
  *
- * workers/storage/storage-update.ts gets the digest (a hash) of the storage configuration, and changes nothing if
- * somebody has edited that since.
+ * workers/storage/storage-update.ts receives the digest (hash) of the storage configuration, and changes nothing if
+ * someone has edited it in the meantime.
  */
 import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
@@ -135,8 +135,10 @@ export default defineCommand({
     if (changed.shared === true) warnings.push(translate('sharedOnly'))
     if (changed.shared === false) warnings.push(translate('sharedNoMore'))
 
-    const takesItFromNodes = changed.disabled === true || Array.isArray(changed.nodes)
-    if (takesItFromNodes) warnings.push(...(await warnOfGroupsOnArray(proxmox, storage, { sections, strings, signal })))
+    // `changed.nodes` is a list if the storage is being restricted to certain nodes, and `null` for all nodes.
+    const mayRemoveFromNodes = changed.disabled === true || Array.isArray(changed.nodes)
+    if (mayRemoveFromNodes)
+      warnings.push(...(await warnOfGroupsOnArray(proxmox, storage, { sections, strings, signal })))
 
     const mayRestrictHa = Array.isArray(changed.nodes) || changed.shared === false
     if (mayRestrictHa) {

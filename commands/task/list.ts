@@ -1,3 +1,8 @@
+/**
+ * The `task list` command, which lists recent Proxmox tasks, including those started by the web interface, by schedules
+ * and by HA. (`job list` only shows Quorum's own jobs.) The tasks behind `vm screen` are left out unless the user
+ * filters by type.
+ */
 import { z } from 'zod'
 import { listSpareFields, readSpareNodes, withoutSpares } from '../../src/cluster/hosts/spare-nodes.ts'
 import { timeCells } from '../../src/core/cards/marks.ts'
@@ -21,7 +26,6 @@ import {
 } from '../../src/proxmox/tasks/task-history.ts'
 import { describeTask, guestsAtTimeOf } from '../../src/proxmox/tasks/task-titles.ts'
 
-/** Lists the tasks of Proxmox, also those of its web interface, its schedules and HA. `job list` has only Quorum's own work. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -115,7 +119,7 @@ export default defineCommand({
       readSpareNodes({ proxmox, services, cluster, signal }),
     ])
 
-    // `task list pve2` means the node.
+    // The positional argument is normally a guest, but in `task list pve2` the user means the node.
     const nodeAsGuest = resources.nodes.find(({ name }) => name.toLowerCase() === args.guest?.toLowerCase())
     const nodeName = args.node ?? nodeAsGuest?.name
     const nodes =
@@ -124,14 +128,14 @@ export default defineCommand({
     const filter: TaskFilter = { limit: args.limit }
     if (args.guest !== undefined && !nodeAsGuest) filter.vmid = findTaskVmid(resources, args.guest, cluster)
     if (args.type !== undefined) filter.typefilter = args.type.toLowerCase()
-    // Proxmox's filter for errors would also let running tasks through.
+    // Proxmox's `errors` filter also matches running tasks, so limit the search to finished ones.
     if (args.failed) filter.source = 'archive'
     if (args.running) filter.source = 'active'
 
     const { tasks, unreadNodes } = await readTasksWithoutScreenshots(proxmox, nodes, { ...filter, errors: args.failed })
     const listed = tasks.slice(0, args.limit)
 
-    // A node lists no tasks to a read token that may not audit it.
+    // A node returns no tasks if our API token may not audit it. If a node has none, check for that and warn.
     const hasNodeWithoutTasks = nodes.some(({ name }) => tasks.every(({ node }) => node !== name))
     const hiddenFields = hasNodeWithoutTasks ? await describeHiddenEntries({ proxmox, caller, signal }, ['tasks']) : []
 
@@ -142,12 +146,12 @@ export default defineCommand({
       ['runningCount', countTasks('busy')],
       ['unreadCount', unreadNodes.length],
     ] as const
-    const verdicts = counts.filter(([, count]) => count > 0).map(([key, count]) => translate(key, { count }))
-    const isWhole = hiddenFields.length === 0
-    if (isWhole && verdicts.length === 0 && listed.length > 0) verdicts.push(translate('noneFailed'))
+    const summaryParts = counts.filter(([, count]) => count > 0).map(([key, count]) => translate(key, { count }))
+    const isListComplete = hiddenFields.length === 0
+    if (isListComplete && summaryParts.length === 0 && listed.length > 0) summaryParts.push(translate('noneFailed'))
 
     const heading = translate('title', { cluster, count: listed.length })
-    const title = verdicts.length === 0 ? heading : `${heading}: ${verdicts.join(', ')}`
+    const title = summaryParts.length === 0 ? heading : `${heading}: ${summaryParts.join(', ')}`
 
     const fields = optionalField(
       strings.common.warning,
@@ -157,7 +161,7 @@ export default defineCommand({
     if (nodeName === undefined) fields.push(...listSpareFields(spares, strings))
 
     const [newest] = listed
-    if (!newest && !isWhole) return answer({ title, fields })
+    if (!newest && !isListComplete) return answer({ title, fields })
     if (!newest) return answer({ title, fields, text: translate('none') })
 
     const times = timeCells(

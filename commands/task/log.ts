@@ -1,8 +1,8 @@
 /**
- * Shows the end of the log of any Proxmox task.
+ * The `task log` command, which shows the end of any Proxmox task's log.
  *
- * Proxmox runs each long operation as a task, identified by a long string called UPID; `task list` shows a short form
- * of it. The argument may also be a guest, which means its newest task. A guest's name wins if it looks like an id.
+ * The argument is a task's full ID (UPID), the short form that `task list` shows, or a guest, which selects its newest
+ * task. If a guest's name looks like a task ID, the guest wins.
  */
 import { z } from 'zod'
 import { asDetail } from '../../src/core/cards/marks.ts'
@@ -100,7 +100,8 @@ export default defineCommand({
     const task = await chooseTask(proxmox, resources, args.task)
     const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)
 
-    // A task about many guests, such as startall, ends with OK whatever happened to them.
+    // A task that handles many guests, such as `startall`, reports OK even if some of them failed. Check the log for
+    // that.
     const hasFailedParts = task.exit === 'OK' && lines.some((line) => /\bfailed: |^ERROR: /.test(line))
     const hasProblem = hasFailedParts || (task.exit !== undefined && task.exit !== 'OK')
     const tone = hasFailedParts ? 'warning' : taskTone(task)
@@ -144,8 +145,8 @@ async function chooseTask(proxmox: Proxmox, resources: Resources, typed: string 
 
   const vmid = findTaskVmid(resources, typed, cluster)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
-  // While its node is offline, an older task from another node would pass for the newest one.
-  // `findNode` refuses an offline node.
+  // Throw if the guest's node is offline, which `findNode` does for us. Otherwise we might present an older task from
+  // another node as the newest.
   if (guest) findNode(resources.nodes, guest.node, cluster)
   return findNewestTask(proxmox, resources, { vmid })
 }
@@ -156,7 +157,10 @@ async function findNewestTask(proxmox: Proxmox, { nodes }: Resources, filter: Ta
   return newest
 }
 
-/** Proxmox counts lines from the start, and tells their total with each page. */
+/**
+ * Returns the last `count` lines of a task's log. Proxmox only pages from the start, so we need the first page to learn
+ * the total number of lines.
+ */
 async function readLastLines(proxmox: Proxmox, { upid }: Task, count: number, signal: AbortSignal): Promise<TaskLog> {
   const firstPage = await proxmox.taskLog(upid, { start: 0, limit: count }, { signal })
   if (firstPage.total <= count) return firstPage

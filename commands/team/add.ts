@@ -1,9 +1,12 @@
 /**
- * Gives a person a role on all clusters, or another account.
+ * The `team add` command, which gives a person a role on all clusters, or adds another account to an existing member.
  *
- * These are Quorum's own roles, not permissions in Proxmox. They are stored by Quorum and apply in addition to those of
- * quorum.yaml. One person can have several accounts, such as one in Slack and one in the web chat, and each of them
- * acts with that person's role. So `planMember` decides for a new account too whether another person must approve.
+ * These are Quorum's own roles, not Proxmox permissions. Quorum stores them itself, and they apply in addition to those
+ * in quorum.yaml.
+ *
+ * One person can have several accounts, such as one in Slack and one in the web chat, and each of them has that
+ * person's role. That is why adding an account, like granting a role above viewer, needs a second user's approval.
+ * `planMember` makes that decision.
  */
 import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
@@ -118,10 +121,11 @@ export default defineCommand({
     if (kind === 'second-account') warnings.push(translate('sharesRole', values))
     if (isRoleAtLeast(roleAfter, 'operator') && roleAfter !== roleBefore) warnings.push(translate('approver', values))
 
-    const withNewRole = kind === 'role' && roleAfter && { ...values, role: roleAfter }
+    // The values for the texts that mention the new role. Falsy if we are only adding an account or a name.
+    const roleValues = kind === 'role' && roleAfter && { ...values, role: roleAfter }
     const accountTitle = translate(kind === 'name' ? 'giveName' : 'addAccount', values)
     return planAction({
-      title: withNewRole ? translate('giveRole', withNewRole) : accountTitle,
+      title: roleValues ? translate('giveRole', roleValues) : accountTitle,
       fields,
       warnings,
       explain: { shell: [], clicks: [] },
@@ -131,7 +135,7 @@ export default defineCommand({
         await services.team.saveMember(member, before)
 
         const done = {
-          title: withNewRole ? translate('hasRole', withNewRole) : translate('hasAccount', values),
+          title: roleValues ? translate('hasRole', roleValues) : translate('hasAccount', values),
           fields,
         }
         const isNewInWebChat = !colleague.person && account.startsWith('web:')

@@ -1,8 +1,11 @@
+/**
+ * The `team list` command, which shows who has which role, starting with the highest. It covers both the roles in
+ * quorum.yaml and those granted in the chat.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { type Grant, isUnlimited, roles } from '../../src/core/roles.ts'
 
-/** Shows every role, from quorum.yaml and from the chat, the highest first. */
 export default defineCommand({
   aliases: { es: ['listar', 'lista'] },
   role: 'admin',
@@ -57,6 +60,7 @@ export default defineCommand({
     const describeAccounts = (who: string): string => {
       const person = access.people.find(({ name }) => name === who)
       if (person) return person.ids.join(', ')
+      // An identity that contains `:*`, `:group:` or `:role:` stands for several accounts.
       return /:(?:\*|group:|role:)/.test(who) ? translate('group') : who
     }
 
@@ -66,6 +70,7 @@ export default defineCommand({
       return grant.who.map((who) => [access.nameOf(who), describeRole(grant), describeAccounts(who), source])
     })
 
+    // Also list the known people who have no role of their own.
     const listedNames = new Set(rows.map(([name]) => name))
     for (const person of access.people.filter(({ name }) => !listedNames.has(name))) {
       const [member] = team.membersOf(person)
