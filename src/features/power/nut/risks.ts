@@ -1,13 +1,13 @@
 /**
- * Finds the settings that would make a shutdown on battery fail, for the commands `ups` and `doctor`, and suggests a
- * remedy.
+ * Finds settings that would make an automatic shutdown on battery fail, and suggests a fix. Used by the `ups` and
+ * `doctor` commands.
  *
- * Two thresholds compete. Quorum's rule begins a countdown to the shutdown when the battery's runtime falls to
- * `runtimeLeft` (in quorum.yaml). At its own threshold the UPS reports a low battery, upon which `upsmon` of Network
- * UPS Tools (NUT) halts its machine and has the output cut. NUT's server does not reveal how long `upsmon` waits before
- * that, so the countdown and the shutdown must fit between the two thresholds.
+ * Two thresholds compete. Quorum's "UPS rule" starts a countdown to the shutdown when the battery's runtime falls to
+ * `runtimeLeft` (set in quorum.yaml). The UPS has its own threshold for reporting a low battery, at which NUT's
+ * (Network UPS Tools) `upsmon` halts its machine and has the UPS cut the power. We can't find out how long `upsmon`
+ * waits before doing so, so our countdown and shutdown must fit between the two thresholds.
  *
- * For example, `runtimeLeft: 10m` and `battery.runtime.low: 300` leave them five minutes.
+ * For example, `runtimeLeft: 10m` and `battery.runtime.low: 300` leave five minutes for both.
  */
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -15,14 +15,15 @@ import { findNeededTime, type NeededTime, type ShutdownSources } from '../needed
 import type { UpsRule, UpsStatus } from '../power.ts'
 
 interface Facts extends ShutdownSources {
-  /** Absent if the UPS cannot be read. */
+  /** Undefined if the UPS can't be read. */
   status: UpsStatus | undefined
 }
 
-/** The runtime at which the UPS reports a low battery, and the variable that decides it. */
+/** A level at which the UPS reports a low battery. */
 interface Threshold {
   variable: 'battery.runtime.low' | 'battery.charge.low'
   value: number
+  /** The remaining runtime that `value` corresponds to. */
   seconds: number
 }
 
@@ -38,6 +39,7 @@ export type UpsRisk = { needed?: NeededTime; remedy?: Remedy } & (
   | { kind: Exclude<keyof typeof en.risks, ThresholdRiskKind>; threshold?: undefined }
 )
 
+/** Returns the risks that the current battery and settings have. `en.risks` below explains each kind. */
 export async function findUpsRisks(facts: Facts): Promise<UpsRisk[]> {
   const { status, rule } = facts
   const runtimeSeconds = status?.runtimeSeconds ?? Number.POSITIVE_INFINITY
@@ -56,6 +58,7 @@ export async function findUpsRisks(facts: Facts): Promise<UpsRisk[]> {
   return risks
 }
 
+/** Checks that the countdown and shutdown finish before the battery runs out or is reported low. */
 function listRuleRisks(facts: Facts, rule: UpsRule, shutdown: NeededTime): UpsRisk[] {
   const needed = { ...shutdown, seconds: shutdown.seconds + rule.countdownMs / 1000 }
   const ruleSeconds = rule.runtimeLeftMs / 1000
@@ -79,7 +82,8 @@ function listThresholds({ status, record }: Facts): Threshold[] {
     thresholds.push({ variable: 'battery.runtime.low', value: lowRuntimeSeconds, seconds: lowRuntimeSeconds })
   }
 
-  // Without the load of the cluster, a percent lasts much longer than it will in the next power cut.
+  // Skip the charge threshold while the cluster is down or stopping. Without its load, each percent lasts much longer
+  // than it will in the next power cut.
   const isUnloaded = record?.phase === 'down' || record?.phase === 'stopping'
   const fullSeconds = findFullRuntimeSeconds(status)
   if (lowChargePercent && fullSeconds && !isUnloaded) {
@@ -89,21 +93,29 @@ function listThresholds({ status, record }: Facts): Threshold[] {
   return thresholds.sort((a, b) => b.seconds - a.seconds)
 }
 
+/** Extrapolates the runtime of a fully charged battery. */
 function findFullRuntimeSeconds({ runtimeSeconds, chargePercent }: UpsStatus): number | undefined {
   return runtimeSeconds && chargePercent ? (runtimeSeconds * 100) / chargePercent : undefined
 }
 
 interface Shortfall {
   neededSeconds: number
-  /** The runtime that is left when the nodes are off. */
+  /** The runtime that will be left once the nodes are off. Negative if the battery runs out first. */
   spareSeconds: number
+  /** The thresholds that are reached before the nodes are off. */
   earlyThresholds: readonly Threshold[]
 }
 
-/** NUT's own machine needs this long to halt, so no lower threshold is suggested. */
+/** The lowest threshold that we suggest, because NUT's own machine needs this long to halt. */
 const minThresholdSeconds = 120
 
-/** An earlier rule is preferred, since it keeps the reserve of the UPS. A full battery must last longer than the rule. */
+/**
+ * Chooses a fix, in order of preference:
+ *
+ * 1. Raise `runtimeLeft`, which keeps the UPS's own reserve intact. A full battery must last longer than the new value.
+ * 2. Lower the UPS's thresholds.
+ * 3. Make the shutdown faster.
+ */
 function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Remedy {
   const { neededSeconds, spareSeconds, earlyThresholds } = shortfall
   const fullSeconds = status && (findFullRuntimeSeconds(status) ?? status.runtimeSeconds)
@@ -113,6 +125,7 @@ function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Reme
   const lowSeconds = Math.min(spareSeconds, fullSeconds - neededSeconds)
   if (lowSeconds < minThresholdSeconds) return { kind: 'shorten-shutdown' }
 
+  // Scale each threshold down to `lowSeconds`. With `ignorelb`, NUT uses these values instead of the device's flag.
   const toLine = ({ variable, value, seconds }: Threshold): string =>
     `override.${variable} = ${Math.floor((value * lowSeconds) / seconds)}`
   return { kind: 'lower-thresholds', lines: ['ignorelb', ...earlyThresholds.map(toLine)] }

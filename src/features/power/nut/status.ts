@@ -1,12 +1,12 @@
 /**
- * Turns the variables that Network UPS Tools (NUT) reports for a UPS into its status, from one reply alone.
+ * Converts the variables in one reply from Network UPS Tools (NUT) into a UPS status.
  *
- * `ups.status` is a list of words, which NUT documents under "Status data" in its developer guide. For example,
- * `OB DISCHRG LB` means on battery, discharging and low battery, and `OL` means on line, that is, on mains. Devices
- * combine the words freely, so the input voltage and the charge are used too. `OL` and `OB` together count as on
+ * `ups.status` is a list of words, documented under "Status data" in NUT's developer guide. For example,
+ * `OB DISCHRG LB` means on battery, discharging and low battery, and `OL` means on line (mains power). Devices combine
+ * these words inconsistently, so we also look at the input voltage and the charge. `OL` and `OB` together count as on
  * battery.
  *
- * Whether `FSD` (forced shutdown) asks for a shutdown depends on earlier readings: see judge.ts.
+ * Whether `FSD` (forced shutdown) is a request to shut down depends on earlier readings, and is decided in `judge.ts`.
  */
 import { quote } from '../../../core/observed.ts'
 import type { UpsReading, UpsStatus, UpsThresholds, UpsWarning } from '../power.ts'
@@ -14,7 +14,10 @@ import type { UpsReading, UpsStatus, UpsThresholds, UpsWarning } from '../power.
 type Variables = ReadonlyMap<string, string>
 type Sign = 'mains' | 'battery' | 'low' | 'charging' | 'discharging' | 'calibrating' | 'waiting'
 
-/** What each word says of the power, and what it warns of. Some drivers send `BYPASS`, `TRIM` or `BOOST` in place of `OL`. */
+/**
+ * What each status word says about the power, and which warning it raises. Some drivers send `BYPASS`, `TRIM` or
+ * `BOOST` instead of `OL`.
+ */
 const statusWords = new Map<string, { sign?: Sign; warning?: Exclude<UpsWarning['kind'], 'unfamiliar'> }>([
   ['OL', { sign: 'mains' }],
   ['OB', { sign: 'battery' }],
@@ -31,29 +34,30 @@ const statusWords = new Map<string, { sign?: Sign; warning?: Exclude<UpsWarning[
   ['BOOST', { sign: 'mains' }],
   ['FSD', { warning: 'forced-flag' }],
   ['ALARM', { warning: 'alarm' }],
-  // The server says this until the driver has sent its first data.
+  // The server reports this until the driver has sent its first data.
   ['WAIT', { sign: 'waiting' }],
-  // These are not in NUT's list. Some drivers send them for a mode that saves energy, and for a self-test.
+  // These aren't in NUT's list. Some drivers send them for an energy-saving mode and for a self-test.
   ['ECO', {}],
   ['TEST', {}],
 ])
 
-/** Drivers report huge numbers where a device has no estimate. */
+/** We ignore longer runtimes, because drivers report huge numbers if the device has no estimate. */
 const maxRuntimeSeconds = 7 * 86_400
-/** A dead line can show a few volts, and no grid has less than 100. */
+/** Below this, the input is dead. A dead line can show a few volts, and no power grid has less than 100. */
 const minMainsVolts = 50
 const maxMainsVolts = 1000
-/** A battery that is kept full may stay a little below 100 %. */
+/** The charge that we treat as full, since a fully charged battery may stay a little below 100%. */
 const fullChargePercent = 95
 
 interface Indicators {
   words: ReadonlySet<string>
   signs: ReadonlySet<Sign | undefined>
   input: 'live' | 'dead' | 'not-measured'
-  /** Some models say `DISCHRG` all day, so that word counts only once the battery has lost charge. */
+  /** Whether the battery is really draining. Some models always report `DISCHRG`, so it must also have lost charge. */
   isDraining: boolean
 }
 
+/** Returns the status of the UPS, or the state `unknown` if the variables don't show where its power comes from. */
 export function interpretVariables(variables: Variables): UpsReading {
   const chargePercent = parseNumber(variables.get('battery.charge'), 100)
   const indicators = collectIndicators(variables, chargePercent)
@@ -65,7 +69,7 @@ export function interpretVariables(variables: Variables): UpsReading {
   const status: UpsStatus = { source, isBatteryLow: indicators.signs.has('low') }
   if (chargePercent !== undefined) status.chargePercent = chargePercent
 
-  // A battery that is really at its end is also low. Without that word, 0 comes from a device that does not measure.
+  // A runtime of 0 without the low-battery flag comes from a device that doesn't measure its runtime.
   const runtimeSeconds = parseNumber(variables.get('battery.runtime'), maxRuntimeSeconds)
   const isPlaceholder = runtimeSeconds === 0 && !status.isBatteryLow
   if (runtimeSeconds !== undefined && !isPlaceholder) status.runtimeSeconds = runtimeSeconds
@@ -98,8 +102,10 @@ function judgeInput(variables: Variables): Indicators['input'] {
   return volts < minMainsVolts ? 'dead' : 'live'
 }
 
+/** Works out where the power comes from. Returns `undefined` if the status doesn't say. */
 function findSource({ words, signs, input, isDraining }: Indicators): UpsStatus['source'] | undefined {
-  // Some CyberPower models report a cut as `OL DISCHRG`, and the mains can fail in a calibration. A plain `OL` outweighs 0 V.
+  // A dead input plus any sign of battery use means a power cut: some CyberPower models report it as `OL DISCHRG`, and
+  // mains power can fail during a calibration. But we trust a plain `OL` even at 0 V.
   const isLowWithoutMains = signs.has('low') && !signs.has('mains')
   const usesBattery = signs.has('battery') || signs.has('discharging') || signs.has('calibrating') || isLowWithoutMains
   if (usesBattery && input === 'dead') return 'battery'
@@ -108,14 +114,14 @@ function findSource({ words, signs, input, isDraining }: Indicators): UpsStatus[
   if (signs.has('battery') || (isDraining && input === 'not-measured')) return 'battery'
   if (signs.has('mains')) return 'mains'
 
-  // A forced shutdown must be noticed even if the status has neither `OL` nor `OB`.
+  // Don't miss a forced shutdown just because the status has neither `OL` nor `OB`.
   if (words.has('FSD')) return input === 'dead' || signs.has('low') ? 'battery' : 'mains'
   return undefined
 }
 
 function listWarnings({ words, isDraining }: Indicators, source: UpsStatus['source'], alarm: string): UpsWarning[] {
   const kinds = new Set([...words].flatMap((word) => statusWords.get(word)?.warning ?? []))
-  // An Eaton says `OB OFF` while it feeds its load.
+  // Only trust `OFF` on mains power, because Eaton models report `OB OFF` while they still power their load.
   if (source !== 'mains') kinds.delete('output-off')
   if (source === 'mains' && isDraining) kinds.add('discharging')
 
@@ -140,7 +146,7 @@ function readThresholds(variables: Variables): UpsThresholds {
 export const hasWarning = ({ warnings = [] }: UpsStatus, kind: UpsWarning['kind']): boolean =>
   warnings.some((warning) => warning.kind === kind)
 
-/** Drivers write `100`, `100.0` or `095`. */
+/** Parses a number such as `100`, `100.0` or `095`, and rounds it. Returns `undefined` if invalid or above `limit`. */
 function parseNumber(text: string | undefined, limit: number): number | undefined {
   if (text === undefined || !/^\d+(?:\.\d+)?$/.test(text.trim())) return undefined
 

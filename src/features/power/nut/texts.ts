@@ -1,4 +1,4 @@
-/** The one wording of what a UPS reports, for every card that tells of it. */
+/** Formats the status, warnings and errors of a UPS. Shared by all messages that mention it, so that they agree. */
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { UpsFault, UpsStatus, UpsWarning } from '../power.ts'
@@ -124,17 +124,17 @@ const texts = defineTexts({
   },
 })
 
-/** `The UPS is on battery.` */
+/** Describes the power source, such as "The UPS is on battery." */
 export function describeUpsSource({ source, isForcedShutdown }: UpsStatus, language: Language): string {
   return isForcedShutdown ? texts[language].forcedShutdown : texts[language].sources[source]
 }
 
-/** `The battery is at 80 % and lasts about 12 min.` */
+/** Describes the battery, such as "The battery is at 80 % and lasts about 12 min." */
 export function describeBattery(status: UpsStatus, language: Language): string {
   const { battery } = texts[language]
   const measures = describeMeasures(status, language)
 
-  // A forced shutdown only counts as a low battery; the UPS has not said so.
+  // We set `isBatteryLow` ourselves for a forced shutdown, so don't claim that the UPS reported it.
   const isReportedLow = status.isBatteryLow && !status.isForcedShutdown
   return isReportedLow ? `${measures} ${battery.low}` : measures
 }
@@ -150,13 +150,13 @@ function describeMeasures({ chargePercent: percent, runtimeSeconds }: UpsStatus,
     : interpolate(battery.both, { percent, runtime })
 }
 
-/** What is wrong, and what to do about it. */
+/** Describes a warning and what to do about it. */
 export function describeUpsWarning(warning: UpsWarning, language: Language): string {
   const { warnings } = texts[language]
   if (warning.detail === undefined) return interpolate(warnings[warning.kind])
   return interpolate(warnings[warning.kind], { detail: warning.detail })
 }
 
-/** Why there is no reading, and what to check. */
+/** Returns why the UPS couldn't be read (`says`), and what to check (`hint`). */
 export const describeUpsFault = (fault: UpsFault, language: Language): { says: string; hint: string } =>
   texts[language].faults[fault]

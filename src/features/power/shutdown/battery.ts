@@ -1,25 +1,33 @@
 /**
- * Decides how a cluster shutdown uses the remaining runtime of the UPS.
+ * Decides how a cluster shutdown spends the remaining battery time of the UPS.
  *
- * On battery, a guest that has not shut down after `forceAfter` is stopped by force, and the last minute is reserved
- * for the nodes. With the default of two minutes, guests stop group by group while more than five minutes are left (2 ×
- * 120 + 60 s). With less, or with a low battery, they all stop at once.
+ * On battery, a guest that hasn't shut down after `forceAfter` is forced off, and the last minute is reserved for the
+ * nodes. With the default `forceAfter` of two minutes, guests stop group by group, in reverse start order, as long as
+ * more than five minutes are left (2 × 120 + 60 seconds). With less time or a low battery, they all stop together.
  */
 import type { Power, UpsReading, UpsStatus } from '../power.ts'
 
 const defaultForceAfterMs = 120_000
-/** The nodes need about this long to switch off. A measured shutdown lacks that time if Quorum went down with its node. */
+/**
+ * About how long the nodes need to power off. A measured shutdown doesn't include this time if Quorum went down with
+ * its node.
+ */
 export const nodeReserveSeconds = 60
-/** However little is left, a guest gets this long to write its data. */
+/** How long a guest still gets to write its data when the battery is nearly empty. */
 const minGraceSeconds = 20
 
-/** As in the shutdown of a node, for a guest without `down=`. */
+/**
+ * The shutdown timeout for a guest without `down=` in its `startup` option. Proxmox uses the same for a node shutdown.
+ */
 export const defaultDownSeconds = 180
 
 export const findForceAfterSeconds = (power: Power, cluster: string): number =>
   Math.ceil((power.findUpsRule(cluster)?.forceAfterMs ?? defaultForceAfterMs) / 1000)
 
-/** For a silent UPS, that is the status on which the rule has decided its shutdown. */
+/**
+ * Returns the status in a reading. For an unresponsive UPS, that is the presumed status on which the automatic shutdown
+ * was based, if there is one.
+ */
 export function findUpsStatus(reading: UpsReading | undefined): UpsStatus | undefined {
   if (reading?.state === 'unknown') return reading.presumed
   return reading?.state === 'read' ? reading : undefined
@@ -27,17 +35,20 @@ export function findUpsStatus(reading: UpsReading | undefined): UpsStatus | unde
 
 export const isPowerEnding = (reading: UpsReading | undefined): boolean => findUpsStatus(reading)?.source === 'battery'
 
-/** The order is kept while the battery would outlast a group that has to be forced, and then all other guests together. */
+/**
+ * Returns whether there is enough battery left to stop the guests in order: enough to wait out one group that has to be
+ * forced, then all remaining guests together, and then the nodes.
+ */
 export function hasTimeForOrder({ isBatteryLow, runtimeSeconds }: UpsStatus, forceAfterSeconds: number): boolean {
   if (isBatteryLow) return false
   return runtimeSeconds === undefined || runtimeSeconds > 2 * forceAfterSeconds + nodeReserveSeconds
 }
 
-/** Whether only the runtime is left that the nodes need to power off. */
+/** Returns whether the battery only has enough runtime left for the nodes to power off. */
 export const isLastMinute = (battery: UpsStatus | undefined): boolean =>
   battery?.runtimeSeconds !== undefined && battery.runtimeSeconds <= nodeReserveSeconds
 
-/** How long a guest may take to shut down. */
+/** Returns how long a guest may take to shut down before it is forced off. */
 export function findGraceSeconds(battery: UpsStatus, forceAfterSeconds: number): number {
   return isLastMinute(battery) ? Math.min(forceAfterSeconds, minGraceSeconds) : forceAfterSeconds
 }

@@ -1,9 +1,9 @@
 /**
- * Sets Ceph's flags before the nodes of a cluster shut down.
+ * Sets Ceph's maintenance flags before the nodes of a cluster shut down.
  *
- * Ceph normally treats the disks of a node that is away for long as lost, and copies their data to other nodes. The
- * flags prevent that. Only those that are not set yet enter the shutdown record, so `cluster start` leaves an admin's
- * own flag alone. They are recorded before they are set, so a crash in between cannot lose track of one.
+ * Ceph normally treats the disks of a node that stays away as lost, and copies their data to other nodes. The flags
+ * prevent that. We only add a flag to the shutdown record if it wasn't already set, so `cluster start` won't clear a
+ * flag that an admin set. We record flags before setting them, so a crash in between can't lose track of one.
  */
 import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
@@ -12,15 +12,20 @@ import type { Proxmox } from '../../../proxmox/port.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
 
 /**
- * With these, Ceph moves no data while its nodes leave and return one by one. `norecover` is left out on purpose: a write to a
- * degraded object waits for its recovery, so a guest that boots before the flags are cleared could hang, and Quorum with it.
+ * The flags that stop Ceph from moving data while nodes leave and return one by one.
+ *
+ * `norecover` is deliberately missing. A write to a degraded object waits for its recovery, so a guest that boots
+ * before the flags are cleared could hang, including the one that runs Quorum.
  */
 export const shutdownFlags = ['noout', 'norebalance'] as const
 
-/** Iteration 1 of the step `ceph` stores its result. Each flag has one of the next. */
+/**
+ * The job stores results by step name and iteration. Iteration 1 of `ceph` is the overall result, and each flag uses
+ * one of the following numbers.
+ */
 const firstFlagIteration = 2
 
-/** The nodes with a monitor of Ceph. They only decide the order of the nodes, so a failed read gives none. */
+/** Returns the nodes that run a Ceph monitor. This only affects the shutdown order, so errors yield an empty list. */
 export async function readMonitorNodes(
   proxmox: Proxmox,
   online: readonly string[],
@@ -35,7 +40,10 @@ export async function readMonitorNodes(
   }
 }
 
-/** The guests are off by now, so a Ceph that does not answer is no reason to leave the nodes on. @returns warnings */
+/**
+ * Sets the flags and returns any warnings. A Ceph failure is only a warning, because the guests are already off and we
+ * still want to shut down the nodes.
+ */
 export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
   const { proxmox, applyOnce, translate } = shutdown.context
   const { record } = shutdown
@@ -44,7 +52,7 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
   if (state === 'absent') return []
   if (state !== 'running') return [translate('flagsNotSet')]
 
-  // The node that answers may have no Ceph.
+  // Send the requests to a monitor node if possible, because our usual node may not have Ceph installed.
   const options: CallOptions = { wait: 'usual' }
   const monitor = record.nodes.find(({ isCephMonitor }) => isCephMonitor)
   if (monitor) options.prefer = monitor.name

@@ -1,12 +1,13 @@
 /**
- * Asks in the chat what to do about guests that hold up a cluster shutdown, for example a VM that ignores the request.
+ * Asks in the chat what to do about guests that hold up a cluster shutdown, such as a VM that ignores the request.
  *
- * While there is mains power, Quorum forces no guest by itself. It posts one message in the job's thread and edits it
- * as the list changes. The button runs an ordinary `vm stop`, with the role of the person who clicks. That works
- * because the shutdown locks no guest, and continues as soon as the guests are off, for whatever reason.
+ * While there is mains power, we never force a guest off automatically. Instead we post one message in the job's
+ * thread, listing the late guests with a button to force them off, and edit it as the list changes. The button runs an
+ * ordinary `vm stop` with the role of the user who clicks it. That works because the shutdown doesn't lock any guest,
+ * and continues as soon as the guests are off, however that happened.
  *
- * A step stores that the question was asked. After a crash the job can then remove the buttons, even if no guest is
- * late any more.
+ * We store the fact that we asked, so that after a crash the job can remove the buttons even if no guest is late
+ * anymore.
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
@@ -14,39 +15,44 @@ import { formatDuration, steadyNow } from '../../../core/time.ts'
 import type { GuestStop } from './guest-stop.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
 
-/** The name of the line in the job's thread. */
+/** The key of the question's message in the job's thread. Posting with the same key edits the message. */
 export const questionLine = 'question'
 
 const maxGuestsShown = 10
-/** The iteration of the step `guests` that stores whether the job has asked. Its first result stays. */
+/**
+ * The slot (iteration) of the stored step `guests` that records whether we have asked. Only its first result is kept.
+ */
 const askedIteration = 99
 
-/** Names the cluster in the command, because a button in a thread does not know the cluster of its job. */
+/** Builds a command button that specifies the cluster, since a button in a thread doesn't inherit that from its job. */
 export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: string, label: string): Action =>
   commandButton(`${line} cluster:${job.cluster}`, label)
 
-/** Takes away the buttons of a question that an earlier attempt of the job has left open. */
+/** Removes the buttons of a question that an earlier attempt of the job left open. */
 export async function closeEarlierQuestion({ runStep, postInThread, translate }: ShutdownContext): Promise<void> {
+  // This returns the stored `asked` if an earlier attempt asked, without running the callback.
   const state = await runStep<string>('guests', async () => 'not-asked', askedIteration)
   if (state === 'asked') await postInThread(questionLine, { title: translate('questionClosed'), state: 'info' })
 }
 
 export class ForceQuestion {
   readonly #context: ShutdownContext
-  /** The content that was last posted, to skip edits that would change nothing. */
+  /** The content that we last posted, so that we can skip edits that would change nothing. */
   #shownJson = ''
   #openedAtMs: number | undefined
+  /** The total duration of the earlier periods in which the question was open. */
   #earlierOpenMs = 0
 
   constructor(context: ShutdownContext) {
     this.#context = context
   }
 
-  /** How long the job has waited for a person. */
+  /** The total time that the job has spent waiting for a user's answer. */
   get openMs(): number {
     return this.#earlierOpenMs + steadyNow() - (this.#openedAtMs ?? steadyNow())
   }
 
+  /** Posts or updates the question about the `late` guests. Closes it if there are none. */
   async ask(late: readonly GuestStop[]): Promise<void> {
     if (late.length === 0) return this.close()
 
@@ -79,6 +85,7 @@ export class ForceQuestion {
     await addCardFields([{ name: translate('answer'), value: translate('answerNotNeeded'), weight: 'detail' }])
   }
 
+  /** Builds the button that forces off the running, unlocked guests. Returns no button if there are none. */
   #offerForce(stops: readonly GuestStop[]): Action[] {
     const { translate } = this.#context
     const guests = stops
@@ -95,6 +102,7 @@ export class ForceQuestion {
     return [{ ...button, style: 'danger' }]
   }
 
+  /** Describes why a guest hasn't shut down yet. */
   #explain({ guest, sighting, request, refusal, haltedAs }: GuestStop): string {
     const { translate } = this.#context
     if (sighting.state !== 'running') return translate('lateUnknown', { node: guest.node })

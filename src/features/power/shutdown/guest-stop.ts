@@ -1,13 +1,13 @@
 /**
- * Sends the requests that stop one guest during a cluster shutdown. stop-guests.ts decides when each is due.
+ * Sends the requests that stop one guest during a cluster shutdown. `stop-guests.ts` decides when each is due.
  *
- * A guest gets a graceful shutdown first, and perhaps a forced stop later. Proxmox refuses to shut down a paused VM, so
- * that is resumed first. It also refuses while a guest is locked, for example by a backup. For a guest that HA manages,
- * the request becomes a task `hastop`.
+ * A guest first gets a graceful shutdown, and may later be forced off. Proxmox refuses to shut down a paused VM, so we
+ * resume it first. It also refuses while a guest is locked, for example by a backup. For a guest managed by HA, the
+ * request becomes a `hastop` task.
  *
- * Each request has its own iteration of the step `guests`, computed from the VMID. For VM 100 in the first pass, the
- * resume is 1000, the shutdown 1002 and the forced stop 1003. After a crash the task of each is found again, and not
- * sent twice.
+ * The job stores each request under a number (an "iteration" of its `guests` step), so that after a crash it finds the
+ * existing task instead of sending the request twice. The number comes from the VMID. For VM 100 in the first pass, the
+ * resume is 1000, the shutdown 1002 and the forced stop 1003.
  */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -18,47 +18,52 @@ import { parseUpid } from '../../../proxmox/replies/upid.ts'
 import type { GuestObservation, RunningGuest } from './read-guests.ts'
 import { isFailedCall, type ShutdownContext } from './shutdown-job.ts'
 
-/** Times are on the clock of Proxmox. */
+/** The progress of stopping one guest. All times are on Proxmox's clock. */
 export interface GuestStop {
   guest: RunningGuest
-  /** The iteration of its shutdown in the step `guests`. The next one is its forced stop. */
+  /** The iteration under which the shutdown request is stored. The forced stop uses the next number. */
   iteration: number
   isThroughHa: boolean
+  /** The guest's state when we last checked. */
   sighting: GuestObservation
-  /** When the groups before it were done. */
+  /** When the guest's turn came, that is, when the groups before it had finished. */
   turnAtSeconds?: number
+  /** The shutdown request, once Proxmox has accepted it. */
   request?: { atSeconds: number; timeoutSeconds: number }
   failedRequestCount: number
-  /** Why Proxmox has refused its shutdown, in Proxmox's words. */
+  /** Proxmox's error message, if it refused the shutdown. */
   refusal?: string | undefined
-  /** QEMU's word for a VM that does not run and was not resumed, such as `io-error`. */
+  /** The QEMU status of a VM that is halted and wasn't resumed, such as `io-error`. */
   haltedAs?: string | undefined
   forcedAtSeconds?: number
 }
 
-/** A request that has failed this often is not sent again. */
+/** How many times a guest's shutdown request may fail before we stop sending it. */
 export const maxFailedRequests = 3
 
 const resumePolling = { intervalMs: 400, timeoutMs: 15_000 }
 const resumableStates = ['paused', 'suspended']
-/** A VM in one of these states would not notice a request to shut down. */
+/** A VM in one of these states wouldn't notice a shutdown request. */
 const haltedStates = [...resumableStates, 'io-error', 'internal-error', 'guest-panicked', 'prelaunch']
 
-/** Each guest has ten iterations of the step `guests`: the first for its resume, and two for each pass. */
+/**
+ * Returns the iteration for a guest's shutdown request. Each guest has a block of ten: the first is for its resume, and
+ * each pass over the guests (counted from 1) gets two.
+ */
 export const findStopIteration = (vmid: number, pass: number): number => 10 * vmid + 2 * pass
 
-/** Whether the guest is halted or Proxmox keeps refusing its shutdown, so that waiting will not help. */
+/** Returns whether waiting is pointless, because the guest is halted or Proxmox keeps refusing its shutdown. */
 export const isRefused = ({ request, haltedAs, refusal, failedRequestCount }: GuestStop): boolean =>
   !request && failedRequestCount >= maxFailedRequests && (haltedAs ?? refusal) !== undefined
 
-/** A request that fails is noted and does not hold up the other guests. */
+/** Requests a graceful shutdown. Records a failed request in `stop`, so that it doesn't hold up the other guests. */
 export async function requestShutdown(
   context: ShutdownContext,
   stop: GuestStop,
   timeoutSeconds: number,
 ): Promise<void> {
   try {
-    // The list of the cluster shows a pause up to 10 s late, so a refusal is a reason to look too.
+    // Also check for a pause after a refusal, because the cluster's guest list can lag by up to 10 seconds.
     if (stop.guest.mayBeHalted || stop.refusal !== undefined) stop.haltedAs = await resumeIfPaused(context, stop.guest)
     if (stop.haltedAs !== undefined) {
       stop.failedRequestCount = maxFailedRequests
@@ -66,7 +71,8 @@ export async function requestShutdown(
     }
 
     const upid = await sendStopRequest(context, stop, 'shutdown', { timeout: timeoutSeconds })
-    // After a crash the task has the time of the real request, which may be later than the one in the record.
+    // Take the time from the task's ID. After a crash, that is still the time of the real request, which may be later
+    // than the time in the shutdown record.
     stop.request = { atSeconds: parseUpid(upid).starttime, timeoutSeconds }
   } catch (error) {
     if (!isFailedCall(error)) throw error
@@ -75,7 +81,7 @@ export async function requestShutdown(
   }
 }
 
-/** A VM that is resumed can write its data. @returns QEMU's word for the VM if it is still halted */
+/** Resumes a paused VM so that it can write its data. Returns its QEMU status if it is still halted. */
 async function resumeIfPaused(
   { proxmox, startTaskOnce, pollUntil }: ShutdownContext,
   guest: RunningGuest,
@@ -97,14 +103,14 @@ async function resumeIfPaused(
   return haltedStates.includes(status) ? status : undefined
 }
 
-/** The guests with a lock that will not end, because no task of their node works on them. */
+/** Returns the guests whose lock will never be released, because no running task on their node is working on them. */
 export async function findStaleLocks({ proxmox }: ShutdownContext, stops: readonly GuestStop[]): Promise<GuestStop[]> {
   const locked = stops.filter(({ sighting }) => sighting.lock !== undefined)
   const lists = await requestEach([...new Set(locked.map(({ guest }) => guest.node))], async (node) => {
     const tasks = await observe(proxmox.tasks(node, { source: 'active' }, { wait: 'usual' }))
     if (!tasks.isKnown) return []
 
-    // A backup of several guests has no VMID.
+    // The task for a backup of several guests has no VMID, so any running backup may explain a `backup` lock.
     const running = tasks.value.filter(({ endtime }) => endtime === undefined)
     const hasTask = ({ guest, sighting }: GuestStop): boolean =>
       running.some(({ id, type }) => id === String(guest.vmid) || (type === 'vzdump' && sighting.lock === 'backup'))
@@ -113,10 +119,10 @@ export async function findStaleLocks({ proxmox }: ShutdownContext, stops: readon
   return lists.flat()
 }
 
-/** Stops the guest by force. A failed call is ignored, because the next poll reads whether the guest is off. */
+/** Forces the guest off. Ignores a failed request, because the next poll checks whether the guest is off. */
 export async function requestForce(context: ShutdownContext, stop: GuestStop): Promise<void> {
   try {
-    // A shutdown that still waits holds the lock of the guest. Proxmox can overrule it since 8.2, except for HA.
+    // A pending shutdown holds the guest's lock. Since Proxmox 8.2 we can overrule it, except for HA guests.
     const { major, minor } = (await context.proxmox.capabilities()).version
     const canOverrule = !stop.isThroughHa && (major > 8 || (major === 8 && minor >= 2))
     await sendStopRequest(context, stop, 'stop', canOverrule ? { 'overrule-shutdown': true } : {})
@@ -140,7 +146,7 @@ function sendStopRequest(
   return startTaskOnce('guests', task, action === 'shutdown' ? iteration : iteration + 1)
 }
 
-/** Asks the tasks whether a guest that took long was stopped by force: by a person, or by HA when its timeout ended. */
+/** Checks in the task history whether a slow guest was forced off, either by a user or by HA after its timeout. */
 export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: GuestStop): Promise<boolean> {
   const { guest, request } = stop
   const filter = { source: 'all', vmid: guest.vmid, since: request?.atSeconds ?? stop.turnAtSeconds ?? 0 } as const
@@ -157,7 +163,10 @@ export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: Gues
   })
 }
 
-/** Only root may stop a guest that a backup has locked. The shutdown of a node ends its backups too. */
+/**
+ * Aborts the running backups on a node, because only root can stop a guest that a backup has locked. Shutting down the
+ * node would end them anyway.
+ */
 export async function abortBackups(
   { proxmox, applyOnce }: ShutdownContext,
   node: string,

@@ -1,13 +1,12 @@
 /**
- * Takes guests out of Proxmox HA for a cluster shutdown and gives them back, by setting their HA resources to `ignored`
- * or `started`.
+ * Takes guests out of Proxmox HA for a cluster shutdown and hands them back afterwards, by setting their HA resources
+ * to `ignored` or `started`.
  *
- * By default HA stops four guests of a node at a time, and cannot force one that it is already stopping. With the state
- * `ignored`, Proxmox stops a guest directly, and the HA manager drops it in its next round.
+ * By default, HA only stops four guests per node at a time, and can't force off a guest that it is already stopping.
+ * With the state `ignored`, Proxmox stops the guest directly, and the HA manager drops it in its next round.
  *
- * That also protects the node. HA arms a watchdog that resets a node which has lost quorum (the majority of the votes),
- * as the last nodes of a shutdown do. A node without active HA guests closes its watchdog at its shutdown even without
- * quorum.
+ * This also protects the node. HA arms a watchdog that resets a node when it loses quorum, as the last nodes of a
+ * shutdown do. A node without active HA guests closes its watchdog when it shuts down, even without quorum.
  */
 import type { ProxmoxWriterPort } from '../../../core/ports.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'
@@ -19,13 +18,17 @@ interface StateChange {
   to: 'started' | 'ignored'
 }
 
-/** The requested state of each resource, by its id. `enabled` is an old name of `started`. */
+/** Returns the requested state of each HA resource by its ID. Converts the legacy name `enabled` to `started`. */
 export async function readHaStates(proxmox: Proxmox): Promise<Map<string, string>> {
   const resources = await proxmox.haResources({ wait: 'long' })
   return new Map(resources.map(({ sid, state }) => [sid, state === 'enabled' ? 'started' : state]))
 }
 
-/** For a resource that has just been read in the state `from`. Only after a crash or a failure is the list read again. */
+/**
+ * Builds the change for the job's `applyOnce`, which sends it unless `isDone` finds that it was already made. The
+ * caller must have just seen the resource in the state `from`, so we only read it again if an earlier attempt may have
+ * sent the change.
+ */
 export function buildStateChange(
   { proxmox, job }: { proxmox: ProxmoxWriterPort; job: { mayHaveActed: boolean } },
   { sid, from, to }: StateChange,

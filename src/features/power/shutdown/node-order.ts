@@ -1,33 +1,37 @@
 /**
- * Decides in which order the nodes of a cluster are told to shut down.
+ * Decides the order in which the nodes of a cluster are told to shut down. There are three constraints:
  *
- * Three things limit the order. A node needs Ceph's monitors to unmount Ceph, so nodes without a monitor go first. A
- * node that Quorum cannot reach at its own address gets its command through another one, the gateway, which must still
- * run. And Quorum itself may run on one of the nodes, after whose shutdown it can send nothing.
+ * 1. A node needs Ceph's monitors to unmount Ceph, so nodes without a monitor go first.
+ * 2. If we can't reach a node at its own address, another node (the gateway) forwards our request, so the gateway must
+ *    still be running.
+ * 3. Quorum itself may run on one of the nodes, and can't send anything once that node is down.
  *
- * For example, with four reachable nodes, monitors on pve1 to pve3 and Quorum outside the cluster, the waves are
- * `[pve4]` and `[pve1, pve2, pve3]`.
+ * For example, with four reachable nodes, monitors on pve1 to pve3 and Quorum outside the cluster, the nodes shut down
+ * in two waves: `[pve4]` and then `[pve1, pve2, pve3]`.
  */
 
 export interface NodePlace {
   name: string
   isCephMonitor: boolean
-  /** Quorum reaches it at its own address. */
+  /** Whether we can reach the node at its own address. */
   isDirect: boolean
+  /** Whether this application, Quorum, runs on the node or in one of its guests. */
   runsQuorum: boolean
 }
 
 export interface NodeOrder {
-  /** The nodes of one wave get their command together. */
+  /** Groups of nodes that are told to shut down together, in order. */
   waves: string[][]
-  /** The node that passes on the requests for those that Quorum does not reach itself. */
+  /** The node that forwards our requests to `indirectNodes`, which we can't reach directly. */
   gateway: string | undefined
   indirectNodes: string[]
 }
 
 const waveNumbers = { early: 0, indirectMonitors: 1, indirectOwnHost: 2, last: 3 }
 
-/** The last wave has only nodes that Quorum reaches directly. Quorum's own host is in it if possible. */
+/**
+ * Sorts the nodes into waves. Nodes that need the gateway go before it, and Quorum's own host goes as late as possible.
+ */
 export function orderNodes(nodes: readonly NodePlace[]): NodeOrder {
   const direct = nodes.filter(({ isDirect }) => isDirect)
   const indirect = nodes.filter(({ isDirect }) => !isDirect)

@@ -1,12 +1,12 @@
 /**
- * Reads the cluster and plans the order in which its nodes shut down.
+ * Reads the cluster's state and plans the order in which its nodes shut down.
  *
- * node-order.ts gives the usual order, from Ceph's monitors and Quorum's route to each node. HA can overrule it: a node
- * that loses quorum (the majority of the votes) while its HA watchdog is open resets itself instead of powering off.
- * Such a node is called exposed (see watchdogs.ts). Where the votes allow it, exposed nodes go first, while the others
- * keep the quorum for them.
+ * `node-order.ts` computes the usual order from Ceph's monitors and our route to each node. HA can override that order:
+ * a node that loses quorum while its HA watchdog is open resets instead of powering off. We call a node with that risk
+ * "exposed" (see `watchdogs.ts`). If the votes allow it, exposed nodes go first, while the others maintain quorum for
+ * them.
  *
- * The plan is stored as a step, so a job that resumes after a crash does not plan again with half of the nodes off.
+ * The job stores the plan, so that after a crash it doesn't plan again with half of the nodes already off.
  */
 import { isOwnGuest, locateBot } from '../../../cluster/hosts/own-place.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
@@ -15,17 +15,20 @@ import { type NodeOrder, orderNodes } from './node-order.ts'
 import type { ShutdownJob } from './shutdown-job.ts'
 import { chooseFirstNodes, judgeWatchdogs, keepsQuorumWithout, type Watchdogs } from './watchdogs.ts'
 
-/** The result of the step `nodes`. Earlier releases stored only the order. */
+/** The stored result of the `nodes` step. The optional fields are missing if an earlier release stored it. */
 export interface NodePlan extends NodeOrder {
   watchdogs?: Watchdogs
-  /** These go before the waves, and are waited for. */
+  /** Exposed nodes that are shut down, and waited for, before the waves begin. */
   firstNodes?: string[]
 }
 
 const callOptions = { wait: 'probe' } as const
 const haAnswerTimeoutMs = 10_000
 
-/** @param leftVmids the guests that may still run */
+/**
+ * Plans the shutdown order for `nodes`.
+ * @param leftVmids the guests that may still be running
+ */
 export async function readNodePlan(
   shutdown: ShutdownJob,
   nodes: readonly string[],
@@ -42,7 +45,7 @@ export async function readNodePlan(
 
   const place = power.findOwnPlace(job.cluster)
   const members = status?.members ?? record.nodes
-  // The record has the guests as they ran before the shutdown.
+  // Find the node that Quorum itself runs on. If it runs in a guest, the record says where that was running.
   const ownGuest = record.guests.find(({ vmid }) => isOwnGuest(place, vmid))
   const ownNode = ownGuest?.node ?? locateBot(power, job.cluster, { members, guests: [] }).node
 
@@ -59,7 +62,9 @@ export async function readNodePlan(
   if (!voters.isKnown) return { ...order, watchdogs }
 
   const listOthers = (node: string): string[] => nodes.filter((other) => other !== node)
+  // A node isn't at risk if it would still have quorum after all the others have left.
   const exposedNodes = watchdogs.exposedNodes.filter((node) => !keepsQuorumWithout(listOthers(node), voters.value))
+  // Quorum's own host and a gateway that is in use must stay on to send the remaining requests.
   const neededNodes = places
     .filter(({ name, runsQuorum }) => runsQuorum || (name === order.gateway && order.indirectNodes.length > 0))
     .map(({ name }) => name)
@@ -74,7 +79,10 @@ export async function readNodePlan(
   }
 }
 
-/** If HA does not answer, every node counts as exposed. */
+/**
+ * Finds out which nodes their HA watchdog may reset. If HA doesn't respond, assumes that it is all of them.
+ * @param slowNodes the nodes whose guests may still be running
+ */
 export async function readWatchdogs(
   { context: { proxmox, pollUntil } }: ShutdownJob,
   nodes: readonly string[],

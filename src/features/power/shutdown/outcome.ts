@@ -1,9 +1,9 @@
 /**
- * Builds the last card of `cluster shutdown`: after a full run, an early end, a failure or a cancel.
+ * Builds the final chat message of `cluster shutdown`, whether it completed, ended early, failed or was cancelled.
  *
- * When all nodes are down, none is left to confirm it. So the card says for each node only what was observed: its
- * management controller reports it off, it has stopped answering, or it still runs. The title names the nodes that
- * somebody should check, because they may still be on when the power is cut.
+ * Once all nodes are down, none is left to confirm that. So for each node we only say what we observed: its management
+ * controller reports it off, it stopped responding, or it is still running. The title lists the nodes that someone
+ * should check, because they may still be on when the power is cut.
  */
 
 import { joinGuestNames } from '../../../cluster/guests/selection.ts'
@@ -22,11 +22,13 @@ import { type EndedEarly, rememberStep, type ShutdownContext } from './shutdown-
 import type { NodeEnd } from './stop-nodes.ts'
 
 interface ShutdownResult {
+  /** What we last observed of each node, by name. */
   ends: Record<string, NodeEnd>
-  /** Their watchdog may reset them. */
+  /** The nodes that their HA watchdog may reset. */
   resettingNodes: readonly string[]
-  /** There is none while a node still runs. */
+  /** Undefined if a node is still running. */
   durationMs: number | undefined
+  /** The guests that may still have been running when the nodes were shut down. */
   leftVmids: readonly number[]
   warnings: string[]
 }
@@ -45,6 +47,7 @@ const endTones: Record<NodeEnd, Tone> = {
   'absent-off': 'off',
 }
 
+/** Builds the result of a shutdown that ran to the end. */
 export function describeShutdown(
   context: ShutdownContext,
   record: ShutdownRecord,
@@ -96,6 +99,7 @@ export function describeShutdown(
     warnings,
     actions: [startButton(context)],
   }
+  // Each title overrides the one before it, so the most serious problem wins.
   if (unknown.length > 0) outcome.title = translate('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
   if (running.length > 0) outcome.title = translate('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
   if (resettingNodes.length > 0)
@@ -103,6 +107,15 @@ export function describeShutdown(
   return outcome
 }
 
+/**
+ * Builds the result of a shutdown that stopped early without failing, for example because mains power returned. The
+ * cases, in order:
+ *
+ * 1. This job hasn't changed anything.
+ * 2. All nodes were already told to shut down.
+ * 3. The cluster has been started again since.
+ * 4. The shutdown stopped partway.
+ */
 export async function describeEarlyEnd(
   context: ShutdownContext,
   reason: EndedEarly['reason'],
@@ -111,7 +124,7 @@ export async function describeEarlyEnd(
   const { translate, job } = context
   const values = { cluster: job.cluster }
   const title = translate(`title-${reason}`, values)
-  // These cards claim no more than why the job has ended, and each has a warning.
+  // The only thing that we have verified here is why the job ended. Every case also gets a warning.
   const verified = known(reason)
   if (record?.shown.job !== job.id) return { verified, title, warnings: [translate('nothingChanged')] }
 
@@ -143,7 +156,9 @@ export async function describeEarlyEnd(
   return { verified, title, fields, warnings: [translate('nextSteps')], actions }
 }
 
-/** A node may have missed its command, or have reset itself, while nobody watched. */
+/**
+ * Lists the nodes that are running now. One may have missed its command, or reset itself, while we weren't watching.
+ */
 async function describeNodesNow({ proxmox, translate }: ShutdownContext): Promise<string> {
   const running = await observe(proxmox.reachableNodes({ wait: 'routine' }))
   return running.isKnown ? translate('nodesRunNow', { nodes: running.value.join(', ') }) : translate('leftUnknown')
@@ -151,7 +166,10 @@ async function describeNodesNow({ proxmox, translate }: ShutdownContext): Promis
 
 const startButton = ({ translate }: ShutdownContext) => commandButton('cluster start', translate('startButton'))
 
-/** After a failure or a cancel. It replaces the question about forcing guests, if that is still open. */
+/**
+ * Posts buttons to restart the cluster or continue the shutdown after a failure or cancellation. The message replaces
+ * the question about forcing guests off, if there is one.
+ */
 export async function suggestNextSteps(context: ShutdownContext): Promise<void> {
   const { power, job, translate, postInThread } = context
   const record = await power.readShutdown(job.cluster)
@@ -169,7 +187,10 @@ export async function suggestNextSteps(context: ShutdownContext): Promise<void> 
   })
 }
 
-/** Reads what an unfinished shutdown has left. What cannot be read is said to be unknown. */
+/**
+ * Describes what an unfinished shutdown has left changed, such as stopped guests or a disarmed HA. Says so if part of
+ * that can't be read.
+ */
 export async function listShutdownLeftovers(
   context: Pick<ShutdownContext, 'proxmox' | 'translate' | 'strings'> & { results: StoredSteps },
 ): Promise<string[]> {

@@ -1,8 +1,8 @@
 /**
- * Describes, for the confirmation of `cluster shutdown`, what the shutdown does to Quorum itself.
+ * Describes what `cluster shutdown` will do to Quorum itself, for the command's confirmation message.
  *
- * Quorum may run on a node or in a guest of the cluster that it shuts down. It must come back
- * by itself to start the other guests. So the plan warns if its guest lacks `onboot` (start when the node boots), is
+ * Quorum may be running on a node or in a guest of the cluster that it shuts down. It then has to come back
+ * automatically, so that it can start the other guests. We therefore warn if its guest doesn't have `onboot` set, is
  * managed by HA, or has a disk on the cluster's own Ceph.
  */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
@@ -13,22 +13,23 @@ import type { Guest, Proxmox, Resources } from '../../../proxmox/port.ts'
 import type { TranslateInPlan } from './plan-texts.ts'
 
 export interface OwnShutdownNotice {
-  /** There is none unless Quorum was found in the cluster. */
+  /** Where Quorum runs and what happens to it. Undefined unless we found it on an online node of the cluster. */
   text?: string
   warnings: string[]
 }
 
 export async function describeOwnShutdown(
   { proxmox, translate, signal }: { proxmox: Proxmox; translate: TranslateInPlan; signal: AbortSignal },
-  own: BotLocation,
+  location: BotLocation,
   { nodes }: Resources,
 ): Promise<OwnShutdownNotice> {
-  if (own.kind === 'not-found') return { warnings: [translate('ownNotStated')] }
-  if (own.kind === 'unknown') return { warnings: [translate('ownMissing', { place: own.stated })] }
-  if (listAbsentNodes(nodes).includes(own.node)) return { warnings: [translate('ownMissing', { place: own.node })] }
-  if (own.kind === 'node') return { text: translate('ownNode', { node: own.node }), warnings: [] }
+  if (location.kind === 'not-found') return { warnings: [translate('ownNotStated')] }
+  if (location.kind === 'unknown') return { warnings: [translate('ownMissing', { place: location.stated })] }
+  if (listAbsentNodes(nodes).includes(location.node))
+    return { warnings: [translate('ownMissing', { place: location.node })] }
+  if (location.kind === 'node') return { text: translate('ownNode', { node: location.node }), warnings: [] }
 
-  const { guest } = own
+  const { guest } = location
   const values = { name: guest.name, vmid: guest.vmid, node: guest.node }
   const risks = await readRisks(proxmox, guest, signal)
   return { text: translate('ownGuest', values), warnings: risks.map((risk) => translate(risk, values)) }

@@ -1,3 +1,7 @@
+/**
+ * The texts of the `cluster shutdown` command's confirmation message, which shows what will happen and warns about
+ * risks. The `own…` texts are about Quorum itself, and the `click…` texts describe the same steps in Proxmox's web UI.
+ */
 import { defineTexts, defineTranslation, type Translate } from '../../../core/language.ts'
 
 const en = {

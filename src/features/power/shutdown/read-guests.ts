@@ -1,9 +1,9 @@
 /**
- * Reads which guests run, for a cluster shutdown.
+ * Reads which guests are running, for a cluster shutdown.
  *
- * Proxmox's list of the whole cluster shows a start or stop up to 10 s late, which would delay every group of guests.
- * So the state comes from the lists of the nodes. The start order is only in each guest's configuration, and is read
- * once per job.
+ * Proxmox's cluster-wide guest list shows a start or stop up to 10 seconds late, which would delay every group of
+ * guests. So we get their state from each node's own list instead. A guest's start order is only in its configuration,
+ * which we read once per job.
  */
 import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
@@ -14,20 +14,22 @@ import type { Guest, GuestConfig, GuestRef, Proxmox } from '../../../proxmox/por
 import type { RecordedGuest } from '../shutdown-record.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
 
-/** `unknown`: its node does not answer. `gone`: its node does not have it any more. */
+/** A guest's current state. `unknown` means that its node didn't respond, and `gone` that the node no longer has it. */
 export interface GuestObservation {
   state: 'running' | 'stopped' | 'gone' | 'unknown'
   lock?: string | undefined
 }
 
 export interface RunningGuest extends RecordedGuest {
-  /** Missing if its configuration was not read. */
+  /**
+   * The guest's `onboot` option. Undefined if we already knew its start order and skipped reading its configuration.
+   */
   startsOnBoot?: boolean
-  /** What its HA resource asks for, if it has one. */
+  /** The requested state of the guest's HA resource, if it has one. */
   haRequest?: string | undefined
   isInHaError: boolean
   sighting: GuestObservation
-  /** The list of the cluster has another word for it than `running`, such as `paused`. */
+  /** Whether the cluster-wide list shows a status other than `running`, such as `paused`. */
   mayBeHalted: boolean
 }
 
@@ -37,11 +39,14 @@ export interface GuestSurvey {
   offVmids: number[]
 }
 
-/** Proxmox refuses to stop a guest while it is locked, such as by a backup or a migration. */
+/**
+ * Returns whether the guest is running and unlocked. Proxmox refuses to stop a guest that is locked, for example by a
+ * backup or migration.
+ */
 export const takesRequests = ({ sighting }: { sighting: GuestObservation }): boolean =>
   sighting.state === 'running' && sighting.lock === undefined
 
-/** Sends one request for each node and kind of guest. */
+/** Returns the current state of the guests by VMID. Sends one request per node and kind of guest (VM or container). */
 export async function readGuestObservations(
   proxmox: Proxmox,
   guests: readonly GuestRef[],
@@ -65,8 +70,8 @@ export async function readGuestObservations(
 }
 
 /**
- * Reads what runs on these nodes, with the start order of each guest.
- * @param knownGuests guests whose start order this job has read already
+ * Reads which guests are running on `nodes`, along with their start order.
+ * @param knownGuests guests whose start order this job has already read
  */
 export async function surveyGuests(
   context: ShutdownContext,
@@ -88,6 +93,7 @@ export async function surveyGuests(
   const offVmids: number[] = []
   for (const guest of guests) {
     const { state } = observations.get(guest.vmid)!
+    // Fall back to the cluster-wide list if the guest's node didn't report it.
     const isSeen = state === 'running' || state === 'stopped'
     if ((isSeen ? state : guest.status) === 'stopped') offVmids.push(guest.vmid)
     else runningGuests.push(guest)
@@ -120,7 +126,10 @@ export async function surveyGuests(
   return { atSeconds, running, offVmids }
 }
 
-/** A shutdown by the UPS rule does not wait for a slow node. A guest whose start order is unread stops in the first group. */
+/**
+ * Reads a guest's configuration. An automatic shutdown on battery can't wait for a slow node, so it uses an empty
+ * configuration if the request fails. A guest without a known start order stops in the first group.
+ */
 async function readConfig(
   { proxmox, payload }: ShutdownContext,
   guest: GuestRef,

@@ -1,13 +1,15 @@
 /**
- * Prepares Proxmox HA for a cluster shutdown. HA would otherwise restart guests that stop, and fence (reset) the nodes
- * that lose quorum as the others leave.
+ * Prepares Proxmox HA for a cluster shutdown. Otherwise HA would restart the guests that we stop, and fence (reset) the
+ * nodes that lose quorum as the others leave.
  *
- * The guests' HA resources are set to `ignored`, so that they can be stopped directly. Then HA is disarmed, which
- * closes the nodes' watchdogs. It stays armed if Proxmox reports no arming state, or if the datacenter's shutdown
- * policy needs it. On battery, a failure to disarm is only a warning, since the shutdown must go on.
+ * 1. We set the guests' HA resources to `ignored`, so that we can stop them directly.
+ * 2. We disarm HA, which closes the nodes' watchdogs. HA stays armed if Proxmox doesn't report an arming state, or if
+ *    the datacenter's shutdown policy needs it. On battery, failing to disarm is only a warning, since the shutdown
+ *    must continue.
  *
- * HA's original condition is stored as a step, so after a crash the job does not mistake its own disarming for an
- * admin's. Each change enters the shutdown record before it is sent, and is skipped if the cluster shows it already.
+ * The job stores HA's original state, so that after a crash it doesn't think that an admin disarmed HA. Changes that
+ * `cluster start` must undo go into the shutdown record before we send them, and a change is skipped if the cluster
+ * already shows it.
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
@@ -20,36 +22,52 @@ import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
 import { shutdownError } from './texts.ts'
 
 /**
- * What becomes of HA in a shutdown. `ignoring`: it is disarmed with `ignore` already. `frozen`: it is disarmed with `freeze`, which
- * drops the shutdown of its guests, so that they are killed with their node. `stops-guests`: it stays armed, and stops those guests
- * that it cannot be made to ignore. `must-be-armed`: it would have to stay armed, and is disarmed.
+ * The state of HA before a shutdown, which determines what we do with it:
+ *
+ * - `unused`: HA has no resources.
+ * - `armed`: HA is armed, and we can disarm it.
+ * - `ignoring`: HA is already disarmed with the mode `ignore`.
+ * - `frozen`: HA is disarmed with the mode `freeze`. It then drops shutdown requests for its guests, so they would be
+ *   killed along with their node.
+ * - `stops-guests`: HA has to stay armed, and itself stops any guests that we can't set to `ignored`.
+ * - `must-be-armed`: HA would have to stay armed, but is disarmed.
  */
 export type HaCase = 'unused' | 'armed' | 'ignoring' | 'frozen' | 'stops-guests' | 'must-be-armed'
 
-/** How the guests that HA does not ignore are shut down. `with-node`: HA takes no requests, so only their node's shutdown stops them. */
+/**
+ * How to shut down the guests that HA still manages. `with-node` means that HA isn't accepting requests, so they only
+ * stop when their node shuts down.
+ */
 export type HaRoute = 'direct' | 'through-ha' | 'with-node'
 
-/** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
+/** Disarming can be slow: it waits for every node's HA service, and for guests being fenced, recovered or moved. */
 const disarmTimeoutMs = { mains: 300_000, battery: 60_000 }
 const intervalMs = 500
-/** HA works in rounds of 10 s. */
+/** How long we wait for one round of HA, which takes 10 seconds. */
 const roundTimeoutMs = 15_000
 const maxStalledRounds = 4
-/** After so many failed writes in a row, the others would only cost time. */
+/** We give up after this many failed writes in a row, since trying the rest would only waste time. */
 const maxConsecutiveFailures = 3
 
-/** Iterations of the step `ha`, which running jobs have stored. The change of a resource uses its VMID. */
+/**
+ * The numbers under which the `ha` step stores its parts. Don't change them, because running jobs have stored results
+ * under them. A change to a resource uses its VMID as the number.
+ */
 const iterations = { readCase: 2, arm: 3, disarm: 4, ignoreGuests: 5 }
 
-/** @param policy the `shutdown_policy` of the datacenter */
+/**
+ * Determines the state of HA from its status entries.
+ * @param policy the datacenter's `shutdown_policy`
+ */
 export function classifyHaForShutdown(entries: readonly HaEntry[], policy: string | undefined): HaCase {
-  // Without resources there may be no manager that would take a command.
+  // Without resources, there may not even be an HA manager to accept a command.
   if (!entries.some(({ type }) => type === 'service')) return 'unused'
 
   const { state, mode } = findArming(entries)
   if (state === 'unknown') return 'stops-guests'
 
-  // With these policies a node that shuts down takes its watchdog again, and waits for ever for a disarmed HA to take its guests.
+  // With these policies, a node that shuts down reopens its watchdog and waits for HA to take over its guests. If HA is
+  // disarmed, it waits forever.
   const waitsForHa = policy === 'freeze' || policy === 'migrate'
   if (waitsForHa) return mode === undefined ? 'stops-guests' : 'must-be-armed'
 
@@ -57,13 +75,17 @@ export function classifyHaForShutdown(entries: readonly HaEntry[], policy: strin
   return mode === 'ignore' ? 'ignoring' : 'frozen'
 }
 
-/** @throws UserError if somebody has disarmed HA in a way that would harm its guests or nodes */
+/** Throws a `UserError` if someone has disarmed HA in a way that would harm guests or nodes during a shutdown. */
 export function refuseHarmfulDisarm(haCase: HaCase): asserts haCase is Exclude<HaCase, 'frozen' | 'must-be-armed'> {
   if (haCase === 'frozen') throw shutdownError('ha-frozen')
   if (haCase === 'must-be-armed') throw shutdownError('ha-must-be-armed')
 }
 
-/** @throws UserError if HA cannot be made ready, but never on battery */
+/**
+ * Prepares HA, and returns how its guests can be shut down afterwards.
+ * @throws UserError if HA can't be prepared. On battery, a harmful state is corrected and a failure to disarm is a
+ *   warning.
+ */
 export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute; warnings: string[] }> {
   const { proxmox, runStep, applyOnce, translate } = shutdown.context
   const readCase = async () => {
@@ -78,20 +100,22 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
   if (haCase === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
   if (!shutdown.battery) refuseHarmfulDisarm(haCase)
 
-  // A manager that stays disarmed drops no service. An interrupted start may be about to arm it, though.
+  // Don't set guests to `ignored` if HA stays disarmed, because it then wouldn't drop them. But do so if we disarmed it
+  // in an earlier shutdown, since an interrupted start may be about to arm it.
   const staysDisarmed = haCase === 'frozen' || (haCase === 'ignoring' && shutdown.record.haChange !== 'disarmed')
   if (!staysDisarmed) await runStep('ha', () => ignoreGuests(shutdown), iterations.ignoreGuests)
 
   try {
-    // A disarmed HA ignores a request for the other mode.
+    // Arm HA first. While disarmed, it would ignore a request to disarm with the other mode.
     if (haCase === 'frozen' || haCase === 'must-be-armed') await applyOnce('ha', armEffect(proxmox), iterations.arm)
     if (haCase === 'stops-guests' || haCase === 'must-be-armed') {
-      // Until then, HA would start a guest again that has shut down.
+      // Wait until HA has dropped the ignored guests, or it would restart them after they shut down.
       await waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
       return { route: 'through-ha', warnings: haCase === 'must-be-armed' ? [translate('haArmed')] : [] }
     }
 
-    // The manager drops the services before it reads this request, which then closes the watchdogs at once.
+    // No need to wait first: HA drops the ignored guests before it reads this request, so the watchdogs close
+    // immediately.
     if (haCase !== 'ignoring') await disarm(shutdown)
     await waitUntilDisarmed(shutdown)
     return { route: 'direct', warnings: haCase === 'frozen' ? [translate('haUnfrozen')] : [] }
@@ -105,8 +129,9 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
 }
 
 /**
- * Only resources that are `started` are changed. The others keep no watchdog open, one in `error` refuses the change, and a node
- * that boots would start an ignored guest with `onboot` that HA was to keep off.
+ * Sets the `started` HA resources to `ignored`. We leave the others alone: they don't keep a watchdog open, one in the
+ * `error` state rejects the change, and a booting node would start an ignored guest with `onboot` that HA was meant to
+ * keep off.
  */
 async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
   const { context, record } = shutdown
@@ -123,7 +148,7 @@ async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
   record.ignoredSids = [...new Set([...(record.ignoredSids ?? []), ...sids])]
   await shutdown.save()
 
-  // All writes take the same lock of the cluster, so sending them together would gain nothing.
+  // Send the writes one at a time. They all take the same cluster lock, so concurrency wouldn't help.
   let failureCount = 0
   for (const sid of sids) {
     try {
@@ -136,7 +161,7 @@ async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
   }
 }
 
-/** Without `onboot`, only HA would start Quorum's own guest again. */
+/** Returns the VMID of Quorum's own guest if it must stay under HA, because without `onboot` nothing else starts it. */
 async function findSparedVmid({ context, record }: ShutdownJob): Promise<number | undefined> {
   const place = context.power.findOwnPlace(context.job.cluster)
   const guest = record.guests.find(({ vmid }) => place.kind === 'guest' && vmid === place.vmid)
@@ -146,7 +171,7 @@ async function findSparedVmid({ context, record }: ShutdownJob): Promise<number 
   return config?.onboot === '1' ? undefined : guest.vmid
 }
 
-/** HA takes requests in their order, so this may follow one to arm it at once. */
+/** Asks HA to disarm. HA processes requests in order, so this can directly follow a request to arm it. */
 async function disarm(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, applyOnce } = shutdown.context
   shutdown.record.haChange = 'disarmed'
@@ -170,14 +195,17 @@ async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
 }
 
 /**
- * A node that loses quorum resets itself while HA still counts one of its guests as active. HA notes a stop up to two rounds after
- * the guest is off.
+ * Waits until HA has registered that its guests have stopped, which can take two rounds. A node that loses quorum while
+ * HA still considers one of its guests active would reset.
  */
 export function waitUntilHaRests(shutdown: ShutdownJob): Promise<void> {
   return waitForHa(shutdown, ({ crmState }) => crmState === 'request_stop')
 }
 
-/** Waits while the pending HA resources become fewer and the battery lasts. What HA still holds then decides the order of the nodes. */
+/**
+ * Waits until no HA resource matches `isPending`. Gives up without an error if their number stops falling or the
+ * battery is nearly empty. The order of the nodes then takes into account whatever HA still holds.
+ */
 async function waitForHa(shutdown: ShutdownJob, isPending: (entry: HaEntry) => boolean): Promise<void> {
   const { proxmox, pollUntil } = shutdown.context
   let pendingCount = Number.POSITIVE_INFINITY
