@@ -1,4 +1,8 @@
-/** Turns the plan of a restore into the order of a restore test, for `backup verify` and for scheduled runs. */
+/**
+ * Builds the job payload for a restore test, which restores a backup as a temporary copy of the guest to see whether it
+ * boots. The payload extends that of a normal restore with what is being tested and how much space and memory the copy
+ * needs. Used by `backup verify` and by scheduled tests.
+ */
 import { z } from 'zod'
 import { backupId } from '../../cluster/backups/backups.ts'
 import { RestorePayload } from '../../cluster/backups/restore.ts'
@@ -17,24 +21,30 @@ import type { GuestConfig } from '../../proxmox/port.ts'
 import { type JobContext, TestSubject } from './restore-tests.ts'
 import { RoomNeeded } from './room.ts'
 
-/** The payload of the worker `backup-verify`. */
+/** The payload of the `backup-verify` worker. */
 export const TestPayload = RestorePayload.extend({
-  /** The title of the guest that the backup is of. */
+  /** How chat messages refer to the guest that the backup was made of. */
   original: z.string(),
-  /** How long the guest agent may take to answer. */
+  /** How long we wait for the copy's guest agent to respond. */
   timeoutSeconds: z.int(),
-  /** A job that an earlier release has begun lacks this. It finishes without a stored result. */
+  /** Missing in jobs that an earlier release started. Those finish without storing a result. */
   test: z.object({ subject: TestSubject, needed: RoomNeeded }).optional(),
 })
 export type TestPayload = z.output<typeof TestPayload>
 
-/** @throws UserError `copy-size-unknown` */
+/**
+ * Builds the payload from a planned restore. With `isSpaceIgnored`, the payload claims no disk space, so the job won't
+ * check for free space.
+ * @param order the parameters of the restore
+ * @throws UserError `copy-size-unknown` if the disk sizes can't be determined
+ */
 export function createTestPayload(
   plan: RestorePlan,
   order: RestoreMethod['order'],
   { timeoutSeconds, isSpaceIgnored = false }: { timeoutSeconds: number; isSpaceIgnored?: boolean | undefined },
 ): TestPayload & { test: NonNullable<TestPayload['test']> } {
   const { backup, original, archived, current } = plan
+  // Prefer the configuration stored in the backup, and fall back to that of the existing guest.
   const config = Object.keys(archived).length > 0 ? archived : current
   const { disks, hostPaths, memoryMiB } = parseConfig(config)
 
@@ -47,20 +57,22 @@ export function createTestPayload(
     missingDisks: [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp).map(({ key }) => key),
   }
 
-  // A copy that root@pam restores is not started, so it needs no memory.
+  // A copy that has to be restored as root@pam is never started, so it needs no memory.
   const memoryBytes = order.rootOnlyKeys ? 0 : memoryMiB * MiB
   const bytesByStorage = isSpaceIgnored ? {} : measureDisks(plan, order, config)
   const test = { subject, needed: { bytesByStorage, memoryBytes } }
   return { ...order, name: plan.nameWith('verify'), original: plan.title, timeoutSeconds, test }
 }
 
+/** Returns the total size of the restored disks on each target storage. */
 function measureDisks(
   { placement, backup }: RestorePlan,
   order: RestoreMethod['order'],
   config: GuestConfig,
 ): RoomNeeded['bytesByStorage'] {
   const { disks } = parseConfig(config)
-  // A VM comes back without the disks that were left out. A container gets them as empty volumes.
+  // Disks that were excluded from the backup are missing from a restored VM, but a container gets them back as empty
+  // volumes. If `order.mounts` is set, each volume has its own target storage.
   const restoredDisks = (order.mounts ? placement.disks : disks).filter(
     (disk) => disk.isBackedUp || order.kind === 'lxc',
   )
@@ -79,8 +91,9 @@ function measureDisks(
 }
 
 /**
- * Plans the test of a guest's newest backup. Nobody is there to give root's password, so the token restores it.
- * @throws UserError `restore-needs-root`, and as `planRestore` and `createTestPayload`
+ * Plans a scheduled test of a guest's newest backup. No user is present to enter root's password, so the restore uses
+ * the API token.
+ * @throws UserError `restore-needs-root`, or any error from `planRestore` or `createTestPayload`
  */
 export async function planScheduledTest(
   services: Services,
@@ -96,7 +109,7 @@ export async function planScheduledTest(
     undefined,
   )
 
-  // The restore of a mapped device would fail for the token's rights, which says nothing about the backup.
+  // The token isn't allowed to restore a mapped device, and that failure would say nothing about the backup.
   const { backup, rootOnlyKeys } = plan
   if (backup.kind === 'qemu' && rootOnlyKeys.length > 0) {
     throw new UserError('restore-needs-root', { keys: rootOnlyKeys.join(', '), vmid, id: backupId(backup) })

@@ -1,8 +1,9 @@
 /**
- * The records and services of restore tests.
+ * The stored records and service interfaces for restore tests.
  *
- * A restore test restores a backup as a temporary copy, starts that without network, and deletes it. `backup verify` runs
- * one, and a schedule runs one after the other. Redis keeps these records, so their keys and codes must not change.
+ * A restore test checks that a backup works: it restores the backup as a temporary guest ("the copy"), starts that
+ * without a network, and then deletes it. `backup verify` runs a single test, and a schedule tests several guests in
+ * turn. These records are stored in Redis, so their keys and codes must not change.
  */
 import { z } from 'zod'
 import type { Language } from '../../core/language.ts'
@@ -13,14 +14,19 @@ import { type Schedule, type ScheduleKind, scheduleTimes } from '../schedules/sc
 import type { TestPayload } from './plan-test.ts'
 import type { RestoreTestStore } from './store.ts'
 
-/** Every job that has a copy holds this lock, so a cluster has one copy at a time. */
+/** The lock that every job holds while it has a copy, so that a cluster only has one copy at a time. */
 export const restoreTestLock = 'restore-test'
 
-/** Lowest first. Only an answer of the guest agent is `booted`, and only that proves a backup. */
+/**
+ * How far a test got, from worst to best. Only `booted`, where the guest agent responded, proves that a backup works.
+ */
 export const levels = ['failed', 'restored', 'started', 'booted'] as const
 export type Level = (typeof levels)[number]
 
-/** Why a test did not reach `booted`. `unfinished`: it still runs, was cancelled, or met a fault that is not the backup's. */
+/**
+ * Why a test didn't reach `booted`. `unfinished` means that it is still running, was cancelled, or failed for a reason
+ * unrelated to the backup.
+ */
 export type TestReason =
   | 'unfinished'
   | 'restore-failed'
@@ -31,62 +37,64 @@ export type TestReason =
   | 'agent-forbidden'
   | 'agent-silent'
 
+/** The backup that is being tested, and the guest that it was made of. */
 export const TestSubject = z.object({
   vmid: z.int(),
   kind: z.enum(['qemu', 'lxc']),
   name: z.string(),
   volid: z.string(),
   backupAtSeconds: z.number(),
-  /** The keys of the disks whose data is not in the backup, such as `scsi1` with `backup=0`. */
+  /** The configuration keys of disks that aren't in the backup, such as `scsi1` if it has `backup=0`. */
   missingDisks: z.array(z.string()),
 })
 export type TestSubject = z.output<typeof TestSubject>
 
+/** The result of one test. */
 export interface RestoreTest extends TestSubject {
-  /** The id of its job, or of its part of a scheduled run. */
+  /** The job's ID or, in a scheduled run, the ID of the job's part for this guest. */
   id: string
   requester: Identity
-  /** When it began, on the cluster's clock. */
+  /** When the test began, on the cluster's clock. */
   atSeconds: number
   level: Level
   reason?: TestReason | undefined
-  /** The code of the error that ended it. */
+  /** The code of the error that ended the test. */
   error?: string | undefined
   restoreSeconds?: number | undefined
   bootSeconds?: number | undefined
-  /** `saved`, or the code of why there is no picture. It is absent if the copy was not started. */
+  /** `saved` if there is a screenshot, or else an error code. Undefined if the copy wasn't started. */
   screen?: string | undefined
 }
 
-/** What is kept for one VMID, which several guests may have had. */
+/** The stored tests for one VMID. Since VMIDs get reused, they may belong to several guests. */
 export interface TestHistory {
   vmid: number
-  /** Newest first. */
+  /** Sorted newest first. */
   tests: RestoreTest[]
-  /** When a scheduled run last passed the guest over, and the code of the reason. */
+  /** When a scheduled run last skipped the guest, and the code of the reason. */
   skip?: { atSeconds: number; code: string } | undefined
 }
 
-/** A copy that may still exist. It is noted when its restore begins, and forgotten when a reading shows that it is deleted. */
+/** A copy that may still exist. We record it when its restore begins, and remove it once its deletion is confirmed. */
 export const TestCopy = z.object({
   vmid: z.int(),
   kind: z.enum(['qemu', 'lxc']),
   node: z.string(),
-  /** The task that restored it. */
+  /** The ID of the Proxmox task that restored it. */
   upid: z.string(),
   job: z.string(),
 })
 export type TestCopy = z.output<typeof TestCopy>
 
-/** With what a later job needs to delete the copy in the name of the same person. */
+/** A recorded copy, with the details that a later job needs to delete it on behalf of the same user. */
 export interface NotedCopy extends TestCopy {
   order: { requester: Identity; target: Target; language: Language; tz: string }
 }
 
 export const NewTestSchedule = scheduleTimes.extend({
-  /** Without a filter, all guests. It is applied again for each run. */
+  /** Selects the guests to test, and is evaluated anew for each run. An empty filter selects all guests. */
   filter: z.object({ vmids: z.string().optional(), pool: z.string().optional(), tag: z.string().optional() }),
-  /** How long a guest agent may take to answer. */
+  /** How long we wait for each copy's guest agent to respond. */
   timeoutSeconds: z.int(),
 })
 export type NewTestSchedule = z.output<typeof NewTestSchedule>
@@ -95,19 +103,19 @@ export interface TestSchedule extends Schedule, NewTestSchedule {}
 
 export const testScheduleKind: ScheduleKind = { name: 'restore-test', group: 'backup test' }
 
-/** What commands can do with restore tests. */
+/** The restore test service that commands use. */
 export interface RestoreTests {
   store: RestoreTestStore
-  /** The active schedules of a cluster, by their next run. */
+  /** Returns the cluster's active schedules, sorted by their next run. */
   schedules(cluster: string): Promise<TestSchedule[]>
   endSchedule(schedule: TestSchedule, by: Identity): Promise<'ended' | 'not-found'>
 }
 
 export type JobContext = Pick<RunContext<unknown, never>, 'job' | 'proxmox' | 'signal'>
 
-/** What the jobs of restore tests need from outside of Proxmox. */
+/** The service that restore test jobs use for everything other than Proxmox requests. */
 export interface RestoreTestServices extends RestoreTests {
-  /** Adds a schedule with the approvals of a job. The same job never adds two. */
+  /** Adds a schedule that inherits the approvals of `job`. Calling it again for the same job has no effect. */
   addSchedule(job: string, schedule: NewTestSchedule): Promise<TestSchedule>
   /** See `planScheduledTest`. */
   planTest(context: JobContext, vmid: number, timeoutSeconds: number): Promise<TestPayload>

@@ -1,9 +1,10 @@
 /**
- * Decides whether a node has room for the copy of a restore test.
+ * Checks that a node has enough disk space and memory for a restore test, which restores a backup as a temporary copy
+ * of the guest.
  *
- * The copy shares its storage and its node with real guests. A thin pool that runs full stops them all, and a node without
- * memory kills one. So a reserve must stay free, and a figure that cannot be read is no room. A disk counts with its full
- * size, unless its storage is thin and the amount of its data is known.
+ * The copy shares its storage and node with production guests. A full thin pool would stop all of them, and a node that
+ * runs out of memory kills one. So we require a reserve to stay free, and fail if a figure can't be read. Each disk
+ * counts at its full size, unless its storage is thin-provisioned and we know how much data the backup holds.
  */
 
 import { z } from 'zod'
@@ -17,14 +18,14 @@ import type { Proxmox } from '../../proxmox/port.ts'
 import { readDataBytes } from './backup-data.ts'
 import type { TestSubject } from './restore-tests.ts'
 
-/** The shares that must still be free while the copy runs. */
+/** The fractions of the total storage and memory that must remain free while the copy runs. */
 const storageReserve = 0.1
 const memoryReserve = 0.05
 
 export const RoomNeeded = z.object({
-  /** It is 0 for a copy that will not be started. */
+  /** 0 if the copy won't be started. */
   memoryBytes: z.number(),
-  /** The disks at their full size. */
+  /** The full size of the disks on each storage. */
   bytesByStorage: z.record(z.string(), z.number()),
 })
 export type RoomNeeded = z.output<typeof RoomNeeded>
@@ -74,8 +75,9 @@ export const roomErrors = defineTexts({
 })
 
 /**
- * @param guest names the tested guest in the next step of a refusal
- * @throws UserError `no-memory-for-copy`, `no-space-for-copy`, `room-unknown`
+ * Throws unless the copy fits into the node's memory and on all its target storages.
+ * @param guest how to refer to the tested guest in the command that the error suggests
+ * @throws UserError `no-memory-for-copy`, `no-space-for-copy` or `room-unknown`
  */
 export async function requireRoom(proxmox: Proxmox, node: string, test: PlannedTest, guest: string): Promise<void> {
   await requireMemory(proxmox, node, test.needed.memoryBytes, guest)
@@ -88,12 +90,16 @@ export async function requireRoom(proxmox: Proxmox, node: string, test: PlannedT
     const reserveBytes = Math.ceil(total * storageReserve)
     if (freeBytes >= diskBytes + reserveBytes) continue
 
+    // The full-size disks don't fit, but on thin storage their actual data may.
     const needBytes = Math.min(diskBytes, await readWrittenBytes(proxmox, storage, test)) + reserveBytes
     if (freeBytes < needBytes) throw UserError.unchecked('no-space-for-copy', { storage, freeBytes, needBytes, guest })
   }
 }
 
-/** @throws UserError `no-memory-for-copy`, `room-unknown` */
+/**
+ * Throws unless the node has `bytes` of free memory plus the reserve. The ZFS cache counts as free.
+ * @throws UserError `no-memory-for-copy` or `room-unknown`
+ */
 export async function requireMemory(proxmox: Proxmox, node: string, bytes: number, guest: string): Promise<void> {
   if (bytes === 0) return
 
@@ -106,7 +112,7 @@ export async function requireMemory(proxmox: Proxmox, node: string, bytes: numbe
   if (freeBytes < needBytes) throw UserError.unchecked('no-memory-for-copy', { node, freeBytes, needBytes, guest })
 }
 
-/** What the whole backup would take on this storage, since it is unknown which of its disks has the data. */
+/** Returns how much the whole backup would write to this storage, as we don't know which disk holds the data. */
 async function readWrittenBytes(proxmox: Proxmox, storage: string, { subject, needed }: PlannedTest): Promise<number> {
   const diskBytes = Object.values(needed.bytesByStorage).reduce((sum, bytes) => sum + bytes, 0)
   const configs = await bestEffort(proxmox.storageConfig(), 'the disks then count at their full size', [])

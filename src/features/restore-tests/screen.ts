@@ -1,7 +1,9 @@
 /**
- * The last screen of a test's copy. A person can see on it why a backup does not boot, but it never changes the result.
+ * Saves a final screenshot of the temporary VM in a restore test. It helps a user see why a backup doesn't boot, but
+ * never affects the test result.
  *
- * A screen can show anything. So it goes straight into the encrypted store, and cards only have a button for it.
+ * A screen can show anything, including secrets. So the screenshot goes straight into the encrypted store, and chat
+ * messages only have a button to request it.
  */
 import { UserError } from '../../core/errors.ts'
 import { defineTexts, type Language } from '../../core/language.ts'
@@ -28,7 +30,7 @@ const texts = defineTexts({
   },
 })
 
-/** Returns `saved`, or the code of why there is no picture. */
+/** Takes and stores the screenshot. Returns `saved`, or an error code that says why there is no screenshot. */
 export async function saveScreen(
   { proxmox, job, signal, restoreTests }: JobContext & Pick<RunServices, 'restoreTests'>,
   copy: GuestRef,
@@ -47,6 +49,7 @@ export async function saveScreen(
   return 'saved'
 }
 
+/** Explains why a test has no screenshot. Returns `undefined` if it has one or the guest was never started. */
 export function describeMissingScreen({ screen }: RestoreTest, language: Language): string | undefined {
   if (screen === undefined || screen === 'saved') return undefined
   return texts[language][Object.hasOwn(texts.en, screen) ? (screen as keyof typeof texts.en) : 'screen-failed']

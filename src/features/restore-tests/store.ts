@@ -1,24 +1,27 @@
 /**
- * Keeps the results of restore tests in Redis, with the last screen of each guest and the copies that may still exist.
+ * Stores in Redis the results of restore tests, each guest's latest screenshot, and the temporary guests ("copies")
+ * that tests have created and may not have deleted yet.
  *
- * Only the job that holds the cluster's lock for restore tests writes here, so no update can overwrite another. A screen
- * can show anything, so it is encrypted; the other records are only signed.
+ * Only the job that holds the cluster's restore test lock writes here, so read-modify-write updates can't conflict.
+ * Screenshots are encrypted because they can show anything. The other records are only signed.
  */
 
 import { KeyspaceStore } from '../../engine/store/keyspace-store.ts'
 import type { NotedCopy, RestoreTest, TestCopy, TestHistory } from './restore-tests.ts'
 
 const daySeconds = 86_400
-/** An audit looks back on one year, and takes place some weeks after its end. */
+/** How long results are kept. An audit covers a year, and takes place a few weeks after that year ends. */
 export const retentionDays = 400
 export const maxTestsPerGuest = 60
 export const screenRetentionDays = 90
 
+// Each "purpose" is both part of the Redis key and the context in which its records are signed or encrypted.
 const historyPurpose = 'restore-tests'
 const copyPurpose = 'restore-test-copies'
 const screenPurpose = 'restore-test-screen'
 type HashPurpose = typeof historyPurpose | typeof copyPurpose
 
+/** The Redis commands that the store needs. */
 export interface StoreCommands {
   hget(key: string, field: string): Promise<string | null>
   hgetall(key: string): Promise<Record<string, string>>
@@ -38,18 +41,19 @@ export class RestoreTestStore extends KeyspaceStore<StoreCommands> {
     return this.recordCrypto.unwrap<TestHistory>(historyPurpose, `${cluster}/${vmid}`, stored) ?? { vmid, tests: [] }
   }
 
-  /** Adds a test, or replaces its earlier state. */
+  /** Stores a test as the guest's newest, replacing any earlier version with the same ID. */
   async saveTest(cluster: string, test: RestoreTest): Promise<void> {
     const { vmid, tests } = await this.history(cluster, test.vmid)
     const newestFirst = [test, ...tests.filter(({ id }) => id !== test.id)]
     await this.#save(historyPurpose, cluster, vmid, { vmid, tests: newestFirst.slice(0, maxTestsPerGuest) })
   }
 
+  /** Records that a scheduled run skipped the guest. */
   async saveSkip(cluster: string, vmid: number, skip: TestHistory['skip']): Promise<void> {
     await this.#save(historyPurpose, cluster, vmid, { ...(await this.history(cluster, vmid)), skip })
   }
 
-  /** Deletes the results of all guests that are older than `retentionDays`. */
+  /** Deletes all results in the cluster that are older than `retentionDays`. */
   async prune(cluster: string, nowSeconds: number): Promise<void> {
     const isKept = ({ atSeconds }: { atSeconds: number }): boolean =>
       nowSeconds - atSeconds < retentionDays * daySeconds
@@ -64,7 +68,7 @@ export class RestoreTestStore extends KeyspaceStore<StoreCommands> {
     }
   }
 
-  /** Replaces the screen of the test's guest. */
+  /** Stores the test's screenshot, replacing the guest's previous one. */
   async saveScreen(cluster: string, { vmid, id }: Pick<RestoreTest, 'vmid' | 'id'>, png: Buffer): Promise<void> {
     const text = JSON.stringify({ testId: id, base64: png.toString('base64') })
     const encrypted = this.recordCrypto.encrypt(screenPurpose, [cluster, vmid], text)

@@ -1,4 +1,7 @@
-/** How cards word the results of restore tests. */
+/**
+ * The texts and formatting helpers for showing restore test results in chat messages. A test in which the restored
+ * guest booted is called a proof.
+ */
 import { filterText } from '../../cluster/guests/selection.ts'
 import { defineTexts, interpolate, type Language, type Locale } from '../../core/language.ts'
 import type { Cell } from '../../core/table.ts'
@@ -97,7 +100,7 @@ export const restoreTestTexts = defineTexts({
   },
 })
 
-/** Green only for a boot of all of the guest's disks. */
+/** Formats a result as a table cell. It is only green if the guest booted and no disk was missing from the backup. */
 export function resultCell(test: RestoreTest, language: Language): Cell {
   const texts = restoreTestTexts[language]
   const result = test.reason ? texts.reasons[test.reason] : texts.levels[test.level]
@@ -106,7 +109,7 @@ export function resultCell(test: RestoreTest, language: Language): Cell {
   return { text: `${result}, ${interpolate(texts.without, { keys: test.missingDisks.join(', ') })}`, tone: 'warning' }
 }
 
-/** The result with its day, or that there is none. */
+/** Formats a result together with its date, or "not tested" if there is none. */
 export function datedResultCell(test: RestoreTest | undefined, locale: Locale): Cell {
   if (!test) return { text: restoreTestTexts[locale.language].untested }
 
@@ -120,7 +123,7 @@ export function skipCell(code: string, language: Language): Cell {
   return { text: interpolate(skipped, { why }), tone: 'off' }
 }
 
-/** It names the backup, which need not be the newest. */
+/** Describes the last proof by its date and the date of its backup, which may not be the newest backup. */
 export function describeLastProof(tests: readonly RestoreTest[], locale: Locale): string {
   const texts = restoreTestTexts[locale.language]
   const proof = findLastProof(tests)

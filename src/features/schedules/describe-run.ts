@@ -1,8 +1,10 @@
+/** Formats the time and outcome of a scheduled run (an HA drill or a restore test) for chat messages. */
 import { interpolate } from '../../core/language.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { RunOutcome, Schedule, SkipReason } from './schedule.ts'
 
+/** Formats a run's time in the schedule's time zone. */
 export const formatRunTime = (
   { tz }: Pick<Schedule, 'tz'>,
   at: number,

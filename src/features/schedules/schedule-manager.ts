@@ -1,12 +1,16 @@
 /**
- * Announces and starts recurring jobs: drills and restore tests.
+ * Runs the schedules of recurring jobs, such as an HA drill or a restore test every Monday at 03:00.
  *
- * Every worker process checks the stored schedules every two seconds, and reserves one in Redis before it acts on it. A
- * run is announced, then decided (started, cancelled or skipped), then carried out. A temporary obstacle, such as a
- * running backup, makes it wait instead of being skipped.
+ * Every worker process checks the stored schedules every two seconds, and reserves a schedule in Redis before acting on
+ * it. Each run goes through three phases:
  *
- * The decision is stored before it is carried out. If a worker dies in between, its reservation expires and another one
- * carries out the same decision.
+ * 1. We announce it in the chat, so that users can cancel it.
+ * 2. When it is due, we decide its outcome: started, cancelled or skipped. If the obstacle is temporary, such as a
+ *    running backup, the run waits instead of being skipped right away.
+ * 3. We carry out that decision and report it.
+ *
+ * The decision is stored before it is carried out. If a worker dies in between, its reservation expires and another
+ * worker carries out the same decision.
  */
 import type { LoopName } from '../../engine/loops/list.ts'
 import type { Round } from '../../engine/loops/loop.ts'
@@ -26,28 +30,28 @@ import {
 import { reserveForMs, type ScheduleStore } from './schedule-store.ts'
 
 /**
- * What a schedule manager needs from the application. Each may be called several times for the same run: after a crash, and while
- * a run waits for its conditions.
+ * The callbacks that the application provides for one kind of schedule. `at` is the time at which the run is due. Each
+ * may be called several times for the same run, after a crash or while the run is waiting for its conditions.
  */
 export interface ScheduleActions<S extends Schedule> {
-  /** Announces a run in the channels of the cluster, with a button that cancels it. */
+  /** Announces a run in the cluster's channels, with a button to cancel it. */
   announce(schedule: S, at: number): Promise<void>
-  /** Whether a run may start, by the audit trail, the rights of people and the state of the cluster. */
+  /** Decides whether a run may start, based on the audit trail, the users' permissions and the cluster's state. */
   checkConditions(schedule: S, at: number): Promise<RunOutcome>
-  /** Queues the job, at most once. Returns false if it was queued before a crash and its job no longer exists. */
+  /** Queues the job, at most once. Returns `false` if it was queued before a crash but no longer exists. */
   start(schedule: S, at: number, outcome: RunOutcome & { type: 'started' }): Promise<boolean>
   reportWaiting(schedule: S, at: number, reasons: readonly SkipReason[]): Promise<void>
   reportOutcome(schedule: S, at: number, outcome: RunOutcome): Promise<void>
-  /** Says that the schedule has ended after its year. */
+  /** Reports that the schedule has expired, which happens a year after its approval. */
   reportEnd(schedule: S): Promise<void>
 }
 
 interface Options<S extends Schedule> {
   store: ScheduleStore<S>
   actions: ScheduleActions<S>
-  /** The clusters that this worker knows. Schedules of other clusters are checked by other workers. */
+  /** The clusters that this worker is configured for. Other workers check the schedules of other clusters. */
   clusters: readonly string[]
-  /** Milliseconds since 1970. */
+  /** Returns the current Unix time in milliseconds. */
   now(): number
 }
 
@@ -81,12 +85,15 @@ export class ScheduleManager<S extends Schedule> {
       const isReserved = await store.reserve(schedule)
       if (!isReserved) continue
 
-      // An error with one schedule must not stop the others. It is checked again when the reservation has expired.
+      // Don't let one schedule's error stop the others. It is retried once its reservation has expired.
       await this.check(schedule).catch((error) => fail(error, { schedule: schedule.id }))
     }
   }
 
-  /** Does everything that is due for one schedule. A run that has to wait stays reserved, and is checked again later. */
+  /**
+   * Does everything that is due for one schedule, and then releases its reservation. If a run has to wait, we keep the
+   * reservation, so the schedule is checked again when it expires.
+   */
   async check(key: Pick<Schedule, 'cluster' | 'id'>): Promise<void> {
     const { store, now } = this.#options
     for (;;) {
@@ -126,7 +133,7 @@ export class ScheduleManager<S extends Schedule> {
     return 'done'
   }
 
-  /** What happens to a run that is due. The first reason against it decides. */
+  /** Decides the outcome of a run that is due. The first reason not to start it wins. */
   async #decideOutcome(schedule: S, run: ScheduledRun): Promise<RunOutcome> {
     if (schedule.removedBy !== undefined) return { type: 'cancelled', by: schedule.removedBy }
     if (isTooLate(schedule, run.at, this.#options.now())) return skipped('missed')
@@ -134,7 +141,7 @@ export class ScheduleManager<S extends Schedule> {
     return this.#options.actions.checkConditions(schedule, run.at)
   }
 
-  /** Starts the job if that was decided, and tells people. */
+  /** Starts the job if that was the decision, reports the outcome, and marks the run as done. */
   async #carryOut(schedule: S, at: number, outcome: RunOutcome): Promise<void> {
     const { actions, store } = this.#options
     const hasFailed = outcome.type === 'started' && !(await actions.start(schedule, at, outcome))

@@ -1,11 +1,12 @@
 /**
- * Stores the schedules of recurring jobs in Redis, one signed record for each, with its newest runs.
+ * Stores the schedules of recurring jobs (HA drills and restore tests) in Redis. Each schedule is one signed record
+ * that includes its most recent runs.
  *
- * A person who cancels a run races with the worker that starts it. Both write their outcome in an atomic update, and
- * the first one stands.
+ * A user who cancels a run races with the worker that starts it. Both write their outcome with an atomic update, and
+ * the first one wins.
  *
- * A signature prevents forgery, but anyone who can write to Redis could put back an older record. Cancellations are
- * therefore also in the audit trail, which is read before a run starts.
+ * The signature prevents forgery, but anyone with write access to Redis could put back an older record. We therefore
+ * also log cancellations in the audit trail, which is checked before a run starts.
  */
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -15,17 +16,17 @@ import { nextOpenRun, type RunOutcome, type Schedule, type ScheduledRun, type Sc
 
 type ScheduleKey = Pick<Schedule, 'cluster' | 'id'>
 
-/** So many runs of each schedule are remembered. */
+/** How many runs we keep for each schedule. */
 const maxRuns = 24
-/** If the worker that has reserved a schedule crashes, another one continues after this time. */
+/** How long a reservation lasts. If its worker crashes, another one takes over after this time. */
 export const reserveForMs = 60_000
 
 interface Options extends Keyspace {
   kind: ScheduleKind
   audit: WriteAudit
-  /** Notes the end of the audit trail outside of Redis, so that an entry cannot be cut off unnoticed. */
+  /** Records the audit trail's latest position outside Redis, so that truncating the trail would be noticed. */
   note(): Promise<void>
-  /** Milliseconds since 1970. */
+  /** Returns the current Unix time in milliseconds. */
   now(): number
 }
 
@@ -43,11 +44,11 @@ export class ScheduleStore<S extends Schedule> {
     const { redis, recordCrypto } = this.#options
     const key = this.#key(cluster)
     const purpose = `${this.#options.kind.name}-schedule`
-    // Schedules of every kind share one record format, whose stored name is `drill-schedule`.
+    // All kinds of schedule share one record format, which is stored under the name `drill-schedule`.
     return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-schedule', purpose })
   }
 
-  /** Adding the same schedule twice changes nothing. */
+  /** Adds a schedule, unless one with the same ID already exists. */
   async add(schedule: S): Promise<void> {
     await this.#schedules(schedule.cluster).update(schedule.id, (stored) => stored ?? schedule)
   }
@@ -56,7 +57,7 @@ export class ScheduleStore<S extends Schedule> {
     return this.#schedules(cluster).get(id)
   }
 
-  /** All schedules of a cluster, by their next run; ended ones until a worker has deleted them. */
+  /** Returns a cluster's schedules, sorted by their next run. Includes ended ones until a worker deletes them. */
   async list(cluster: string): Promise<S[]> {
     const now = this.#options.now()
     const next = (schedule: S) => nextOpenRun(schedule, now) ?? Number.POSITIVE_INFINITY
@@ -67,7 +68,7 @@ export class ScheduleStore<S extends Schedule> {
     await this.#schedules(key.cluster).delete(key.id)
   }
 
-  /** True for one worker at a time, until `release` or for a minute. */
+  /** Tries to reserve a schedule until `release` is called or a minute has passed. Returns `false` if it is taken. */
   async reserve(key: ScheduleKey): Promise<boolean> {
     return (await this.#options.redis.set(this.#reservationKey(key), '1', 'PX', reserveForMs, 'NX')) === 'OK'
   }
@@ -76,7 +77,10 @@ export class ScheduleStore<S extends Schedule> {
     await this.#options.redis.del(this.#reservationKey(key))
   }
 
-  /** Changes one run of a schedule. Returns what is stored afterwards; undefined: the schedule was deleted. */
+  /**
+   * Atomically updates the run that is due at `at`, creating it if necessary. Returns the stored run, or `undefined` if
+   * the schedule has been deleted.
+   */
   async updateRun(
     key: ScheduleKey,
     at: number,
@@ -90,26 +94,26 @@ export class ScheduleStore<S extends Schedule> {
     return schedule?.runs.find((stored) => stored.at === at)
   }
 
-  /** Decides a run. The first decision stands, and is returned. */
+  /** Stores a run's outcome unless it already has one. Returns the outcome that is in effect. */
   async saveOutcome(key: ScheduleKey, at: number, outcome: RunOutcome): Promise<RunOutcome | undefined> {
     return (await this.updateRun(key, at, (run) => ({ ...run, outcome: run.outcome ?? outcome })))?.outcome
   }
 
-  /** Cancels the run at this time. It is too late if that is no longer the next open run. */
+  /** Cancels the run that is due at `at`. Returns `too-late` if that is no longer the next undecided run. */
   async cancelRun(key: ScheduleKey, at: number, by: Identity): Promise<'cancelled' | 'too-late'> {
     const schedule = await this.get(key)
     if (!schedule || nextOpenRun(schedule, this.#options.now()) !== at) return 'too-late'
 
     await this.#writeAudit(`${this.#options.kind.group} skip`, key, by, `${key.id}@${at}`)
     const outcome = await this.saveOutcome(key, at, { type: 'cancelled', by })
-    // A run that waits is reserved. Its announcement must change at once.
+    // A waiting run keeps its schedule reserved. Release it, so that a worker updates the announcement right away.
     await this.release(key)
 
     const wasFirstDecision = outcome?.type === 'cancelled' && outcome.by === by
     return wasFirstDecision ? 'cancelled' : 'too-late'
   }
 
-  /** Ends a schedule. A worker then withdraws what was announced. */
+  /** Ends a schedule early. A worker then cancels any announced run and deletes the schedule. */
   async end(key: ScheduleKey, by: Identity): Promise<'ended' | 'not-found'> {
     const schedule = await this.get(key)
     if (!schedule) return 'not-found'

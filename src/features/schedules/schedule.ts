@@ -1,12 +1,13 @@
 /**
- * The schedule of a recurring job, and the pure rules for what is due at a given time. Drills and restore tests have
- * such schedules.
+ * The schedule of a recurring job (an HA drill or a restore test), and the pure functions that decide what is due at a
+ * given time.
  *
- * Nobody should be surprised by a drill. So a run starts only if it was announced in time for people to cancel it, and
- * a run that was missed, for example because no worker was running, is not made up for.
+ * Nobody should be surprised by a drill, which makes a node fail on purpose. So a run only starts if it was announced
+ * early enough for users to cancel it. We also don't catch up on a run that was missed, for example because no worker
+ * was running.
  *
- * For example, with `every monday 03:00`, a notice of one hour and `withinMs` of 30 minutes, the run is announced at
- * 02:00 and starts at 03:00. If a backup is running then, it waits until 03:30 at most, and is then skipped.
+ * For example, with `every monday 03:00`, one hour's notice and a `withinMs` of 30 minutes, the run is announced at
+ * 02:00 and starts at 03:00. If a backup is running then, the run waits until 03:30 at most and is then skipped.
  */
 import { z } from 'zod'
 import type { Language } from '../../core/language.ts'
@@ -17,24 +18,25 @@ import { parseSchedule } from '../../core/values/cron.ts'
 import { findNextCronTime } from '../../engine/store/queues.ts'
 
 export const scheduleTimes = z.object({
-  /** The times as they were typed: `every monday 03:00`. */
+  /** The times as the user typed them, such as `every monday 03:00`. */
   when: z.string(),
-  /** The same as a cron pattern, in the time zone `tz` (IANA name). */
+  /** The same times as a cron pattern, in the IANA time zone `tz`. */
   pattern: z.string(),
   tz: z.string(),
-  /** How long before each run it is announced. With 0, runs are not announced. */
+  /** How far in advance each run is announced. 0 turns announcements off. */
   noticeMs: z.number(),
-  /** How much later a run may still start if something is in its way. */
+  /** How long past its due time a run may wait for a temporary obstacle to clear. */
   withinMs: z.number(),
 })
 export type ScheduleTimes = z.output<typeof scheduleTimes>
 
-/** A job that is run again and again, approved once for a year. Times are milliseconds since 1970. */
+/** A recurring job, which is approved once for a whole year. All times are Unix times in milliseconds. */
 export interface Schedule extends ScheduleTimes {
   id: string
   cluster: string
-  /** The job that created the schedule. The audit trail has its approval. */
+  /** The ID of the job that created the schedule. Its approval is in the audit trail. */
   job: string
+  /** The command line that created the schedule. */
   line: string
   requester: Identity
   approvedBy: Identity[]
@@ -42,29 +44,29 @@ export interface Schedule extends ScheduleTimes {
   target: Target
   language: Language
   createdAt: number
-  /** From then on no run starts: a year after the approval, or when somebody ended the schedule. */
+  /** No run starts from this time on. It is a year after the approval, or the moment a user ended the schedule. */
   endsAt: number
-  /** Who ended it early. */
+  /** The user who ended the schedule early. */
   removedBy?: Identity
-  /** Runs that were announced or decided, newest first. */
+  /** The runs that have been announced or decided, newest first. */
   runs: ScheduledRun[]
 }
 
-/** What tells one kind of schedule from another. Redis and the audit trail have these names, so they must not change. */
+/** Identifies a kind of schedule. These names are stored in Redis and the audit trail, so they must not change. */
 export interface ScheduleKind {
-  /** Names its keys in Redis, the purpose of its signatures and the ids of its jobs. */
+  /** Used in the Redis keys, the record signatures and the job IDs. */
   name: string
-  /** The command group, whose commands `schedule`, `skip` and `unschedule` the audit trail records. */
+  /** The command group, such as `backup test`, for `schedule`, `skip` and `unschedule` in the audit trail. */
   group: string
 }
 
 export interface ScheduledRun {
-  /** When it is due. */
+  /** When the run is due. */
   at: number
   announcedAt?: number
-  /** Decided once. It changes only if a job that was decided to start could not be started. */
+  /** Set once. It only changes afterwards if we decided to start the job but couldn't. */
   outcome?: RunOutcome
-  /** The job was started if it had to be, and the channels know the outcome. */
+  /** Set once the job has been started, if it was meant to be, and the outcome has been posted. */
   isDone?: true
 }
 
@@ -73,7 +75,10 @@ export type RunOutcome =
   | { type: 'cancelled'; by: Identity }
   | { type: 'skipped'; reasons: SkipReason[] }
 
-/** Why a run does not start. `true`: this can pass by itself, so the run waits for it as long as `withinMs` allows. */
+/**
+ * The reasons why a run may not start. `true` marks temporary obstacles, which the run waits out for up to `withinMs`.
+ * `texts.ts` describes each code.
+ */
 export const skipCodes = {
   missed: false,
   'announced-late': false,
@@ -89,36 +94,36 @@ export const skipCodes = {
   incident: true,
   maintenance: true,
   unreachable: true,
-  // Another worker may try it next, and have those entries.
+  // This worker is missing audit entries, but the next attempt may be made by a worker that has them.
   'audit-elsewhere': true,
 } as const
 export type SkipCode = keyof typeof skipCodes
 
 export interface SkipReason {
   code: SkipCode
-  /** What exactly: a guest, a task, an incident. May be empty. */
+  /** The specific guest, task or incident that is in the way. May be empty. */
   about: string
 }
 
 export const skipped = (code: SkipCode, about = ''): RunOutcome => ({ type: 'skipped', reasons: [{ code, about }] })
 
-/** Whether waiting can help: every reason may pass by itself. */
+/** Returns whether waiting could help, which is the case if every obstacle is temporary. */
 export const canWaitFor = (reasons: readonly SkipReason[]): boolean => reasons.every(({ code }) => skipCodes[code])
 
-/** Workers that restart or are busy may be this late with an announcement or a start. */
+/** How late an announcement or a start may be, to allow for workers that are busy or restarting. */
 const graceMs = 5 * 60_000
 
-/** Whether a run can no longer start. */
+/** Returns whether it is too late to start the run that was due at `at`. */
 export const isTooLate = ({ withinMs }: Schedule, at: number, now: number): boolean => now > at + withinMs + graceMs
 
-/** A run may be announced up to this moment, so that people have at least half of the promised time to cancel it. */
+/** Returns the latest time to announce a run, which leaves users at least half of the promised notice to cancel it. */
 const announcementDeadline = ({ noticeMs }: Schedule, at: number): number =>
   at - noticeMs + Math.min(graceMs, noticeMs / 2)
 
 export const wasAnnouncedInTime = (schedule: Schedule, { at, announcedAt }: ScheduledRun): boolean =>
   schedule.noticeMs === 0 || (announcedAt !== undefined && announcedAt <= announcementDeadline(schedule, at))
 
-/** The first run after `after`. There is none if the schedule ends before it, or if the cron pattern is not valid. */
+/** Returns the first run time after `after`, or `undefined` if the schedule ends first or its pattern is invalid. */
 export function nextRunAfter(
   { pattern, tz, endsAt = Number.POSITIVE_INFINITY }: Pick<Schedule, 'pattern' | 'tz'> & { endsAt?: number },
   after: number,
@@ -130,7 +135,11 @@ export function nextRunAfter(
 const previewedRunCount = 3
 const minIntervalMs = 3600_000
 
-/** The cron pattern of a typed time, and its next three runs. There is no result for a time that is not understood. */
+/**
+ * Parses a schedule such as `every monday 03:00` into a cron pattern, and lists its next three runs. Returns
+ * `undefined` if the text isn't understood or yields no run. `isTooOften` means that the first two runs are less than
+ * an hour apart.
+ */
 export function previewRuns(
   when: string,
   tz: string,
@@ -150,15 +159,18 @@ export function previewRuns(
   return first === undefined ? undefined : { pattern, next, isTooOften: second - first < minIntervalMs }
 }
 
-/** No run up to this time needs a decision: it has one, or it was due before the first announcement could be sent. */
+/**
+ * Returns the time up to which no run needs a decision, either because it already has one or because it was due too
+ * soon after the schedule's creation to be announced.
+ */
 const decidedUntil = ({ createdAt, noticeMs, runs }: Schedule): number =>
   Math.max(createdAt + noticeMs, ...runs.filter(({ outcome }) => outcome).map(({ at }) => at))
 
-/** The next run that is still open, perhaps one that is due and waits, unless the schedule has no more runs. */
+/** Returns the time of the next undecided run, which may already be due and waiting, or `undefined` if none is left. */
 export const nextOpenRun = (schedule: Schedule, now: number): number | undefined =>
   nextRunAfter(schedule, Math.max(decidedUntil(schedule), now - schedule.withinMs - graceMs))
 
-/** The newest run that is due and open. Older ones were missed and are not made up for. */
+/** Returns the latest undecided run that is due. Any older ones were missed, and we don't catch up on them. */
 function findDueRun(schedule: Schedule, now: number): ScheduledRun | undefined {
   let due: number | undefined
   let next = nextRunAfter(schedule, decidedUntil(schedule))
@@ -171,17 +183,20 @@ function findDueRun(schedule: Schedule, now: number): ScheduledRun | undefined {
 
 /** One thing that a worker has to do for a schedule. */
 export type ScheduleTask =
-  /** Starts the job if that was decided, and reports the outcome. */
+  /** Start the job if that was the decision, and report the outcome. */
   | { type: 'carry-out'; at: number; outcome: RunOutcome }
-  /** Decides whether a run starts. */
+  /** Decide whether a run starts. */
   | { type: 'decide'; run: ScheduledRun }
   | { type: 'announce'; at: number }
-  /** Deletes the schedule. */
+  /** Delete the schedule. */
   | { type: 'end' }
 
 /**
- * What is due for a schedule now: the first task that applies. It follows only from the stored schedule and the time, so
- * after a crash the next worker continues where the last one stopped.
+ * Returns the next thing to do for a schedule, or `undefined` if nothing is due. In order of priority, that is to carry
+ * out a decided run, decide a due run, end the schedule, or announce the next run.
+ *
+ * The result depends only on the stored schedule and the time, so after a crash the next worker continues where the
+ * last one stopped.
  */
 export function findDueTask(schedule: Schedule, now: number): ScheduleTask | undefined {
   const { runs, removedBy, endsAt, noticeMs } = schedule
@@ -189,15 +204,15 @@ export function findDueTask(schedule: Schedule, now: number): ScheduleTask | und
     if (outcome && !isDone) return { type: 'carry-out', at, outcome }
   }
 
-  // The end of a schedule cancels what was announced.
-  const open = removedBy === undefined ? findDueRun(schedule, now) : runs.find(({ outcome }) => !outcome)
-  if (open) return { type: 'decide', run: open }
+  // If a user has ended the schedule, decide any announced run now, which cancels it.
+  const undecidedRun = removedBy === undefined ? findDueRun(schedule, now) : runs.find(({ outcome }) => !outcome)
+  if (undecidedRun) return { type: 'decide', run: undecidedRun }
   if (endsAt <= now) return { type: 'end' }
 
   const at = nextRunAfter(schedule, Math.max(now, decidedUntil(schedule)))
   if (at === undefined || runs.some((run) => run.at === at)) return undefined
 
-  // A run that can no longer be announced in time is skipped when it is due.
+  // If it's too late to announce the run, do nothing. It will be skipped when it is due.
   const isTimeToAnnounce = now >= at - noticeMs && now <= announcementDeadline(schedule, at)
   return isTimeToAnnounce ? { type: 'announce', at } : undefined
 }

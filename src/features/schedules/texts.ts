@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts that all schedules of recurring jobs share. `why` has an explanation for each
+ * `SkipCode`.
+ */
 import { defineTranslation } from '../../core/language.ts'
 import type { SkipCode } from './schedule.ts'
 

@@ -1,9 +1,12 @@
 /**
- * What a worker does for `vm screen` and `vm key`: it presses the key, if there is one, and takes a picture.
+ * The worker's side of `vm screen` and `vm key`: it presses the requested key, if any, and takes a screenshot. We call
+ * this a visit to the VM's console.
  *
- * The bot's token may not use a console, so the bot asks a worker and waits. This is no job, because a job's card is
- * public and its steps are stored. After a crash the same request can arrive again. It then gets a new picture, but its
- * key is not pressed twice: a key leaves no trace on Proxmox, so it is claimed before it is sent.
+ * The bot's API token isn't allowed to use consoles, so the bot sends a request to a worker and waits for the result.
+ * We don't use a job for this, because a job's chat message is public and its steps are stored.
+ *
+ * After a crash, the same request can arrive again. We then take a new screenshot, but don't press the key a second
+ * time. Proxmox keeps no record of key presses, so we claim the request's ID before sending the key.
  */
 
 import { type Unavailable, UserError } from '../../core/errors.ts'
@@ -21,7 +24,7 @@ import { type Key, toQemuName } from './keys.ts'
 import { explainConsoleError, type Screenshot, takeScreenshot } from './screenshot.ts'
 
 export interface ConsoleRequest {
-  /** The card of the order, which is the same when the order is handled again. */
+  /** The key of the command's chat message. It stays the same if the command is handled again. */
   id: string
   cluster: string
   guest: GuestRef
@@ -29,7 +32,7 @@ export interface ConsoleRequest {
   key?: Key | undefined
 }
 
-/** A `UserError` as it passes through Redis. */
+/** A `UserError`, serialized so that it can be sent through Redis. */
 export interface ConsoleFailure {
   code: string
   values: Values
@@ -37,14 +40,14 @@ export interface ConsoleFailure {
 }
 
 export interface ConsoleResult {
-  /** `perhaps-sent`: Proxmox's answer was lost, or an earlier attempt had claimed the key. */
+  /** `perhaps-sent` means that Proxmox's response was lost, or that an earlier attempt had claimed the key. */
   key: 'not-sent' | 'sent' | 'perhaps-sent'
   picture: (Omit<Screenshot, 'png'> & { id: string }) | { failure: ConsoleFailure }
 }
 
-/** The service `screens` of commands. */
+/** The `screens` service that commands use. */
 export interface Screens {
-  /** There is no result if no worker has answered in time. */
+  /** Asks a worker to visit the console. Returns `undefined` if none responds in time. */
   visit(request: ConsoleRequest): Promise<ConsoleResult | undefined>
   pictures: Pick<PrivatePictures, 'save' | 'find'>
 }
@@ -52,19 +55,24 @@ export interface Screens {
 export interface ConsolePorts {
   proxmox: ProxmoxWriter
   pictures: Screens['pictures']
-  /** True for the first call with this id, in whichever worker. */
+  /** Returns `true` only for the first call with this ID, across all workers. */
   claimKey(id: string): Promise<boolean>
-  /** Each console replaces the VM's one VNC password, so pictures of the same VM take turns. */
+  /** Runs `work` while holding the VM's console lock. Opening a console replaces the VM's single VNC password. */
   takeTurn<T>(subject: string, signal: AbortSignal, work: () => Promise<T>): Promise<T>
 }
 
-/** With the plan before it, a person has an answer within 15 s. A slow cluster gets more time. */
+/** With the checks that precede a visit, this gets the user a reply within 15 s. It is extended on a slow cluster. */
 export const visitTimeoutMs = 10_000
-/** The time that the guest gets to draw its answer to a key. */
+/** How long we give the guest to redraw its screen after a key press. */
 const redrawMs = 500
 
+/** Identifies a VM across clusters, for its console lock and its stored screenshots. */
 export const subjectOf = (cluster: string, { vmid }: Pick<GuestRef, 'vmid'>): string => `${cluster}/${vmid}`
 
+/**
+ * Presses the key and stores a screenshot. Expected errors are returned as `picture.failure` rather than thrown, so
+ * that the caller still learns whether the key was sent.
+ */
 export async function visitConsole(request: ConsoleRequest, ports: ConsolePorts): Promise<ConsoleResult> {
   const { proxmox, pictures } = ports
   const { cluster, guest, caller } = request
@@ -77,9 +85,11 @@ export async function visitConsole(request: ConsoleRequest, ports: ConsolePorts)
     key = await pressKey(request, ports)
     if (key === 'sent') await pause(redrawMs, signal)
 
-    const { png, ...facts } = await ports.takeTurn(subject, signal, () => takeScreenshot(proxmox, guest, signal))
+    const { png, ...screenDetails } = await ports.takeTurn(subject, signal, () =>
+      takeScreenshot(proxmox, guest, signal),
+    )
     const id = await pictures.save({ url: toDataUrl(png), owner: caller, subject, takenAtMs: Date.now() })
-    return { key, picture: { ...facts, id } }
+    return { key, picture: { ...screenDetails, id } }
   } catch (error) {
     const explained = signal.aborted
       ? screenError('screen-stalled', { vmid: guest.vmid })
@@ -107,7 +117,7 @@ async function pressKey(
   }
 }
 
-/** @throws the error itself if it is a bug, or a failure of Redis */
+/** Converts an error into one that we can show to the user. Rethrows bugs and Redis failures. */
 function explainOtherError(error: unknown, { cluster, identity }: ProxmoxWriter): UserError | Unavailable {
   if (error instanceof UserError) return error
 

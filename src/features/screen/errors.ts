@@ -1,4 +1,7 @@
-/** Why a VM's screen or keyboard cannot be used. Each command that uses them lists these among its errors. */
+/**
+ * The error messages that explain why a VM's screen or keyboard can't be used. Every command that uses the console
+ * includes them in its errors.
+ */
 import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts } from '../../core/language.ts'
 

@@ -1,9 +1,10 @@
 /**
- * The keys that `vm key` can press. There are no letters or digits, so that nobody types a password through a chat.
+ * The keys that `vm key` can press. Letters and digits are deliberately missing, so that nobody types a password
+ * through the chat.
  */
 export const functionKeys = ['f1', 'f2', 'f3', 'f4', 'f5', 'f6', 'f7', 'f8', 'f9', 'f10', 'f11', 'f12'] as const
 
-/** Discord offers at most 25 choices. */
+/** Keep this list to 25 entries, which is the most choices that Discord will offer. */
 export const keys = [
   ...['enter', 'esc', 'space', 'tab', 'backspace', 'up', 'down', 'left', 'right', 'shift'],
   ...functionKeys,
@@ -11,7 +12,7 @@ export const keys = [
 ] as const
 export type Key = (typeof keys)[number]
 
-const keysByOtherName: ReadonlyMap<string, Key> = new Map([
+const keysByAlias: ReadonlyMap<string, Key> = new Map([
   ['ret', 'enter'],
   ['return', 'enter'],
   ['escape', 'esc'],
@@ -19,10 +20,10 @@ const keysByOtherName: ReadonlyMap<string, Key> = new Map([
   ['ctrl-alt-del', 'ctrl-alt-delete'],
 ])
 
-/** Reads `Ctrl+Alt+Del` as `ctrl-alt-delete`. */
+/** Converts a typed key name to its canonical form, so `Ctrl+Alt+Del` becomes `ctrl-alt-delete`. */
 export function normalizeKey(typed: string): string {
   const name = typed.toLowerCase().replace(/[+ ]/g, '-')
-  return keysByOtherName.get(name) ?? name
+  return keysByAlias.get(name) ?? name
 }
 
 const qemuNames: Partial<Record<Key, string>> = { enter: 'ret', space: 'spc' }

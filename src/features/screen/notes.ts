@@ -1,8 +1,8 @@
 /**
- * Shows the Notes of a guest, which Proxmox keeps as `description` in its configuration.
+ * Implements `vm show GUEST notes:true`, which shows a guest's Notes (the `description` in its Proxmox configuration).
  *
- * People keep passwords there. So Notes are treated like the picture of a screen: only an operator gets them, in private,
- * and the card holds a reference to an encrypted copy. The audit trail says who has asked.
+ * Users often keep passwords in Notes, so we treat them like a screenshot: they require the operator role, the reply is
+ * private, and the stored chat message only holds a reference to an encrypted copy. The audit trail records who asked.
  */
 
 import { jobMarker } from '../../cluster/guests/create/own-guest.ts'
@@ -36,20 +36,24 @@ const texts = defineTexts({
 })
 
 const maxCharacters = 1500
+/** Matches the line that Quorum adds to the Notes of a guest it has created, such as `Quorum job j-1`. */
 const jobLine = new RegExp(`^${jobMarker('\\S+')}$`)
 
-// Only the names of HTML count as tags, so that `<ana@example.com>` and most passwords stay whole.
-const unseenHtml = /<!--.*?-->|<(script|style)\b.*?<\/\1>/gis
+// Only known HTML element names count as tags, so that `<ana@example.com>` and most passwords stay intact.
+const invisibleHtml = /<!--.*?-->|<(script|style)\b.*?<\/\1>/gis
 const blockTag =
   /<\/?(?:blockquote|br|center|details|div|h[1-6]|hr|li|ol|p|pre|summary|table|tbody|thead|tr|ul)(?:\s[^<>]*)?\/?>/gi
 const cellTag = /<\/?t[dh](?:\s[^<>]*)?>/gi
 const inlineTag = /<\/?(?:a|b|code|em|font|i|iframe|img|kbd|s|small|span|strong|sub|sup|u)(?:\s[^<>]*)?\/?>/gi
 const entities: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' }
 
-/** Drops HTML, control characters, empty lines and Quorum's own lines: the expiry date, and the job that made the guest. */
+/**
+ * Converts Notes to plain text. Removes HTML, control characters, empty lines and the lines that Quorum adds itself
+ * (the expiry date and the job that created the guest).
+ */
 export function toPlainNotes(description: string | undefined): string {
   return withExpiry(description, undefined)
-    .replace(unseenHtml, '')
+    .replace(invisibleHtml, '')
     .replace(blockTag, '\n')
     .replace(cellTag, ' ')
     .replace(inlineTag, '')
@@ -62,13 +66,16 @@ export function toPlainNotes(description: string | undefined): string {
 
 export const mayReadNotes = ({ role }: Caller): boolean => isRoleAtLeast(role, 'operator')
 
-/** The list is empty without notes, and for a person who may not read them. */
+/** Returns the Notes button, or an empty list if there are no notes or the user isn't allowed to read them. */
 export function listNotesButton(vmid: number, config: GuestConfig | undefined, caller: Caller): Action[] {
   if (!mayReadNotes(caller) || toPlainNotes(config?.description) === '') return []
   return [commandButton(`vm show ${vmid} notes:true`, texts[caller.language].button)]
 }
 
-/** @throws UserError `not-allowed`, and as `readGuest` */
+/**
+ * Plans the private reply with the guest's Notes.
+ * @throws UserError `not-allowed`, or any error from `readGuest`
+ */
 export async function planNotes(context: CommonPlanContext<{ guest: string }>): Promise<Plan> {
   const { args, proxmox, services, cluster, channel, path, caller, signal } = context
   if (!mayReadNotes(caller)) {
@@ -95,10 +102,11 @@ export async function planNotes(context: CommonPlanContext<{ guest: string }>): 
     explain: { shell: [], clicks: [interpolate(strings.click, values)] },
     isPrivate: true,
     async act() {
+      // Store the text in the encrypted store for screenshots. The message refers to it as if it were an image.
       const id = await services.screens.pictures.save({
         url: toTextUrl(characters.slice(0, maxCharacters).join('')),
         owner: caller.identity,
-        // With the subject of a screen, `vm screen publish:` would post them to the channel.
+        // Use a different subject from the VM's screenshots, or `vm screen publish:` could post the notes publicly.
         subject: `notes of ${cluster}/${guest.vmid}`,
         takenAtMs: Date.now(),
       })

@@ -1,8 +1,10 @@
 /**
- * What `vm screen` and `vm key` share: the check that a VM has a screen, and the private card with its picture.
+ * Shared code for `vm screen` and `vm key`: checks that the VM has a screen, and builds the private chat message (card)
+ * with the screenshot.
  *
- * Both plan an action, not an answer. Plans are also made to preview a sentence, and must take no picture, whereas an
- * action runs once, after the audit trail has recorded who asked.
+ * Both commands take the screenshot in an action rather than while planning. Planning also runs just to preview what a
+ * free-text message would do, which must not take a screenshot. An action runs once, after the audit trail has recorded
+ * who asked.
  */
 
 import { describeCondition as describeGuestCondition } from '../../cluster/guests/describe-guest.ts'
@@ -58,7 +60,10 @@ export const screenTexts = defineTexts({
   },
 })
 
-/** @throws UserError for a guest without a screen */
+/**
+ * Looks up the guest that the user named.
+ * @throws UserError if it has no screen, or is a template or stopped
+ */
 export async function readVmWithScreen({ proxmox, args, cluster, signal }: Context): Promise<GuestFacts> {
   const facts = await readGuest(proxmox, args.guest, cluster, signal)
   const { guest, state } = facts
@@ -69,7 +74,7 @@ export async function readVmWithScreen({ proxmox, args, cluster, signal }: Conte
   return facts
 }
 
-/** The way to the console in the web interface, for `--explain`. */
+/** Returns the steps to reach the console in the Proxmox web interface, for `--explain`. */
 export function listConsoleClicks(
   { services, caller }: Context,
   { guest: { vmid, name, node } }: GuestFacts,
@@ -79,8 +84,8 @@ export function listConsoleClicks(
 }
 
 /**
- * Has a worker press the key, if there is one, and take a picture.
- * @throws UserError only if certainly no key was sent
+ * Asks a worker to press the key, if any, and take a screenshot, and returns the message that shows the result.
+ * @throws UserError only if we are sure that no key was sent
  */
 export async function visitAndShow(
   context: Context,
@@ -105,6 +110,7 @@ export async function visitAndShow(
   const warnings = result.key === 'perhaps-sent' ? [translate('lookFirst')] : []
   const again = commandButton(`vm screen ${vmid}`, translate('again'))
 
+  // If the key may have been sent, report a failed screenshot as a warning, so the user learns about the key.
   if ('failure' in picture) {
     const error = toUserError(picture.failure)
     if (result.key === 'not-sent') throw error
@@ -118,13 +124,13 @@ export async function visitAndShow(
   if (warning !== undefined) warnings.push(warning)
   const notes = picture.isBlank && warning === undefined ? [translate('blank')] : []
 
-  // A direct message has no channel to share with.
+  // Only offer Share in a channel. In a direct message there is nobody to share with.
   const actions = [again, button]
   if (!isDirectMessage({ identity: caller.identity, target: context.channel })) {
     actions.push(commandButton(`vm screen ${vmid} publish:${picture.id}`, translate('share')))
   }
 
-  // A picture is never green: whether the guest is well is for the person to see.
+  // Never use the green `ok` state, since only the user can tell from the screenshot whether the guest is healthy.
   const card: Message = {
     title,
     state: warnings.length > 0 ? 'warning' : 'info',
@@ -138,7 +144,10 @@ export async function visitAndShow(
 
 const toUserError = ({ code, values, raw }: ConsoleFailure): UserError => UserError.unchecked(code, values, { raw })
 
-/** A VM that does not execute keeps its last picture and loses every key, so Wake would not help it. */
+/**
+ * Returns the button to offer and, if the VM isn't running normally, a warning. Such a VM keeps showing its last screen
+ * and ignores keys, so the usual Wake button (which presses Shift) wouldn't help.
+ */
 function describeCondition(
   { services, caller }: Context,
   { guest: { vmid, backup }, state }: GuestFacts,
@@ -154,7 +163,7 @@ function describeCondition(
   return { warning: translate('notWorking', { vmid, status }), button: commandButton(`why ${vmid}`, translate('why')) }
 }
 
-/** The image of a private card, for a picture that was taken earlier. */
+/** Stores an earlier screenshot for this user, and returns the image reference for a private message. */
 export async function toPrivateImage(
   { services, caller }: Pick<Context, 'services' | 'caller'>,
   { png, alt, takenAtMs }: { png: Buffer; alt: string; takenAtMs: number },

@@ -1,8 +1,8 @@
 /**
- * Takes a picture of a VM's screen, or says why there is none.
+ * Takes a screenshot of a VM through its console, and converts console failures into errors for the user.
  *
- * Proxmox opens a console for every VM, also one without a display, and then closes it without a reason or shows an
- * empty terminal. So callers check the display with `requireDisplay` first.
+ * Proxmox opens a console even for a VM without a display, and then either closes it without giving a reason or shows
+ * an empty terminal. Callers should therefore check the display with `requireDisplay` first.
  */
 import { consolePrivilege, describeConsoleGrant } from '../../cluster/access/console.ts'
 import { parseOptions } from '../../cluster/guests/config/grammar.ts'
@@ -15,18 +15,18 @@ import { screenError } from './errors.ts'
 
 export interface Screenshot {
   png: Buffer
-  /** Of the screen. The picture is smaller if it would not fit into a chat. */
+  /** The size of the VM's screen. The PNG is scaled down if it would be too large for the chat. */
   width: number
   height: number
-  /** It has a single colour, as a screen that has gone to sleep. */
+  /** Whether the whole screen is one colour, as it is when the display has gone to sleep. */
   isBlank: boolean
 }
 
-/** A wallpaper compresses badly, and Quorum uploads at most 5 MiB to Slack. */
+/** Quorum uploads at most 5 MiB to Slack, and a desktop wallpaper can compress badly enough to exceed that. */
 const maxPngBytes = 4 * 1024 ** 2
 const bytesPerPixel = 3
 
-/** @throws UserError with a code of `screenErrors`, and the other errors of the client */
+/** @throws UserError with a code from `screenErrors`, or any other error of the Proxmox client */
 export async function takeScreenshot(
   proxmox: ProxmoxWriter,
   guest: GuestRef,
@@ -37,16 +37,21 @@ export async function takeScreenshot(
   })
 
   const { width, height, pixels } = screen
+  // All pixels are equal exactly if the buffer equals itself shifted by one pixel.
   const isBlank = pixels.subarray(bytesPerPixel).equals(pixels.subarray(0, -bytesPerPixel))
   return { png: await encodeForChat(screen), width, height, isBlank }
 }
 
-/** @throws UserError `screen-container`, `screen-serial`, `screen-none` */
+/**
+ * Throws unless the guest is a VM with a graphical display.
+ * @throws UserError `screen-container`, `screen-serial` or `screen-none`
+ */
 export async function requireDisplay(proxmox: Proxmox, guest: GuestRef, signal?: AbortSignal): Promise<void> {
   const { vmid, node } = guest
   if (guest.kind === 'lxc') throw screenError('screen-container', { vmid })
 
-  // The configuration shows a new display at once, but the VM gets it only with its next start.
+  // The configuration shows a changed display immediately, but it only applies from the VM's next start. So if a change
+  // is pending, use the value that is in effect now.
   const options = signal && { signal }
   const [config, changes] = await Promise.all([
     proxmox.guestConfig(guest, options),
@@ -59,7 +64,7 @@ export async function requireDisplay(proxmox: Proxmox, guest: GuestRef, signal?:
   if (type.startsWith('serial')) throw screenError('screen-serial', { vmid, node })
 }
 
-/** Explains what only a console can fail with. Other errors are left to the caller. */
+/** Converts a console-specific error into a `UserError`. Returns `undefined` for other errors. */
 export function explainConsoleError(error: unknown, { identity }: Proxmox, { vmid }: GuestRef): UserError | undefined {
   if (error instanceof ScreenError) return explainScreenError(error, vmid)
 
@@ -86,12 +91,13 @@ function explainScreenError({ reason, hasNoSocket, width = 0, height = 0 }: Scre
   }
 }
 
+/** Encodes the screen as a PNG, halving its dimensions until the file is small enough. */
 async function encodeForChat(screen: Screen): Promise<Buffer> {
   const png = await encodePng(screen)
   return png.length <= maxPngBytes ? png : encodeForChat(halve(screen))
 }
 
-/** Each pixel of the result is the mean of four, which keeps thin letters readable. */
+/** Halves the width and height. Each new pixel is the average of four, which keeps thin text readable. */
 function halve({ width, height, pixels }: Screen): Screen {
   const half = { width: Math.floor(width / 2), height: Math.floor(height / 2) }
   const halved = Buffer.alloc(half.width * half.height * bytesPerPixel)
@@ -100,6 +106,7 @@ function halve({ width, height, pixels }: Screen): Screen {
   let target = 0
   for (let y = 0; y < half.height; y++) {
     for (let x = 0; x < half.width; x++) {
+      // `corner` is the offset of the 2×2 block's top left pixel. Average each colour channel in turn.
       const corner = 2 * (y * rowBytes + x * bytesPerPixel)
       for (let top = corner; top < corner + bytesPerPixel; top++) {
         const bottom = top + rowBytes

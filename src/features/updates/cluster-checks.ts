@@ -1,9 +1,9 @@
 /**
- * Checks that a cluster can do without a node, before `node update` drains or reboots it.
+ * Checks that the cluster can do without a node before `node update` drains or reboots it.
  *
- * No node may have failed since the plan, and the others must keep quorum (the majority of the votes). HA must have no
- * unsettled guest, and Ceph must keep enough copies. The same checks run after the node's update, in `waitToPass`, so
- * that the next node is not touched until the cluster has recovered.
+ * No node may have gone offline since the update was planned, and the remaining nodes must keep quorum. No HA guest may
+ * be in an unsettled state, and Ceph must keep enough copies of its data. After a node has been updated, `waitToPass`
+ * repeats the same checks, so that we don't touch the next node until the cluster has recovered.
  */
 import { readCephLoss, requireSafeLoss } from '../../cluster/ceph/loss.ts'
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -21,7 +21,10 @@ import type { ManagerStatus, Proxmox } from '../../proxmox/port.ts'
 import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
-/** @throws UserError unless quorum, HA and Ceph can do without each one of `nodes` */
+/**
+ * Throws a `UserError` unless quorum, HA and Ceph can each tolerate losing any one of `nodes`.
+ * @param absentNodes the nodes that were already offline when the update was planned
+ */
 export async function requireHealthy(
   proxmox: Proxmox,
   nodes: readonly string[],
@@ -36,7 +39,8 @@ export async function requireHealthy(
   const unfamiliar = services.find(({ state = '' }) => !isFamiliarHaState(state))
   if (unfamiliar) throw updateError('update-ha-guest', { guest: vmidOfSid(unfamiliar.sid), state: unfamiliar.state })
 
-  // HA calls the guests of a failed node started for a minute, and then recovers them onto the others.
+  // Check for HA guests on offline nodes. HA keeps reporting a failed node's guests as started for a minute, and then
+  // recovers them on the other nodes.
   const offlineNodes = listAbsentNodes(voters.members)
   const failedNode = offlineNodes.find((name) =>
     Object.values(manager.services).some(({ node, state }) => node === name && state === 'started'),
@@ -45,7 +49,7 @@ export async function requireHealthy(
 
   await requestEach(nodes, async (node) => {
     const cephLoss = await readCephLoss(proxmox, { node })
-    // The drain finds the guests that no node may receive.
+    // Pass no failover predictions, because the drain itself detects guests that can't move anywhere.
     const objections = findObjections(node, { voters, cephLoss, services, predictions: [] })
     if (objections.includes('ha-unsettled')) {
       const { sid, state } = services.filter(isUnsettled).sort((a, b) => vmidOfSid(a.sid) - vmidOfSid(b.sid))[0]!
@@ -60,10 +64,14 @@ export async function requireHealthy(
   return voters
 }
 
-/** @throws UserError unless all but `absentNodes` are online, and the cluster keeps quorum without each one of `nodes` */
+/**
+ * Throws a `UserError` unless every node except `absentNodes` is online and the cluster keeps quorum without any one of
+ * `nodes`.
+ */
 export function requireSpareVotes(voters: Voters, nodes: readonly string[], absentNodes: readonly string[] = []): void {
   if (!voters.quorate) throw updateError('update-no-quorum')
 
+  // A node in `absentNodes` may stay offline, unless it is to be updated or quorum would be at risk.
   const essentialNodes = nodes.filter((node) => findQuorumObjections(node, voters).length > 0)
   const isNeeded = (name: string): boolean =>
     essentialNodes.length > 0 || nodes.includes(name) || !absentNodes.includes(name)
@@ -71,17 +79,22 @@ export function requireSpareVotes(voters: Voters, nodes: readonly string[], abse
   if (offline) throw updateError('update-node-offline', { node: offline.name })
   if (voters.unread) throw updateError('update-votes-unread', {}, { raw: voters.unread.detail })
 
+  // If quorum is at risk, only continue if a healthy QDevice can be assumed to provide the missing vote.
   const { qdevice } = voters
   for (const node of essentialNodes) {
     const mayAssume = predictQuorum(node, voters) === 'assumed' && qdevice && !isQdeviceFaulty(qdevice)
     if (!mayAssume) throw updateError('update-loses-quorum', { node })
 
-    // A node that is out of reach stays so. The plan warns of it, since a refusal would end all updates of that cluster.
+    // Fail if a node's QDevice status couldn't be read this time. Nodes that we can never query (`out-of-reach`) only
+    // get a warning in the plan, because failing would block all updates of that cluster.
     if (listNodesWithView(qdevice, 'unread').length > 0) throw updateError('update-votes-unread')
   }
 }
 
-/** After a reboot, the HA service of a node and then the manager need a round each until the node can get its guests back. */
+/**
+ * Returns whether HA considers the node available. After a reboot, the node's HA service (LRM) and then the HA manager
+ * each need one round before the node can get its guests back.
+ */
 function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus): boolean {
   const state = nodes[node]
   const lrm = lrms[node]
@@ -90,22 +103,22 @@ function isKnownToHa(node: string, { nodes, lrms, timestamp = 0 }: ManagerStatus
   return state === 'online' || (state === 'maintenance' && lrm.mode === 'maintenance')
 }
 
-/** The node is asked, because the cluster's list still has its storages from before a short reboot. */
+/** Lists the node's active storages. We ask the node, since the cluster-wide list is stale after a short reboot. */
 export async function readActiveStorages(proxmox: Proxmox, node: string): Promise<string[]> {
   const storages = await proxmox.storageActivity(node)
   return storages.filter(({ active }) => active).map(({ storage }) => storage)
 }
 
-/** @throws UserError unless the node has the storages that it had before the update */
+/** Throws a `UserError` unless all of `storages`, which the node had before the update, are active again. */
 export async function requireStorages(proxmox: Proxmox, node: string, storages: readonly string[]): Promise<void> {
   const active = await readActiveStorages(proxmox, node)
-  // The return of the guests is planned from the list, which follows some seconds later.
+  // Also check the cluster-wide list, which lags by a few seconds, because we plan the guests' return from it.
   const faults = findStorageFaults(await proxmox.resources())
   const storage = storages.find((name) => !active.includes(name) || faults.has(getStorageKey({ node, storage: name })))
   if (storage) throw updateError('update-storage-missing', { node, storage })
 }
 
-/** Repeats a check until it passes. @throws its last error when the time is over */
+/** Retries `check` until it stops throwing. After the timeout it runs once more, and any error is thrown. */
 export async function waitToPass(
   { pollUntil }: UpdateContext,
   timeoutMs: number,

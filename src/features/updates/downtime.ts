@@ -1,10 +1,12 @@
 /**
- * Measures for how long guests did not run during a node update, from the tasks of Proxmox. The boot of their operating
- * system comes on top.
+ * Measures how long each guest was down during a node update, using Proxmox's task list. The time that the guest's
+ * operating system takes to boot isn't included.
  *
- * A guest can be interrupted several times, on its way out and back, and the periods are added up. A shutdown counts
- * until the end of the next start. A container is restarted to migrate, so its whole migration counts. A VM migrates
- * live, and its task logs the pause, as in ` - downtime 45 ms`.
+ * A guest can be interrupted several times, on its way off the node and back, so we add up these periods:
+ *
+ * - A shutdown counts until the end of the next start.
+ * - A container has to restart to migrate, so its whole migration counts.
+ * - A VM migrates live, and the task log reports the pause, as in ` - downtime 45 ms`.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -37,32 +39,32 @@ export async function measureDowntimes(
   })
 }
 
-/** The length of each interruption of one guest; NaN where its tasks do not tell. */
+/** Returns the length of each interruption in one guest's tasks (oldest first), with NaN if a length is unknown. */
 async function readPeriodsMs(proxmox: Proxmox, tasks: readonly Task[]): Promise<number[]> {
   const periodsMs: number[] = []
-  let stop: Task | undefined
+  let stopTask: Task | undefined
   let restartedAtSeconds = 0
   for (const task of tasks) {
     const { type, starttime, endtime = Number.NaN } = task
-    // The migration of a running container includes its shutdown and its start.
+    // Skip the shutdown and start tasks that are part of a container migration we have already counted.
     if (starttime < restartedAtSeconds) continue
 
     if (/^(?:qm|vz)(?:shutdown|stop)$/.test(type)) {
-      stop ??= task
-    } else if (stop && /^(?:qm|vz)start$/.test(type)) {
-      periodsMs.push((endtime - stop.starttime) * 1000)
-      stop = undefined
-    } else if (!stop && type === 'vzmigrate') {
+      stopTask ??= task
+    } else if (stopTask && /^(?:qm|vz)start$/.test(type)) {
+      periodsMs.push((endtime - stopTask.starttime) * 1000)
+      stopTask = undefined
+    } else if (!stopTask && type === 'vzmigrate') {
       periodsMs.push((endtime - starttime) * 1000)
       restartedAtSeconds = endtime
-    } else if (!stop && type === 'qmigrate') {
+    } else if (!stopTask && type === 'qmigrate') {
       const { lines } = await proxmox.taskLog(task.upid, { start: 0, limit: 0 })
       periodsMs.push(Number(/ - downtime (\d+) ms/.exec(lines.join('\n'))?.[1]))
     }
   }
 
   // A guest that was stopped and never started again has no measurable downtime.
-  return stop ? [Number.NaN] : periodsMs
+  return stopTask ? [Number.NaN] : periodsMs
 }
 
 export const formatDowntimeMs = (ms: number): string => (ms < 1000 ? `${ms} ms` : formatDuration(ms / 1000))
