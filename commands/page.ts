@@ -1,11 +1,13 @@
 /**
- * Wakes a colleague by direct message and push notification. Quiet hours and maintenance windows do not hold it back.
+ * The `page` command, which wakes a colleague with a direct message and a push notification, even during quiet hours
+ * and maintenance windows.
  *
- * `page ana the NAS is down` sends one page to all of Ana's accounts and devices. A page that is typed in the thread of
- * an incident is about that incident. Repeats and too many pages to one person are refused when the page is sent, not
- * when it is planned.
+ * For example, `page ana the NAS is down` sends one page to all of Ana's accounts and devices. A page typed in an
+ * incident's thread refers to that incident. Duplicate pages and too many pages to one person are rejected, but only at
+ * the moment of sending.
  *
- * With `handover:true` the page also offers the incident to the colleague, who accepts it with a button.
+ * With `handover:true`, the page also asks the colleague to take over the incident, which they accept with a button. If
+ * the person or incident is missing, we reply with buttons for choosing one.
  */
 import { z } from 'zod'
 import { answer, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
@@ -46,8 +48,9 @@ const args = z.object({
   handover: arg.boolean().optional(),
 })
 
-const maxOffered = 4
-/** A handover has no other way to choose a colleague by button, so it offers more of them. */
+/** How many colleagues to offer as buttons when no recipient is given. */
+const maxRecipientButtons = 4
+/** How many buttons a handover offers. It gets more, because it has no other way to choose a colleague by button. */
 const maxHandoverChoices = 10
 
 const text = defineTexts({
@@ -103,7 +106,10 @@ const text = defineTexts({
 
 type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
-/** The resolver reads "admin" and "operator" as roles and never as names, so each needs a phrase of its own. */
+/**
+ * Builds the free-text phrases for a handover, such as "hand over to ana", paired with the arguments they produce. The
+ * parser treats "admin" and "operator" as roles and never as names, so each needs its own phrase.
+ */
 const listHandoverPhrases = (beginning: string): [string, string][] => [
   [`${beginning} {colleague} (|{text})`, 'person:{colleague} text:{text} handover:true'],
   [`${beginning} admin (|{text})`, 'person:admin text:{text} handover:true'],
@@ -159,6 +165,7 @@ export default defineCommand({
     const incident = incidentId === undefined ? undefined : await findIncident(context, incidentId)
     if (args.person === undefined) return offerPeople(context, incident?.id)
 
+    // Rejoin the two arguments and let `findRecipient` decide where the name ends and the reason begins.
     const { person, reason } = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services)
     const draft = draftPage(context, { person, reason }, incident)
     return planAction({
@@ -170,6 +177,10 @@ export default defineCommand({
   },
 })
 
+/**
+ * Plans `page … handover:true`. It picks the incident, checks that the caller may hand it over, and then picks the
+ * recipient. If either choice is unclear, it replies with buttons instead.
+ */
 async function planHandover(context: Context) {
   const { args, caller, channel, translate, services, userError } = context
   const { access } = services
@@ -182,17 +193,17 @@ async function planHandover(context: Context) {
     incidentId = candidates[0]!.id
   }
 
-  // Try the offer without storing it, so that nobody is woken for an incident that the caller cannot hand over.
+  // Do a dry run of the handover first, so that we don't wake anyone for an incident that the caller can't hand over.
   const incident = await findIncidentToChange(context, incidentId)
   const offer = { kind: 'offer', by: caller.identity, page: '', to: '', accounts: [] } as const
-  const trial = applyAction(incident, offer, {
+  const dryRun = applyAction(incident, offer, {
     now: services.oncall.now(),
     samePerson: (a, b) => access.samePerson(a, b),
   })
-  if (!trial.done && trial.why !== 'unknown') throw explainRefusal(trial, caller, services)
+  if (!dryRun.done && dryRun.why !== 'unknown') throw explainRefusal(dryRun, caller, services)
   if (args.person === undefined) return offerOperators(context, incident)
 
-  // A name that fits nobody, as in "hand this to an admin", leads to the choice of colleagues.
+  // If the name matches nobody, as in "hand this to an admin", offer a choice of colleagues instead of failing.
   const recipient = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services).catch(
     (error) => {
       if (error instanceof UserError && error.code.startsWith('unknown-person')) return undefined
@@ -212,7 +223,7 @@ async function planHandover(context: Context) {
     fields: optionalField(translate('reason'), draft.text),
     explain: { shell: [], clicks: [] },
     async act(id) {
-      // The page goes first because its limits may refuse it, and the incident must not show an offer that nobody got.
+      // Send the page first. Its rate limits may reject it, and the incident must not show an offer that nobody got.
       const card = await sendPage(context, { ...draft, accounts, isHandover: true, id, atMs: Date.now() })
       const action = { ...offer, once: id, page: id, to: draft.personName, accounts }
       await changeIncident(incident.id, action, { target: channel }, caller, services)
@@ -221,7 +232,10 @@ async function planHandover(context: Context) {
   })
 }
 
-/** @throws UserError `cannot-be-paged` */
+/**
+ * Builds the page to send, except for its ID and time.
+ * @throws UserError `cannot-be-paged` if we have no way to reach the person
+ */
 function draftPage(
   context: Context,
   { person, reason }: Recipient,
@@ -239,44 +253,44 @@ function draftPage(
     person,
     personName,
     ...reach,
-    // The rest of a sentence can begin with its comma: "hand this to ana, I am going to bed".
+    // Strip a leading comma or semicolon left over from a sentence like "hand this to ana, I am going to bed".
     text: toPlainText(reason).replace(/^[,;]\s*/, '') || undefined,
     incident: incident && {
       id: incident.id,
-      titles: { en: writeTitle(incident, 'en', context), es: writeTitle(incident, 'es', context) },
+      titles: { en: formatIncidentTitle(incident, 'en', context), es: formatIncidentTitle(incident, 'es', context) },
     },
   }
 }
 
 /**
- * Sends the page and returns its status card.
- * @throws UserError `just-paged`, `paged-too-often`
+ * Sends the page and returns the chat message that shows its status.
+ * @throws UserError `just-paged` for a duplicate, or `paged-too-often` if the person's limit has been reached
  */
 async function sendPage({ caller, services, userError }: Context, request: PageRequest): Promise<Message> {
   const person = request.personName
-  const admission = await services.pages.send(request)
-  if (admission.kind === 'repeated') throw userError('just-paged', { person })
-  if (admission.kind === 'limited') {
+  const sendResult = await services.pages.send(request)
+  if (sendResult.kind === 'repeated') throw userError('just-paged', { person })
+  if (sendResult.kind === 'limited') {
     const { count, withinMinutes: minutes } = pageLimit
-    throw userError('paged-too-often', { person, count, minutes, wait: formatDuration(admission.waitMs / 1000) })
+    throw userError('paged-too-often', { person, count, minutes, wait: formatDuration(sendResult.waitMs / 1000) })
   }
 
   const { language } = caller
   return writeStatusCard({ request, notifications: [] }, { language, strings: services.strings[language] })
 }
 
-/** The incident that is named, else the one in whose thread the command is typed. */
+/** Returns the incident given as an argument, or else the one whose thread the command was typed in, if any. */
 async function findIncidentId({ args, caller, channel, thread, services }: Context): Promise<string | undefined> {
   return args.incident ?? services.alerts?.incidentOfThread({ identity: caller.identity, target: channel, thread })
 }
 
-function writeTitle(incident: Incident, language: Language, { caller, services }: Context): string {
+function formatIncidentTitle(incident: Incident, language: Language, { caller, services }: Context): string {
   const renderContext = createRenderContext(services.strings, services.access, { language, tz: caller.tz })
   const title = timestampsAsText(incidentTitle(incident, renderContext))
   return nameClusterInTitle(title, incident.cluster, services.clusterNames)
 }
 
-/** Returns a button that repeats the handover with the chosen incident or person. */
+/** Returns a button that runs the handover command again with the chosen incident or person filled in. */
 function createHandoverButton({ args }: Context, choice: Record<string, string>, label: string): Action {
   const values: Record<string, string> = {}
   if (args.person !== undefined) values.person = args.person
@@ -289,12 +303,12 @@ function offerIncidents(context: Context, incidents: readonly Incident[]) {
   const actions = incidents
     .slice(0, maxHandoverChoices)
     .map((incident) =>
-      createHandoverButton(context, { incident: incident.id }, writeTitle(incident, caller.language, context)),
+      createHandoverButton(context, { incident: incident.id }, formatIncidentTitle(incident, caller.language, context)),
     )
   return answer({ title: translate('whichIncident'), actions })
 }
 
-/** Offers the colleagues who could accept the incident, those on call first. */
+/** Replies with a button for each colleague who could take over the incident, starting with those on call. */
 async function offerOperators(context: Context, incident: Incident) {
   const { caller, channel, translate, services } = context
   const actions: Action[] = []
@@ -310,12 +324,12 @@ async function offerOperators(context: Context, incident: Incident) {
   return answer({
     title: translate('toWhom'),
     text: translate(actions.length > 0 ? 'howHandover' : 'noOperators'),
-    fields: [{ name: translate('incident'), value: writeTitle(incident, caller.language, context) }],
+    fields: [{ name: translate('incident'), value: formatIncidentTitle(incident, caller.language, context) }],
     actions,
   })
 }
 
-/** Without a name nobody is paged. The buttons offer the person on call first. */
+/** Replies to a `page` command without a name. It pages nobody, and offers buttons with the person on call first. */
 async function offerPeople({ args, caller, translate, services }: Context, incidentId: string | undefined) {
   const { access } = services
   const [oncall] = await listOncall(services)
@@ -325,7 +339,7 @@ async function offerPeople({ args, caller, translate, services }: Context, incid
   if (args.text !== undefined) values.text = toPlainText(args.text)
   if (incidentId !== undefined) values.incident = incidentId
 
-  const actions = colleagues.slice(0, maxOffered).map((person) => {
+  const actions = colleagues.slice(0, maxRecipientButtons).map((person) => {
     const line = formatFormLine({ path: 'page', values: { person, ...values } })
     return commandButton(line, translate('title', { person: access.nameOf(person) }))
   })

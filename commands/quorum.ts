@@ -1,9 +1,9 @@
 /**
- * Shows the votes of a cluster and explains them to somebody who does not know the term.
+ * The `quorum` command, which shows a cluster's votes and explains them for users who don't know the term.
  *
- * Each node normally has one vote, and the cluster accepts changes only while more than half of all votes are present.
- * So three nodes can lose one, and two nodes can lose none. A QDevice is an external service that adds a vote. The card
- * is green only if the cluster can lose another node and there is no advice to give.
+ * Each node normally has one vote, and the cluster only accepts changes while more than half of all votes are present.
+ * So a three-node cluster can lose one node, and a two-node cluster can't lose any. A QDevice is an external service
+ * that adds a vote. The reply is only green if the cluster can lose another node and we have no advice to give.
  */
 
 import { z } from 'zod'
@@ -94,6 +94,7 @@ export default defineCommand({
     const strings = services.strings[caller.language]
     const { labels, nodeStates } = strings
 
+    // Spares are nodes that are off on purpose, so we don't mark them as a problem.
     const sparesReading = readSpareNodes({ proxmox, services, cluster: proxmox.cluster, signal })
     const status = await proxmox.clusterStatus({ signal })
     const { cluster, members } = status
@@ -149,7 +150,7 @@ export default defineCommand({
     const isAlone = quorum.quorate && !hasSecondNode(members)
     const card: Answer = {
       title: describeQuorum(quorum, strings),
-      state: isAlone ? 'info' : judgeQuorum(quorum, advice),
+      state: isAlone ? 'info' : chooseReplyState(quorum, advice),
       text: translate(isAlone ? 'loneText' : 'explained'),
       fields,
       table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
@@ -159,7 +160,7 @@ export default defineCommand({
   },
 })
 
-/** Returns what to change if the failure of one node, or a split into equal halves, can cost quorum. */
+/** Returns advice for a vote setup in which one node failure, or a split into two equal halves, can cost quorum. */
 function adviseOnVotes(voters: Voters, { expected }: Quorum, translate: Context['translate']): string[] {
   const { members, votes, qdevice } = voters
   const canSplitEvenly = !qdevice && expected % 2 === 0
@@ -171,7 +172,7 @@ function adviseOnVotes(voters: Voters, { expected }: Quorum, translate: Context[
     advice.push(translate('unequal', { nodes: unusualNodes.sort().join(', ') }))
   }
 
-  // `pvecm qdevice setup` refuses an odd number of nodes, whatever their votes.
+  // Only suggest a QDevice for an even number of nodes. `pvecm qdevice setup` rejects odd ones, whatever their votes.
   if (qdevice || members.length % 2 === 1) return advice
 
   if (members.length === 2) advice.push(translate('two'))
@@ -179,7 +180,8 @@ function adviseOnVotes(voters: Voters, { expected }: Quorum, translate: Context[
   return advice
 }
 
-function judgeQuorum({ quorate, margin = 0 }: Quorum, advice: readonly string[]): State {
+/** Returns the status of the reply. `margin` is how many more nodes can fail without the cluster losing quorum. */
+function chooseReplyState({ quorate, margin = 0 }: Quorum, advice: readonly string[]): State {
   if (!quorate) return 'failed'
 
   const survivesNodeFailure = margin > 0

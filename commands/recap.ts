@@ -1,3 +1,11 @@
+/**
+ * The `recap` command, which summarizes what happened recently: incidents, changes and who made them, and failed
+ * backups. For example, `recap web1 since:yesterday` covers one guest, and `recap` alone covers the whole cluster for
+ * the last 24 hours.
+ *
+ * Viewers can use it because `incident list`, `job list` and `task list` already show them the same information. Like
+ * two of those commands, it isn't available to roles that are limited to pools.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { createErrorFactory } from '../src/core/errors.ts'
@@ -52,10 +60,6 @@ const text = defineTexts({
 
 const userError = createErrorFactory(text.en.errors)
 
-/**
- * What happened: incidents, changes with their person, and failed backups. A viewer sees the same in `incident list`, `job list`
- * and `task list`. Like two of those, it is not for roles that are limited to pools.
- */
 export default defineCommand({
   aliases: { es: ['recuento'] },
   role: 'viewer',
@@ -108,40 +112,49 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, caller, services }) {
     const context = { proxmox, services, cluster }
-    const present = await readClusterNow(context)
-    const request = readRequest(args, present, caller)
-    const sinceMs = requireSince(request, present.nowMs, caller)
+    const clusterNow = await readClusterNow(context)
+    const request = disambiguateArgs(args, clusterNow, caller)
+    const sinceMs = requireSince(request, clusterNow.nowMs, caller)
 
-    // A name cannot be looked up without the cluster. Asking once more gives the reason why it does not answer.
-    if (request.guest !== undefined) present.resources ??= await proxmox.resources()
+    // We need the cluster to look up a name. If it didn't respond above, query it again so that the user sees the
+    // error.
+    if (request.guest !== undefined) clusterNow.resources ??= await proxmox.resources()
 
-    const recap = buildRecap(await readSources(context, present, sinceMs), request.guest)
+    const recap = buildRecap(await readSources(context, clusterNow, sinceMs), request.guest)
     const renderContext = createRenderContext(services.strings, services.access, caller)
     return answer(recapCard(recap, renderContext, { hasFile: args.all }))
   },
 })
 
-interface Request {
+interface RecapArgs {
   guest?: string | undefined
   since?: string | undefined
 }
 
-/** In `recap yesterday` and `recap last night`, the word in the place of the guest belongs to the time. */
-function readRequest(request: Request, { resources, nowMs }: ClusterNow, locale: Locale): Request {
+/**
+ * Corrects the arguments when the word parsed as the guest is really part of the time, as in `recap yesterday` or
+ * `recap last night`. The name of an existing guest or node is never reinterpreted.
+ */
+function disambiguateArgs(request: RecapArgs, { resources, nowMs }: ClusterNow, locale: Locale): RecapArgs {
   const { guest, since = '' } = request
   if (guest === undefined) return request
 
   const hasTypedName = ({ name }: { name: string }): boolean => name.toLowerCase() === guest.toLowerCase()
   if (resources?.guests.some(hasTypedName) || resources?.nodes.some(hasTypedName)) return request
 
-  // Without quotes, `since:last night` leaves its second word as the guest.
+  // Try both word orders, because an unquoted `since:last night` leaves "night" as the guest. A number with three or
+  // more digits is a VMID, so we don't try it as a time.
   const candidates = /^\d{3,}$/.test(guest) ? [] : [`${guest} ${since}`.trim(), `${since} ${guest}`.trim()]
   const time = candidates.find((text) => parseSince(text, nowMs, locale) !== undefined)
   return time === undefined ? request : { since: time }
 }
 
-/** @throws UserError `bad-since`, `since-in-future`, `since-too-early` */
-function requireSince({ guest, since = '24h' }: Request, nowMs: number, locale: Locale): number {
+/**
+ * Parses `since` and returns the start of the period, in epoch milliseconds.
+ * @throws UserError `bad-since`, `since-in-future`, `since-too-early`
+ */
+function requireSince({ guest, since = '24h' }: RecapArgs, nowMs: number, locale: Locale): number {
+  // Repeat the guest in the error's suggested command, provided that it's a simple name.
   const subject = guest !== undefined && /^[\w.-]+$/.test(guest) ? `${guest} ` : ''
   const values = { arg: 'since', given: since, subject, days: maxDays }
 
@@ -149,7 +162,7 @@ function requireSince({ guest, since = '24h' }: Request, nowMs: number, locale: 
   if (sinceMs === undefined) throw userError('bad-since', values)
   if (sinceMs > nowMs) throw userError('since-in-future', values)
 
-  // The date of 30 days ago is accepted from its beginning.
+  // Allow one extra day, so that the date 30 days ago is accepted even though it starts at midnight.
   if (sinceMs < nowMs - (maxDays + 1) * dayMs) throw userError('since-too-early', values)
   return sinceMs
 }

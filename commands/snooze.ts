@@ -1,9 +1,11 @@
 /**
- * Hides findings of the last check for a time, or for good if they may be intended. Later findings,
- * and one that becomes critical, are not hidden.
+ * The `snooze` command, which hides findings of the `health` command for a while. A finding is a single problem, such
+ * as a guest without a backup, which `snooze backups web1 for:30d` would hide. Findings that may be intentional can be
+ * hidden for good with `forever:true`.
  *
- * A finding is one result of a check of `health`, such as a guest without a backup. Snoozes are stored by the id of
- * each finding and not for the whole check, so a snooze for web1 does not hide the same problem on another guest.
+ * Snoozes are stored per finding instead of per check, and only cover the findings of the latest report. So the example
+ * doesn't hide the same problem on another guest, or any new findings. A snoozed finding also reappears if it becomes
+ * critical.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../src/core/command.ts'
@@ -16,6 +18,7 @@ import { checkIds } from '../src/features/health/checks.ts'
 import { foreverMs, listFindings } from '../src/features/health/report.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
 
+/** Returns whether the finding concerns one of these guests, nodes or storages. `names` must be lowercase. */
 const isAbout = (finding: Finding, names: readonly string[]): boolean =>
   [finding.subject, getSubjectOwner(finding), finding.values.name ?? ''].some((name) =>
     names.includes(String(name).toLowerCase()),
@@ -92,12 +95,12 @@ export default defineCommand({
     const report = (await health.report(cluster)) ?? (await checkNow(context))
 
     const names = args.about?.toLowerCase().match(/[^\s,]+/g)
-    const named = listFindings(report).filter(
+    const matchingFindings = listFindings(report).filter(
       ({ check, finding }) => check.id === args.check && (!names || isAbout(finding, names)),
     )
-    if (named.length === 0) throw userError('no-such-finding', { check: args.check })
+    if (matchingFindings.length === 0) throw userError('no-such-finding', { check: args.check })
 
-    const findings = args.forever ? named.filter(({ kind }) => kind.mayBeIntended) : named
+    const findings = args.forever ? matchingFindings.filter(({ kind }) => kind.mayBeIntended) : matchingFindings
     const [first] = findings
     if (!first) throw userError('not-for-good', { check: args.check })
 
@@ -109,12 +112,12 @@ export default defineCommand({
         caller.language,
       ),
     }
-    const plan = { fields: [], explain: { shell: [], clicks: [] } }
+    const emptyPlan = { fields: [], explain: { shell: [], clicks: [] } }
 
     if (args.end) {
       const title = translate('ended', values)
       return planAction({
-        ...plan,
+        ...emptyPlan,
         title,
         async act() {
           await health.changeSnoozes(cluster, (current) =>
@@ -130,7 +133,7 @@ export default defineCommand({
       ? translate('hidden', values)
       : translate('title', { ...values, time: timestampMarkup(untilMs, caller) })
     return planAction({
-      ...plan,
+      ...emptyPlan,
       title,
       async act() {
         await health.changeSnoozes(cluster, (current) => ({

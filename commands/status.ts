@@ -1,10 +1,10 @@
 /**
- * The whole cluster on one card, in a fixed number of requests. What cannot be read is shown as unknown, never left
- * out.
+ * The `status` command, which summarizes the whole cluster in one chat message, using a fixed number of requests.
+ * Anything that can't be read is shown as unknown instead of being left out.
  *
- * Only the list of nodes, guests and storages is essential. The reads of votes, high availability (HA), tasks, jobs and
- * incidents go through `observe`, which turns a failure into "unknown" with its reason. Each topic becomes a `Line`
- * with a state and perhaps a problem. The title names the first problems, and says "healthy" only if there are none.
+ * Only the list of nodes, guests and storages is essential. Votes, HA, tasks, jobs and incidents are read through
+ * `observe`, which turns a failure into an "unknown" value with a reason. Each topic then becomes a `Line` with a state
+ * and possibly a problem. The title lists the first few problems, and only says "healthy" if there are none.
  */
 
 import { z } from 'zod'
@@ -94,6 +94,8 @@ export default defineCommand({
       const status = await proxmox.clusterStatus({ signal })
       return status.cluster ? readVotersOf(status, proxmox, { signal }) : ('lone' as const)
     }
+    // Read everything in parallel. `spares` are nodes that are off on purpose, and `hidden` tells which lists our API
+    // token can only partly see.
     const listing = readResources(proxmox, signal)
     const [
       { nodes, guests, storages, hidden = [] },
@@ -113,7 +115,7 @@ export default defineCommand({
       observe(readVotes()),
       observe(proxmox.haStatus({ signal })),
       observe(proxmox.clusterTasks({ signal })),
-      // This is only shown. Unlike `services.work`, it includes the lines that still wait to become jobs.
+      // This list is only for display. Unlike `services.work`, it includes commands that haven't become jobs yet.
       observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
       observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
       services.drains.list(cluster),
@@ -127,7 +129,8 @@ export default defineCommand({
       return { name: labels.node, value, state: 'warning', problem: translate('booting', { node }) }
     })
 
-    // The guests and storages of a node that is down are unknown. The node's own row already reports the problem.
+    // Leave out the storages of down nodes, and the unavailable ones of booting nodes. Those nodes are already
+    // reported.
     const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
     const reachableStorages = storages.filter(
       ({ node, status }) => !downNodes.has(node) && (status === 'available' || !boots.has(node)),
@@ -135,9 +138,10 @@ export default defineCommand({
     const counts = countGuests(guests, downNodes)
 
     const quorum = quorumLine(voters, texts)
-    const startedHa = mapObserved(ha, (entries) => withoutAwaitedLrms(entries, boots))
-    const haSummary = haLine(startedHa, nodes, quorum, texts)
-    // Without quorum, a node answers with the last state of HA that it has seen.
+    // Ignore the HA services of booting nodes, which Proxmox reports as dead until they have started.
+    const haWithoutBootingNodes = mapObserved(ha, (entries) => withoutAwaitedLrms(entries, boots))
+    const haSummary = haLine(haWithoutBootingNodes, nodes, quorum, texts)
+    // Without quorum, a node only reports the last HA state that it saw, which may be out of date.
     if (quorum.state === 'failed') haSummary.tone = 'unknown'
 
     const isHidden = (kind: string) => hidden.some(({ list }) => list === kind)
@@ -152,9 +156,10 @@ export default defineCommand({
       all.map((job) => ({ ...job, requesterName: services.access.nameOf(job.requester) })),
     )
     const powerJobs = shutdown ? await services.work.listUnfinished(cluster, isPowerJob) : []
-    // A guest that is stopped while HA ignores all guests keeps the state `started`.
+    // While HA is ignoring all guests, a guest that gets stopped keeps the HA state `started`.
     const isHaIgnoring = ha.isKnown && findArming(ha.value).mode === 'ignore'
-    const acts = await readOwnActs(
+    // Find the Quorum jobs that explain why a node or guest is off, so that we don't report those guests as failed.
+    const explainingJobs = await readOwnActs(
       { proxmox, services, cluster, signal },
       {
         offlineNodes: [...downNodes].filter((node) => !spares.includes(node)),
@@ -164,7 +169,7 @@ export default defineCommand({
       },
     )
     const guestsWithoutJob = guests.filter((guest) => {
-      const job = acts.bySid.get(sidOf(guest))
+      const job = explainingJobs.bySid.get(sidOf(guest))
       return !isUnderWay(job) && !leavesGuestOff(job)
     })
     const otherLines: Line[] = [
@@ -199,6 +204,7 @@ export default defineCommand({
     const guestCounts = translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
     const guestsField: Field = { name: labels.guests, value: guestCounts }
     if (isHidden('guests') && counts.count === 0) guestsField.value = strings.common.unknown
+    // During a storage outage, only say that the guests are listed as running, since they may not be working.
     if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, cephReading, caller.language)) {
       guestsField.short = translate('guestsListed', counts)
     }
@@ -210,7 +216,7 @@ export default defineCommand({
       fields: [
         ...lines.map(toField),
         guestsField,
-        ...listNodeActFields(acts, caller.language),
+        ...listNodeActFields(explainingJobs, caller.language),
         ...listSpareFields(spares, strings),
         ...drained.map(({ node }) => ({
           name: translate('drained'),
@@ -224,7 +230,8 @@ export default defineCommand({
     }
     if (quorum.state === 'info') card.isPartlyUnknown = true
 
-    // An incident names guests of all pools.
+    // If a node is down or there is a critical incident, `abridgeFailure` shortens the reply to focus on that. Skip
+    // this for users who are limited to pools, because an incident mentions guests from all pools.
     if (caller.pools || isShuttingDown(shutdown, powerJobs)) return answer(card)
 
     const situation = {

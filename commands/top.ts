@@ -1,9 +1,10 @@
 /**
- * Who uses CPU, memory, disk and network now, and what slows a guest down.
+ * The `top` command, which shows what is using CPU, memory, disk and network right now, and what is slowing a guest
+ * down. It covers the whole cluster (`top`), one node (`top pve1`) or one guest (`top web1`).
  *
- * Proxmox reports the disk and network traffic of a guest as counters that only grow. To get rates, they are compared
- * with the earlier readings in `services.counters`. For one guest the card adds its history and a chart.
- * With `period`, it shows only the guest's history, also if the guest is stopped now.
+ * Proxmox reports a guest's disk and network traffic as ever-growing counters, so we compute rates by comparing them
+ * with the earlier values in `services.counters`. For a single guest, we add its history and a chart. With `period`, we
+ * show only the guest's history, which also works for a stopped guest.
  */
 
 import { z } from 'zod'
@@ -34,10 +35,13 @@ import { readGuestPast, readUsage } from '../src/features/usage/read-usage.ts'
 import { usageTexts } from '../src/features/usage/texts.ts'
 import type { Guest, UsageSample } from '../src/proxmox/port.ts'
 
-/** On a busy machine, the card goes without its chart after this time. */
+/** How long to wait for a chart to be drawn. On a busy machine, we reply without the chart after this time. */
 const chartTimeoutMs = 5000
 
-/** The period comes first, because after a place, "week" would be read as the unit of a duration. */
+/**
+ * Builds free-text phrases such as "weekly graph of {guest}". The period comes first, because after the guest's name,
+ * "week" would be parsed as the unit of a duration.
+ */
 const listPeriodPhrases = (subject: string, wordsByPeriod: Partial<Record<Period, string>>): Phrase[] =>
   Object.entries(wordsByPeriod).map(([period, words]) => [`${words} ${subject}`, `period:${period}`])
 
@@ -131,7 +135,7 @@ export default defineCommand({
     { input: 'top wbe1', refuses: 'unknown-guest-near' },
   ],
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
-    // The list of guests needs the tasks too, and those who ask at the same moment share one request.
+    // Request the tasks in parallel with the guest list, which needs them too, so that both share one request.
     const [{ nodes, guests }, tasks, earlierCounters, spares] = await Promise.all([
       readResources(proxmox, signal),
       bestEffort(proxmox.clusterTasks({ signal }), 'the card says that the tasks are unknown'),
@@ -155,6 +159,7 @@ export default defineCommand({
     if (args.period !== undefined) {
       if (args.guest === undefined || node) throw userError('period-needs-guest', { period: args.period })
       const guest = findGuest(guests, args.guest, cluster)
+      // Throws if the guest's node is offline.
       findNode(nodes, guest.node, cluster)
       const samples = await proxmox.guestUsage(guest, args.period, { signal })
       return answer(await showHistory(guest, args.period, samples, context))
@@ -164,8 +169,10 @@ export default defineCommand({
       readUsage(proxmox, { nodes: nodes.filter((node) => node.name === name), guests, tasks }, earlierCounters)
 
     if (args.guest === undefined) {
-      const hosts = new Set(guests.map(({ node }) => node))
-      const shownNodes = withoutSpares(nodes, spares).filter(({ name }) => sees === 'everything' || hosts.has(name))
+      const nodesWithGuests = new Set(guests.map(({ node }) => node))
+      const shownNodes = withoutSpares(nodes, spares).filter(
+        ({ name }) => sees === 'everything' || nodesWithGuests.has(name),
+      )
       const usage = await readUsage(proxmox, { nodes: shownNodes, guests, tasks }, earlierCounters)
       return answer(describeCluster(cluster, usage, context))
     }
@@ -176,10 +183,11 @@ export default defineCommand({
     const mayRun = !guest.template && ['running', 'unknown'].includes(guest.status)
     if (!mayRun) return answer(describeIdleGuest(guest, context))
 
-    // Proxmox lists the guests of an offline node as they last were, and would wait for that node's tasks in vain.
+    // Skip the history if the node is offline, since the request would just time out. Its guests can still be listed as
+    // running, because Proxmox keeps their last known state.
     const isOnline = listUpNodes(nodes).includes(guest.node)
-    const readingPast = isOnline ? readGuestPast(proxmox, guest) : { history: [], tasks: [] }
-    const [usage, past] = await Promise.all([readNode(guest.node), readingPast])
+    const pastPromise = isOnline ? readGuestPast(proxmox, guest) : { history: [], tasks: [] }
+    const [usage, past] = await Promise.all([readNode(guest.node), pastPromise])
 
     const facts = collectFacts(guest, usage, past, context)
     if (facts === 'no-statistics') return answer(describeUnmeasuredGuest(guest, usage, context))
@@ -188,6 +196,7 @@ export default defineCommand({
   },
 })
 
+/** Builds the reply for `period`: a summary of the guest's usage, with a chart if it can be drawn in time. */
 async function showHistory(
   guest: Guest,
   period: Period,
@@ -195,6 +204,7 @@ async function showHistory(
   context: UsageContext,
 ): Promise<Answer> {
   const card = describeHistory(guest, period, samples, context)
+  // A reply without fields means that there are no measurements to draw.
   if (!card.fields) return card
 
   const labels = context.strings.guests.chart
@@ -203,6 +213,7 @@ async function showHistory(
   return { ...card, image: { alt: card.title, url: toDataUrl(png) } }
 }
 
+/** Adds a chart of the guest's recent usage. Leaves the reply unchanged if there's no data or drawing times out. */
 async function addChart(card: Answer, facts: GuestUsageFacts, context: UsageContext): Promise<Answer> {
   if (!facts.history.some(({ cpu }) => cpu !== undefined)) return card
 

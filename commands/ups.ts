@@ -1,10 +1,10 @@
 /**
- * What the UPS reports now, and what Quorum does in a power cut. It also answers while the nodes are off.
+ * The `ups` command, which shows the state of the uninterruptible power supply and what Quorum will do in a power cut.
+ * It reads the UPS through NUT (Network UPS Tools) instead of Proxmox, so it works even while the nodes are off.
  *
- * The UPS is read through NUT (Network UPS Tools), not through Proxmox. A "rule" is the setting in quorum.yaml by which
- * Quorum shuts the cluster down when the battery runs low. If the UPS stops answering while on mains power, the rule
- * does nothing. If it stops answering while on battery, the rule assumes that the battery is running out. The card says
- * which applies.
+ * The "rule" is the setting in quorum.yaml that makes Quorum shut the cluster down when the battery runs low. If the
+ * UPS stops responding while on mains power, the rule does nothing. If it stops responding while on battery, the rule
+ * assumes that the battery is running out. The reply says which case applies.
  */
 import { z } from 'zod'
 import { describeTokenFault, tokenTexts } from '../src/cluster/access/token-faults.ts'
@@ -98,6 +98,8 @@ export default defineCommand({
     const { power } = services
     const { language } = caller
 
+    // `record` describes the last cluster shutdown, `outage` is the power cut that Quorum is tracking (if any), and
+    // `faults` are problems with Quorum's API tokens.
     const [reading, record, { outage }, { faults }] = await Promise.all([
       power.readUps(cluster),
       power.readShutdown(cluster),
@@ -126,6 +128,7 @@ export default defineCommand({
     warnings.push(...risks.map((risk) => describeUpsRisk(risk, language)))
     warnings.unshift(...faults.map((fault) => describeTokenFault(fault, language)))
 
+    // The rule can't shut anything down if the token for making changes doesn't work.
     const canAct = !faults.some(({ kind }) => kind === 'act')
     let ruleText = translate('ruleOff')
     if (rule) ruleText = canAct ? translate('ruleOn', formatRule(rule)) : tokenTexts[language].noShutdown

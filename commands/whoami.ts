@@ -1,10 +1,13 @@
+/**
+ * The `whoami` command, which shows the caller's chat identity, role, cluster, language and time zone. It also works
+ * for users without a role, and tells them how to get one.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Field } from '../src/core/message.ts'
 import { isRoleAtLeast, roles } from '../src/core/roles.ts'
 import { knownClusters } from '../src/orders/choose-cluster.ts'
 
-/** Shows the caller's identity and role, also to people without a role. */
 export default defineCommand({
   aliases: { es: ['quiénsoy'] },
   role: 'anyone',
@@ -59,26 +62,27 @@ export default defineCommand({
   },
   examples: [{ input: 'whoami', answers: true }],
   async plan({ caller, cluster, channel, translate, services }) {
-    const { labels, roles: names } = services.strings[caller.language]
+    const { labels, roles: roleNames } = services.strings[caller.language]
     const { identity, role, language, tz } = caller
     const person = services.access.person(identity)
     const place = { cluster: cluster || undefined, channel }
     const admins = services.access.whoMay('admin', place)
 
     const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(identity, place, role)))
-    // If somebody has several roles in a pool, only the highest is shown.
-    const inPools = roles.flatMap((role, i) => {
+    // For each pool, list only the user's highest role, and only if it's higher than their general role. `roles` is in
+    // ascending order, and the pools of one role include those of the next.
+    const poolRoleLines = roles.flatMap((role, i) => {
       const pools = poolsByRole[i]!.filter((pool) => !poolsByRole[i + 1]?.includes(pool))
-      return isRoleAtLeast(caller.role, role) || pools.length === 0 ? [] : [`${names[role]}: ${pools.join(', ')}`]
+      return isRoleAtLeast(caller.role, role) || pools.length === 0 ? [] : [`${roleNames[role]}: ${pools.join(', ')}`]
     })
     const clusters = await knownClusters({ identity, target: channel }, services)
 
     const fields: Field[] = [
       { name: translate('identity'), value: (person?.ids ?? [identity]).join(', ') },
       { name: translate('person'), value: person?.name ?? translate('nobody') },
-      { name: labels.role, value: role === undefined ? translate('noRole') : names[role] },
+      { name: labels.role, value: role === undefined ? translate('noRole') : roleNames[role] },
     ]
-    if (inPools.length > 0) fields.push({ name: translate('inPools'), value: inPools.join('\n') })
+    if (poolRoleLines.length > 0) fields.push({ name: translate('inPools'), value: poolRoleLines.join('\n') })
     if (cluster || clusters.length > 0) {
       fields.push({ name: labels.cluster, value: cluster || translate('noCluster', { clusters: clusters.join(', ') }) })
     }

@@ -1,3 +1,10 @@
+/**
+ * The `why` command, which explains what is wrong with a guest or node, what will happen next, and what the user should
+ * do. For example, `why web1` tells why web1 isn't running.
+ *
+ * This file works out whether the argument is a node or a guest. `explainNode` and `explainGuest` write the
+ * explanation.
+ */
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { GuestId } from '../src/cluster/guests/guest-job.ts'
@@ -23,7 +30,6 @@ import { leadWithPowerCut } from '../src/features/power/answers/power-lead.ts'
 import { listNotesButton, mayReadNotes } from '../src/features/screen/notes.ts'
 import type { Resources } from '../src/proxmox/port.ts'
 
-/** What is the matter with a guest or a node: what is broken, what happens next, and what to do. */
 export default defineCommand({
   aliases: { es: ['porqué'] },
   role: 'viewer',
@@ -83,10 +89,12 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, services, caller, signal } = context
+    // Prefetch what a guest's explanation will need, while we work out what the argument refers to.
     proxmox.memo?.readAhead(readWhyFactsAhead(proxmox, args.guest, signal), proxmox.clusterStatus({ signal }))
     const [snapshot, spares] = await Promise.all([readGuestContext(context), readSpareNodes(context)])
 
-    async function nameDeletion(error: unknown): Promise<never> {
+    /** Rethrows an error. If it's about an unknown guest that Quorum has deleted, the new error says so. */
+    async function rethrowWithDeletion(error: unknown): Promise<never> {
       if (!(error instanceof UserError) || !error.code.startsWith('unknown-guest')) throw error
 
       const job = await findDeletion(context)
@@ -99,11 +107,12 @@ export default defineCommand({
     const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
     if (!node) {
       const [card, notes] = await Promise.all([
-        explainGuest(context, snapshot, args.guest).catch(nameDeletion),
+        explainGuest(context, snapshot, args.guest).catch(rethrowWithDeletion),
         bestEffort(readNotesButton(context, snapshot), 'the card claims nothing about notes', []),
       ])
       return answer(notes.length === 0 ? card : { ...card, actions: [...(card.actions ?? []), ...notes] })
     }
+    // A spare is a node that is off on purpose, so there is no failure to explain.
     if (spares.includes(node.name)) return answer(spareNodeCard(node.name, services.strings[caller.language]))
 
     const [history, outage, qdevice, acts, cutOffNodes] = await Promise.all([
@@ -127,6 +136,9 @@ export default defineCommand({
   },
 })
 
+/**
+ * Returns the successful Quorum job that deleted the guest with this name or VMID (`web1`, `100`, `vm:100`), if any.
+ */
 async function findDeletion({
   args,
   services,
@@ -144,7 +156,11 @@ async function findDeletion({
   })
 }
 
-/** Only the guest's own node gives out its configuration. The explanation reads it too, so this adds no request. */
+/**
+ * Returns a button for the guest's notes. Returns none if it has no notes, the user may not read them, or its node is
+ * down (only that node serves its configuration). The explanation reads the configuration too, so this costs no extra
+ * request.
+ */
 async function readNotesButton(
   { args, proxmox, cluster, caller, signal }: CommonPlanContext<{ guest: string }>,
   { guests, nodes }: Pick<Resources, 'guests' | 'nodes'>,

@@ -1,12 +1,13 @@
 /**
- * Gives somebody a role on a path. With `may:` it finds the smallest role that allows the given activity or command.
+ * The `access grant` command, which gives a Proxmox user, group or API token a role on a path, as in
+ * `access grant ana@pve role:PVEVMUser path:/pool/web`. With `may:power` instead of `role:`, it finds the smallest role
+ * that allows that activity or command.
  *
- * Proxmox keeps permissions in an access control list (ACL). An entry gives a user, group or API token a role, which is
- * a set of privileges, on a path such as /vms/100. An entry replaces the roles that were inherited from the paths
- * above, so a grant can also take privileges away. The plan shows both effects.
+ * Proxmox stores such grants as entries in its access control list (ACL). An entry replaces the roles inherited from
+ * parent paths, so a grant can also take privileges away. We show both effects before the user confirms.
  *
- * Full control of the cluster needs `everything:yes`, and a change to Quorum's own permissions needs `ours:yes`.
- * workers/access/access-change.ts writes the entry.
+ * Granting full control of the cluster requires `everything:yes`, and changing Quorum's own permissions requires
+ * `ours:yes`. The entry is written by workers/access/access-change.ts.
  */
 import { z } from 'zod'
 import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
@@ -35,7 +36,7 @@ import { arg } from '../../src/core/values/args.ts'
 import type { AccessRole } from '../../src/proxmox/port.ts'
 import accessChange from '../../workers/access/access-change.ts'
 
-/** The names of the dialogs in the web interface. */
+/** The names of the matching dialogs in Proxmox's web interface, for the instructions that `--explain` shows. */
 const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'API Token Permission' }
 
 const text = defineTexts({
@@ -156,24 +157,30 @@ export default defineCommand({
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
       proxmox.version({ signal }),
+      // Fail if our token can't see all users and ACL entries, since the checks below depend on them.
       requireWholeLists(proxmox, ['acl', 'users'], signal),
     ])
 
     const subject = findGrantee(args.who, facts)
     const { type, who } = subject
     const path = parseAccessPath(args.path)
+    // Proxmox accepts any path, so check ourselves that its guest, node or storage exists.
     refuseAbsent(path, { ...resources, storages: resources.storages.map(({ storage }) => storage) })
 
     const { may: activity, propagate, ours, everything } = args
-    const access =
+    // With `may:`, look up the privileges that the activity needs, and pick a role unless the user gave one.
+    const wantedAccess =
       activity === undefined ? undefined : findWantedAccess(activity, path, services.catalogue, version.major)
     const choice =
-      access && args.role === undefined ? chooseSmallestRole(facts.roles, access.privileges, activity) : undefined
+      wantedAccess && args.role === undefined
+        ? chooseSmallestRole(facts.roles, wantedAccess.privileges, activity)
+        : undefined
     const role = choice?.role ?? findRole(args.role!, facts.roles)
 
     const values = { who, role: role.name, path }
     const change = { ...subject, path, roles: [role.name], propagate, remove: false }
     const line = `access grant ${who} role:${role.name} path:${path}`
+    // Throws if the change needs `ours:yes` or `everything:yes` and the user hasn't added it.
     refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours, everything, line })
     if (isApplied(facts.acl, change)) return answer({ title: translate('so', values), state: 'ok' })
 
@@ -195,8 +202,9 @@ export default defineCommand({
         translate('surplus', { role: role.name, surplus: choice.surplus.join(', '), line: choice.addRoleLine }),
       )
     }
-    if (access && activity !== undefined) {
-      for (const permission of access.elsewhere) {
+    // The activity may also need privileges on other paths, so suggest a grant for each of those.
+    if (wantedAccess && activity !== undefined) {
+      for (const permission of wantedAccess.elsewhere) {
         const otherPath = collectionOf(permission.path)
         const otherLine = `access grant ${who} may:"${activity}" path:${otherPath}`
         const privileges = permission.privileges.join(', ')
@@ -227,7 +235,8 @@ export default defineCommand({
 })
 
 /**
- * Finds the smallest role with these privileges, and writes the shell command that creates a role with exactly them.
+ * Finds the smallest existing role that has all these privileges. Also returns a shell command (`addRoleLine`) that
+ * would create a role with exactly these privileges.
  * @throws UserError `access-no-role` if no role has all of them
  */
 function chooseSmallestRole(roles: readonly AccessRole[], privileges: string[], activity = '') {

@@ -1,3 +1,4 @@
+/** Defines the name and help text of the `access` command group, which manages Proxmox's permissions and realms. */
 import { defineGroup } from '../../src/core/command.ts'
 
 export default defineGroup({

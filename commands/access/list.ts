@@ -1,3 +1,7 @@
+/**
+ * The `access list` command, which lists the entries of Proxmox's access control list (ACL): who has which role on
+ * which path. Given both a user and a path, it also shows the roles that apply there, including inherited ones.
+ */
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import {
@@ -13,10 +17,9 @@ import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { AclEntry } from '../../src/proxmox/port.ts'
 
-/** More rows are hard to read in a chat. */
+/** The most table rows to show. Longer tables are hard to read in a chat. */
 const maxRowCount = 40
 
-/** Lists the entries of Proxmox's access control list (ACL). Given a person and a path, it also shows the roles that apply. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'admin',
@@ -70,6 +73,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
+    // `hiddenFields` holds a warning if our API token can't see all entries.
     const [facts, quorumTokens, hiddenFields] = await Promise.all([
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
@@ -107,7 +111,10 @@ export default defineCommand({
   },
 })
 
-/** The entries of a person are shown for all paths, because roles are inherited from the paths above. */
+/**
+ * Sorts and filters the entries. For a specific user, group or token, we ignore `path` and return all of their entries,
+ * because roles are inherited from parent paths.
+ */
 function selectEntries(
   acl: readonly AclEntry[],
   subject: Pick<AclEntry, 'type' | 'who'> | undefined,

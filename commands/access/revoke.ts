@@ -1,10 +1,11 @@
 /**
- * Removes one or all roles that somebody has on a path, and shows which inherited roles apply afterwards.
+ * The `access revoke` command, which removes one or all of the roles that a user, group or API token has on a path.
  *
- * In Proxmox, an entry of the access control list (ACL) hides the roles inherited from the paths above it. So removing
- * the entry on /vms/100 may leave somebody with the same privileges or with more, for example through a role on /vms.
+ * In Proxmox, an entry in the access control list (ACL) overrides the roles inherited from parent paths. So removing a
+ * user's entry on `/vms/100` may leave them with the same privileges or even more, for example through a role on
+ * `/vms`. We show which inherited roles will apply afterwards.
  *
- * A change to Quorum's own permissions needs `ours:yes`. workers/access/access-change.ts removes the entries.
+ * Changing Quorum's own permissions requires `ours:yes`. The entries are removed by workers/access/access-change.ts.
  */
 import { z } from 'zod'
 import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
@@ -101,6 +102,7 @@ export default defineCommand({
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
       proxmox.resources({ signal }),
+      // Fail if our token can't see all users and ACL entries, since the checks below depend on them.
       requireWholeLists(proxmox, ['acl', 'users'], signal),
     ])
 
@@ -113,10 +115,12 @@ export default defineCommand({
     const change = { ...subject, path, roles, propagate: true, remove: true }
     let line = `access revoke ${who} path:${path}`
     if (args.role !== undefined) line += ` role:${args.role}`
+    // Throws if this affects Quorum's own permissions and the user hasn't added `ours:yes`.
     refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours: args.ours, everything: false, line })
 
     const effect = computeAccessDifference(facts, change)
     const { before, after, loses } = effect
+    // The remaining roles that come from a parent path or through a group.
     const inheritedRoles = after.filter(({ from, group }) => from !== path || group !== undefined)
     const keepsAllPrivileges = loses.length === 0 && after.length > 0
 
@@ -141,8 +145,8 @@ export default defineCommand({
 })
 
 /**
- * Picks the roles to remove from somebody's ACL entries: the typed one, or else all on the path.
- * @throws UserError `access-not-there`, which lists the entries that there are
+ * Returns the roles to remove: the one that the user typed, or else all of the roles that `entries` has on the path.
+ * @throws UserError `access-not-there` if none match. The error lists the existing entries.
  */
 function selectRoles(
   entries: readonly { path: string; role: string }[],

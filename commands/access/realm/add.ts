@@ -1,9 +1,10 @@
 /**
- * Adds an Active Directory or LDAP server as a realm: a source of accounts that Proxmox asks at login.
+ * The `access realm add` command, which adds an Active Directory or LDAP server as a realm, so that its accounts can
+ * log in to Proxmox.
  *
- * Proxmox reads the directory with the account `bind`. Its password is no argument, so it never appears in the chat:
- * workers/access/realm-add.ts waits until it has been entered elsewhere. From Proxmox VE 8 on, the job also lets
- * Proxmox test the connection before it saves the realm.
+ * Proxmox reads the directory using the `bind` account. That account's password isn't an argument, so it never appears
+ * in the chat. Instead, workers/access/realm-add.ts waits for the user to enter it elsewhere. On Proxmox VE 8 and
+ * later, the job also has Proxmox test the connection before saving the realm.
  */
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
@@ -18,7 +19,7 @@ import realmAdd from '../../../workers/access/realm-add.ts'
 
 const builtInRealms = ['pam', 'pve']
 
-/** The names of the dialogs in the web interface. */
+/** The names of the matching dialogs in Proxmox's web interface, for the instructions that `--explain` shows. */
 const dialogs = { ad: 'Active Directory Server', ldap: 'LDAP Server' }
 
 export default defineCommand({
@@ -176,11 +177,13 @@ export default defineCommand({
     })
 
     const existingRealm = realms.find((candidate) => candidate.realm === realm)
+    // The name is taken, so fail. If the realm already has the requested settings, flag the error with `withMetGoal`,
+    // so that a pasted block of commands treats this one as done.
     if (existingRealm) {
-      const refusal = userError('realm-taken', { realm, type: existingRealm.type })
+      const takenError = userError('realm-taken', { realm, type: existingRealm.type })
       const stored = await bestEffort(proxmox.realmOptions(realm, { signal }), 'the refusal stands without them')
       const isSameRealm = stored !== undefined && existingRealm.type === type && hasSettings(stored, params)
-      throw isSameRealm ? refusal.withMetGoal() : refusal
+      throw isSameRealm ? takenError.withMetGoal() : takenError
     }
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
@@ -214,7 +217,9 @@ export default defineCommand({
   },
 })
 
-/** Whether a realm has all of these settings. Proxmox stores a switch as `1`, and as `0` or not at all. */
+/**
+ * Returns whether a realm has all of these settings. Proxmox stores `true` as `1`, and `false` as `0` or not at all.
+ */
 const hasSettings = (stored: Readonly<Record<string, string>>, settings: object): boolean =>
   Object.entries(settings).every(([key, value]) =>
     typeof value === 'boolean' ? (stored[key] === '1') === value : stored[key] === String(value),
