@@ -1,3 +1,8 @@
+/**
+ * The `audit export` command, which exports the newest entries of the audit trail, Quorum's signed log of who
+ * requested, approved and did what. The output is either a Markdown table, or JSON Lines that include each entry's
+ * signature.
+ */
 import { z } from 'zod'
 import { type AuditRecord, type ReadEntry, readTrail } from '../../src/core/audit.ts'
 import { exportedAs } from '../../src/core/cards/export.ts'
@@ -5,7 +10,6 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { toJson } from '../../src/engine/audit/entry-text.ts'
 
-/** Exports the newest entries of the audit trail as text, with their signatures. */
 export default defineCommand({
   aliases: { es: ['exportar'] },
   role: 'admin',
@@ -62,14 +66,14 @@ export default defineCommand({
   },
 })
 
-/** Column names are fixed and in English, so that exports in all languages have the same format. */
+/** The column names. They aren't translated, so that exports have the same format in every language. */
 const columns = ['seq', 'at', 'kind', 'who', 'where', 'line', 'plan', 'approvals', 'job', 'upids', 'result']
 
 function asMarkdown(entries: readonly ReadEntry[], modifiedLabel: string): string[] {
   const writeRow = (texts: readonly string[]) => `| ${texts.map(escapeCell).join(' | ')} |`
 
   const rows = entries.map(({ seq, record }) => {
-    // An entry with a wrong signature has no record, so only its number is shown.
+    // An entry with an invalid signature has no record, so we only show its number and mark it as modified.
     if (!record) return writeRow([String(seq), '', modifiedLabel, ...Array(columns.length - 3).fill('')])
     return writeRow(toCells(record))
   })
@@ -77,6 +81,7 @@ function asMarkdown(entries: readonly ReadEntry[], modifiedLabel: string): strin
   return [writeRow(columns), `|${columns.map(() => ' --- |').join('')}`, ...rows]
 }
 
+/** Returns the record's values in the order of `columns`. */
 function toCells(record: AuditRecord): string[] {
   const { seq, at, kind, who, target, cluster, line, action, plan, effect, approvals = [], job, upids = [] } = record
 
@@ -102,6 +107,7 @@ function toCells(record: AuditRecord): string[] {
 
 const maxCellLength = 300
 
+/** Makes text safe for a Markdown table cell: puts it on one line, escapes Markdown characters and truncates it. */
 const escapeCell = (text: string): string =>
   text
     .replace(/\s+/g, ' ')

@@ -1,3 +1,9 @@
+/**
+ * The `audit list` command, which shows the newest entries of the audit trail in chronological order. The audit trail
+ * is Quorum's signed log of who requested, approved and did what.
+ *
+ * An entry with an invalid signature has no `record`. It is marked as modified, and the reply is shown as a failure.
+ */
 import { z } from 'zod'
 import { readTrail } from '../../src/core/audit.ts'
 import { timeCells } from '../../src/core/cards/marks.ts'
@@ -6,7 +12,6 @@ import { tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeEntry } from '../../src/engine/audit/entry-text.ts'
 
-/** Lists the newest entries of the audit trail, the oldest of them first. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'admin',
@@ -88,6 +93,7 @@ export default defineCommand({
       translate('about'),
       translate('result'),
     ]
+    // The last argument lists the columns to display first.
     const table = tableOf(columns, rows, [translate('event'), translate('about'), translate('who'), translate('when')])
 
     const hasChangedEntries = entries.some(({ record }) => !record)

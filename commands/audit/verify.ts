@@ -1,9 +1,10 @@
 /**
- * Checks the whole audit trail and shows where it was modified.
+ * The `audit verify` command, which checks the whole audit trail (Quorum's log of who did what) and shows where it has
+ * been tampered with.
  *
- * Each entry is signed together with the signature of the entry before it, so a changed or inserted entry breaks the
- * chain. The "head" is the signature of the newest entry. Heads are saved daily outside Redis, and comparing with them
- * shows whether the trail still contains what it contained then.
+ * Each entry's signature also covers the previous entry's signature, so changing or inserting an entry breaks the
+ * chain. The signature of the newest entry is called the "head". We save the head outside Redis every day, and
+ * comparing the trail with those saved heads shows whether it still contains what it did back then.
  */
 import { z } from 'zod'
 import { describeAuditVerdict } from '../../src/core/cards/audit-verdict.ts'
@@ -38,8 +39,8 @@ export default defineCommand({
     const { title, lines } = describeAuditVerdict(verdict, strings)
     const { head, faults, heads: comparedHeadCount, absent = [] } = verdict
 
-    // The head is the hash of the newest entry. Without an earlier one to compare, a trail that was rewritten from its start
-    // would pass too.
+    // Finding no faults only proves something if we had an earlier head to compare with. Otherwise a trail that was
+    // rewritten from the start would pass too. `absent` lists the entries that this host has no copy of.
     const isEmpty = !head
     const hasAllEntries = absent.length === 0
     const isProven = hasAllEntries && (isEmpty || comparedHeadCount > 0)

@@ -1,9 +1,10 @@
 /**
- * The backups of one guest, or the newest one of each, with the guests that have none.
+ * The `backup list` command. `backup list web1` lists all backups of one guest. Without an argument, it shows each
+ * guest's newest backup, and which guests have none.
  *
- * Proxmox files backups under the guest's numeric id (VMID), and gives the VMID of a deleted guest to a later one. So a
- * backup of VMID 100 may belong to another guest than today's VM 100. Such backups are listed apart. Neither they nor
- * those that failed verification make a guest count as backed up.
+ * Proxmox files backups by VMID and reuses the VMID of a deleted guest, so a backup of VMID 100 may not belong to the
+ * current VM 100. We list such backups separately. A guest only counts as backed up if it has a backup of its own that
+ * hasn't failed verification.
  */
 
 import { z } from 'zod'
@@ -108,21 +109,24 @@ export default defineCommand({
         ? await readClusterOverview(context, resources)
         : await readGuestOverview(context, resources, args.guest, vmidOf(resources, args.guest, cluster))
     refuseIfNothingRead(resources, overview.list)
-    return answerWith(context, overview, { isIncomplete: !areOnSpares(overview.list.unread, resources, spares) })
+    // Unreadable storages don't make the list incomplete if they're on spares (nodes that are off on purpose).
+    return buildReply(context, overview, { isIncomplete: !areOnSpares(overview.list.unread, resources, spares) })
   },
 })
 
-/** What the card shows. */
+/** The data for the reply, in the same shape for one guest and for the whole cluster. */
 interface Overview {
   title: string
   list: OwnedBackups
-  /** The backups in the table, newest first. */
+  /** The backups to show in the table, newest first. */
   rows: Backup[]
   scope: 'cluster' | 'guest'
-  /** The guest that was named, if it still exists. */
+  /** The guest that the user asked about, if it still exists. */
   guest?: Guest | undefined
   withoutBackup: Guest[]
+  /** The guests for which we couldn't check whether their VMID has been reused. */
   unchecked: Guest[]
+  /** The stored results of restore tests, which check that a backup boots. */
   histories: TestHistory[]
   testFields: Field[]
 }
@@ -177,6 +181,7 @@ function keepNewestOfEachVmid(newestFirst: readonly Backup[]): Backup[] {
   return [...newestByVmid.values()].sort((a, b) => b.madeAt - a.madeAt)
 }
 
+/** Throws if none of the backup storages could be read, because an empty list would then be misleading. */
 function refuseIfNothingRead({ storages }: Resources, { backups, unread }: OwnedBackups): void {
   if (backups.length > 0) return
 
@@ -185,7 +190,8 @@ function refuseIfNothingRead({ storages }: Resources, { backups, unread }: Owned
   if (isNothingRead) throw new UserError('storages-unread', { storages: unread.join(', ') })
 }
 
-function answerWith(context: Context, overview: Overview, { isIncomplete }: { isIncomplete: boolean }): Plan {
+/** Builds the reply: a table of backups, preceded by fields for missing, damaged and doubtful ones. */
+function buildReply(context: Context, overview: Overview, { isIncomplete }: { isIncomplete: boolean }): Plan {
   const { translate, services, caller } = context
   const strings = services.strings[caller.language]
   const { list, rows, guest } = overview
@@ -203,12 +209,13 @@ function answerWith(context: Context, overview: Overview, { isIncomplete }: { is
     fields.push({ name: isIncomplete ? strings.common.warning : strings.hosts.spare.label, value })
   }
 
-  const example = list.backups.find(({ isDamaged }) => !isDamaged) ?? rows[0]
+  // The backup to use in the suggested `backup restore` command.
+  const exampleBackup = list.backups.find(({ isDamaged }) => !isDamaged) ?? rows[0]
   const canBackUp = guest !== undefined && guest.status !== 'unknown'
-  if (!example)
+  if (!exampleBackup)
     return answer({ title, fields, actions: canBackUp ? [guestButton('backup run', guest.vmid, strings)] : [] })
 
-  const nextStep = translate('next', { vmid: example.vmid, id: backupId(example) })
+  const nextStep = translate('next', { vmid: exampleBackup.vmid, id: backupId(exampleBackup) })
   const note = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep
 
   const { labels, guests: texts } = strings
@@ -217,7 +224,7 @@ function answerWith(context: Context, overview: Overview, { isIncomplete }: { is
   const leadingColumns =
     overview.scope === 'cluster' ? ['VMID', texts.notes, translate('made')] : [translate('made'), labels.size]
 
-  // A column that says "not tested" in every row is not worth its place on a phone.
+  // Only move the test column forward if some backup has been tested. Space on a phone is too tight otherwise.
   const testsByVmid = new Map(overview.histories.map(({ vmid, tests }) => [vmid, tests]))
   const findTest = (backup: Backup) => findTestOfBackup(testsByVmid.get(backup.vmid) ?? [], backup)
   if (rows.some(findTest)) leadingColumns.push(testColumn)

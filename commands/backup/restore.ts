@@ -1,13 +1,13 @@
 /**
- * Restores a backup as a new guest, or with a confirmation and an approval over the original.
+ * The `backup restore` command, which restores a backup in one of two ways:
+ * - As a copy (the default, see workers/backups/backup-restore.ts). The copy stays stopped and gets new MAC addresses,
+ *   so that it doesn't collide with the original. A deleted guest that is restored to its old VMID keeps its addresses.
+ * - Over the original (`overwrite:true`, see workers/backups/backup-overwrite.ts). This can't be undone, because
+ *   Proxmox deletes the old disks before restoring. It needs a confirmation and an approval, and we first check that
+ *   the backup really belongs to this guest.
  *
- * Proxmox lets only root@pam, and no API token, restore bind mounts, host devices and raw `lxc.*` lines. The job logs
- * in as root if the backup has any of these, unless `root:false` is given.
- *
- * A copy (workers/backups/backup-restore.ts) stays stopped, and gets new MAC addresses so that it does not collide with
- * the original; a deleted guest that returns to its own VMID keeps its old ones. An overwrite
- * (workers/backups/backup-overwrite.ts) cannot be undone: Proxmox deletes the old disks before it restores, so the plan
- * checks first that this backup really belongs to this guest.
+ * Only root@pam, and no API token, may restore bind mounts, host devices and raw `lxc.*` lines. If the backup has any
+ * of these, the job logs in as root, unless the user passes `root:false`.
  */
 
 import { z } from 'zod'
@@ -155,12 +155,15 @@ export default defineCommand({
   async plan(context) {
     const { args, services, caller } = context
     const strings = services.strings[caller.language]
+    // `planRestore` picks the backup, node and storages. `plan.archived` is the guest configuration in the backup, and
+    // `method.order` is the payload for the job.
     const plan = await planRestore(context, ChosenDay.read(context))
     const method = args.root ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     return args.overwrite ? planOverwrite(context, plan, method) : planCopy(context, plan, method)
   },
 })
 
+/** Plans a restore as a new guest. */
 async function planCopy(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {
   const { args, proxmox, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
@@ -168,7 +171,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
   await refuseTakenVmid(proxmox, args.vmid, signal)
 
   const name = args.name ?? plan.nameWith('restored')
-  // A restore to the backup's own VMID brings a deleted guest back. It keeps its MAC addresses and UUID, because DHCP
+  // Restoring to the backup's own VMID brings a deleted guest back. Keep its MAC addresses and UUID, because DHCP
   // servers and licenses depend on them.
   const keepsMacs = args.vmid === plan.backup.vmid
   const payload = { ...order, name, vmid: args.vmid, keepsMacs }
@@ -179,16 +182,19 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
   }
 
   const { guests, storages } = plan.resources
-  const targetNames = [order.storage, ...plan.placement.disks.map(({ storage }) => storage)]
-  const targets = storages.filter(({ node, storage }) => node === order.node && targetNames.includes(storage))
-  const unfitCards = await warnOfUnfitCards(context, order.node, parseConfig(plan.archived).nics)
+  const targetStorageNames = [order.storage, ...plan.placement.disks.map(({ storage }) => storage)]
+  const targetStorages = storages.filter(
+    ({ node, storage }) => node === order.node && targetStorageNames.includes(storage),
+  )
+  // Warn about network interfaces that can't connect on the target node.
+  const nicWarningFields = await warnOfUnfitCards(context, order.node, parseConfig(plan.archived).nics)
 
   const details: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
     title: translate('copyTitle', { guest: plan.title, name }),
     running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,
-    placement: { ...plan.nodeChoice, name, storages: targets.map(toStorageLock) },
-    fields: [...plan.fields, ...storageField(order, plan, strings), ...unfitCards],
+    placement: { ...plan.nodeChoice, name, storages: targetStorages.map(toStorageLock) },
+    fields: [...plan.fields, ...storageField(order, plan, strings), ...nicWarningFields],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings)],
     risk: warnings.length > 0 ? 'endangers' : 'changes',
     explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [translate('copyClick')] },
@@ -196,6 +202,7 @@ async function planCopy(context: Context, plan: RestorePlan, method: RestoreMeth
   return planJob(backupRestore.job(payload), warnOfNamesakes(details, { name, guests }, strings))
 }
 
+/** Plans a restore over the original guest, which must be stopped, unlocked and unprotected. */
 async function planOverwrite(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {
   const { args, translate, services, caller } = context
   const strings = services.strings[caller.language]
@@ -207,13 +214,14 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
   if (parseConfig(facts.config).isProtected) throw new UserError('guest-protected', { vmid })
 
   const payload = { ...method.order, name, vmid }
-  // Without a storage, Proxmox puts each disk of a VM where it was at the backup.
-  if (kind === 'qemu' && args.storage === undefined && returnsToOwnStorages(plan)) payload.storage = undefined
+  // If we omit the storage, Proxmox puts each of a VM's disks back where it was when the backup was made.
+  if (kind === 'qemu' && args.storage === undefined && usesOriginalStorages(plan)) payload.storage = undefined
   if (payload.storage !== undefined && isOnOneStorage(plan.placement)) refuseTooSmallStorage(facts, payload.storage)
 
   const warnings = [translate('lost', { time: timestampMarkup(plan.backup.madeAt * 1000, caller) })]
   const hasMountPoints = parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))
   if (hasMountPoints) warnings.push(translate('mounts'))
+  // `checkOtherUsers` throws if another guest uses one of the disks that will be deleted.
   warnings.push(...(await checkOtherUsers(context, facts, listReplacedDisks(plan, facts))))
 
   return planGuestJob(context, facts, backupOverwrite.job(payload), {
@@ -224,7 +232,10 @@ async function planOverwrite(context: Context, plan: RestorePlan, method: Restor
   })
 }
 
-/** Proxmox deletes only what the guest owns: every volume of a container, and those disks of a VM that the backup has. */
+/**
+ * Returns the disks that the restore will delete. Proxmox only deletes volumes that the guest owns: all of them for a
+ * container, but for a VM only the disks that are in the backup.
+ */
 function listReplacedDisks({ archived }: RestorePlan, { guest, config }: GuestFacts): VolumeDrive[] {
   const { disks, unusedDisks } = parseConfig(config)
   const ownDisks = [...disks, ...unusedDisks].filter(({ volid }) => (ownerInName(volid) ?? guest.vmid) === guest.vmid)
@@ -234,31 +245,37 @@ function listReplacedDisks({ archived }: RestorePlan, { guest, config }: GuestFa
   return ownDisks.filter(({ key }) => restoredDisks.some((restored) => restored.key === key))
 }
 
+/** Throws unless the backup belongs to this guest and would be restored with the same VMID, name and node. */
 function refuseOtherGuest({ args, userError }: Context, plan: RestorePlan, { guest }: GuestFacts): void {
   const { backup } = plan
   const { vmid, kind, name, node } = guest
   const id = backupId(backup)
 
-  const namesOtherGuest = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid
-  const namesOtherNode = args.node !== undefined && plan.node !== node
-  if (namesOtherGuest || namesOtherNode || kind !== backup.kind) throw userError('not-the-original', { vmid, id })
+  const changesNameOrVmid = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid
+  const changesNode = args.node !== undefined && plan.node !== node
+  if (changesNameOrVmid || changesNode || kind !== backup.kind) throw userError('not-the-original', { vmid, id })
 
   if (!plan.original) throw new UserError('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id })
   if (node !== plan.node) throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
 }
 
-/** Proxmox puts the disks of a VM either where they were at the backup, or all on one storage. */
-function returnsToOwnStorages({ placement, archived }: RestorePlan): boolean {
+/**
+ * Returns whether a VM's disks should go back to the storages they were on when the backup was made. The only
+ * alternative that Proxmox offers is to put them all on one storage.
+ */
+function usesOriginalStorages({ placement, archived }: RestorePlan): boolean {
   const hasMovedDisk = parseConfig(archived).disks.some(({ storage }, i) => storage !== placement.disks[i]?.storage)
   return !hasMovedDisk || !isOnOneStorage(placement)
 }
 
+/** Throws if `storage` has no room for the guest's disks that are currently on other storages. */
 function refuseTooSmallStorage({ config, guest, storages }: GuestFacts, storage: string): void {
-  const moved = parseConfig(config).disks.filter((disk) => disk.storage !== storage)
-  const bytes = moved.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0)
+  const movedDisks = parseConfig(config).disks.filter((disk) => disk.storage !== storage)
+  const bytes = movedDisks.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0)
   chooseStorage(storages, guest.node, { kind: guest.kind, storage, disk: { bytes } })
 }
 
+/** Warns about container mount points that were excluded from the backup, and so will be empty after the restore. */
 function warnOfEmptyMounts({ archived }: RestorePlan, strings: Strings): string[] {
   const keys = parseConfig(archived)
     .disks.filter(({ key, isBackedUp }) => key.startsWith('mp') && !isBackedUp)

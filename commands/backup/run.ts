@@ -1,11 +1,12 @@
 /**
- * Backs up one guest or many now. It deletes no older backup.
+ * The `backup run` command, which immediately backs up one or more guests. It never deletes older backups.
  *
- * workers/backups/backup-run.ts runs vzdump, the backup tool of Proxmox. In the mode `snapshot` a VM keeps running, and
- * a container may be paused for a moment; the other modes interrupt the guest and so need a confirmation. vzdump skips
- * bind mounts and disks that are excluded from backups, so the plan for a single guest lists them.
+ * The worker, workers/backups/backup-run.ts, runs Proxmox's vzdump tool. For a selection such as `tag:lab`,
+ * workers/guests/guest-bulk.ts runs that worker once per guest.
  *
- * For a selection such as `tag:lab`, workers/guests/guest-bulk.ts runs that worker for each guest.
+ * In `snapshot` mode a VM keeps running, and a container may be paused briefly. The other modes interrupt the guest, so
+ * they need a confirmation. vzdump skips bind mounts and disks that are excluded from backups, so for a single guest we
+ * list what won't be included.
  */
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
@@ -95,10 +96,12 @@ export default defineCommand({
     const { mode } = args
 
     const typedGuest = singleGuest(args)
+    // `facts` is only set for a single guest, and is undefined for a selection.
     const facts = typedGuest === undefined ? undefined : await readUnlockedGuest(context, typedGuest)
     const selected = facts ? { ...facts, guests: [facts.guest] } : await selectGuests(context)
 
     const namedNode = args.node && findAnyNode(selected.nodes, args.node, context.cluster).name
+    // The node on which to look for a backup storage.
     const node = facts?.guest.node ?? namedNode ?? pickClockNode(selected)
     const { storage, shared } = chooseBackupStorage(selected.storages, node, args.storage)
 

@@ -1,12 +1,13 @@
 /**
- * Lists the backup jobs of Proxmox, or creates one. One that deletes old backups needs an approval.
+ * The `backup schedule` command, which lists Proxmox's scheduled backup jobs or creates one, as in
+ * `backup schedule all 02:30`. A job that deletes old backups (`keep:`) needs an approval. Proxmox runs the job itself,
+ * even while Quorum is down, and workers/backups/backup-schedule.ts only creates it.
  *
- * Proxmox runs such a job by itself, also while Quorum is down; workers/backups/backup-schedule.ts only creates it. Its
- * schedule is a systemd-like calendar event, in which a lone number is a minute: `2` means two minutes past every hour,
- * not 02:00. The plan points that out.
- *
- * Jobs name guests by their numeric id (VMID), which Proxmox reuses after a guest is deleted. So the list warns of
- * VMIDs without a guest, and the plan warns if pruning would delete the backups of an earlier guest.
+ * We warn the user about two pitfalls:
+ * - Schedules are systemd-style calendar events, in which a bare number is a minute. `2` means two minutes past every
+ *   hour, not 02:00.
+ * - Jobs refer to guests by VMID, and Proxmox reuses the VMID of a deleted guest. So a job may list VMIDs that have no
+ *   guest, and pruning may delete the backups of an earlier guest.
  */
 
 import { z } from 'zod'
@@ -124,7 +125,7 @@ export default defineCommand({
   }),
   positionals: ['guests', 'at'],
   dependentArguments(values) {
-    // Without arguments the command lists the jobs.
+    // No arguments are required if none are given, because the command then lists the jobs.
     if (Object.keys(values).length === 0) return { required: [], hidden: [] }
     return { required: 'pool' in values ? ['at'] : ['guests', 'at'], hidden: [] }
   },
@@ -178,7 +179,7 @@ export default defineCommand({
       storage,
       mode: 'snapshot',
       compress: 'zstd',
-      // Without it the retention of the storage would delete backups, which nobody has approved.
+      // Always set this. Otherwise the storage's retention settings would delete backups without anyone's approval.
       'prune-backups': keep === undefined ? 'keep-all=1' : `keep-last=${keep}`,
     }
     const job = backupSchedule.job(params)
@@ -251,7 +252,10 @@ async function listJobs(context: Context, resources: Resources): Promise<Plan> {
   return answer(card)
 }
 
-/** Pruning goes by VMID, so it also deletes the backups of an earlier guest that had the VMID of a covered one. */
+/**
+ * Returns the warnings for a job that deletes old backups. Pruning works by VMID, so it also deletes the backups of a
+ * deleted guest whose VMID now belongs to one of the `covered` guests.
+ */
 async function warnOfPruning(context: Context, covered: Resources, storage: string): Promise<string[]> {
   const { translate } = context
   const storages = covered.storages.filter((entry) => entry.storage === storage)

@@ -1,3 +1,4 @@
+/** The `backup unschedule` command, which removes one of Proxmox's scheduled backup jobs. Existing backups are kept. */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
@@ -6,7 +7,6 @@ import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import backupUnschedule from '../../workers/backups/backup-unschedule.ts'
 
-/** Removes a backup job of Proxmox. */
 export default defineCommand({
   aliases: { es: ['desprogramar'] },
   role: 'operator',
@@ -58,7 +58,7 @@ export default defineCommand({
       fields: [],
       warnings: [translate('ends')],
       explain: { shell: [shellLine`pvesh delete /cluster/backup/${id}`], clicks: [translate('click')] },
-      // The time of the next run changes by itself, which must not void a confirmation.
+      // A confirmation is only valid while `state` stays the same, so omit the next run time, which changes on its own.
       state: { ...job, 'next-run': undefined },
     })
   },

@@ -1,11 +1,12 @@
 /**
- * Tests a backup by booting a temporary copy without network. The original is not touched.
+ * The `backup verify` command, which tests a backup by booting a temporary copy that has no network. The original guest
+ * isn't touched.
  *
- * workers/backups/backup-verify.ts restores the copy, boots it, waits for its guest agent and deletes it again. The
- * copy runs next to the original, so its node must have enough free memory and space.
+ * The worker, workers/backups/backup-verify.ts, restores the copy, boots it, waits for its guest agent and deletes it
+ * again. The copy runs alongside the original, so its node needs enough free memory and disk space.
  *
- * A backup with bind mounts or host devices can be restored only by root@pam. That copy is not started, because it
- * would use the same directories and devices as the original.
+ * Only root@pam can restore a backup that has bind mounts or host devices. Such a copy isn't started, because it would
+ * use the same directories and devices as the original.
  */
 import { z } from 'zod'
 import { lxcLinesKey, restoreLine } from '../../src/cluster/backups/restore.ts'
@@ -99,7 +100,7 @@ export default defineCommand({
     const plan = await planRestore(context, ChosenDay.read(context))
     const { title, fields, rootOnlyKeys } = plan
 
-    // A restore by token drops the lxc.* lines. The copy is then safe to start, so these lines alone do not need root.
+    // Raw `lxc.*` lines alone don't need root. Restoring with the API token drops them, so the copy is safe to start.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
     const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
@@ -109,7 +110,7 @@ export default defineCommand({
     await requireRoom(context.proxmox, order.node, payload.test, args.guest)
 
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
-    const steps = [...bootSteps, 'destroy VMID'].map((step) => `${guestCliName(order)} ${step}`)
+    const shellCommands = [...bootSteps, 'destroy VMID'].map((step) => `${guestCliName(order)} ${step}`)
     return planJob(backupVerify.job(payload), {
       title: translate('title', { guest: title }),
       running: translate('running', { guest: title }),
@@ -117,7 +118,10 @@ export default defineCommand({
       ...(args.anyway && { risk: 'endangers' }),
       fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],
-      explain: { shell: [restoreLine(payload, undefined, { unique: true }), ...steps], clicks: [translate('click')] },
+      explain: {
+        shell: [restoreLine(payload, undefined, { unique: true }), ...shellCommands],
+        clicks: [translate('click')],
+      },
     })
   },
 })

@@ -1,10 +1,10 @@
 /**
- * Applies the steps of a blueprint that are missing on the cluster. If one step is not possible, nothing is changed.
+ * The `blueprint apply` command. A blueprint is a YAML file that describes how a cluster should be set up, and this
+ * command makes the changes that the cluster is still missing. If any of them is impossible, it changes nothing.
  *
- * A blueprint is a YAML file that describes how a cluster should be set up. Comparing it with the cluster gives a list
- * of steps, each of which is the job of an ordinary command such as `storage add`.
- * workers/blueprints/blueprint-apply.ts runs them in order as one job, so one confirmation covers them all. The plan
- * needs an admin if one of its steps does.
+ * Comparing the blueprint with the cluster yields a list of steps, each of which is the job of an ordinary command such
+ * as `storage add`. The worker, workers/blueprints/blueprint-apply.ts, runs them in order as a single job, so one
+ * confirmation covers them all. The command requires the admin role if any of its steps does.
  */
 
 import { z } from 'zod'
@@ -117,7 +117,7 @@ export default defineCommand({
   },
 })
 
-/** Lists every step with its state. Those that will run are numbered. */
+/** Returns a chat message field for each step, showing its state. The steps that will run are numbered. */
 function describeSteps(steps: readonly ApplyStep[], todo: readonly ApplyStep[], strings: Strings): Field[] {
   return steps.map((step) => {
     const title = stepTitle(step, strings)
@@ -131,7 +131,9 @@ function listHaChanges(jobs: readonly Job[]): HaChange[] {
   return haJobs.flatMap(({ payload }) => (payload as { changes: HaChange[] }).changes)
 }
 
-/** A step needs the role of the chat command that does the same, so that a blueprint cannot bypass it. */
+/**
+ * Returns whether the equivalent chat command is for admins only, so that a blueprint can't bypass that restriction.
+ */
 function needsAdmin(job: Job, { catalogue }: Services): boolean {
   const commandPath = job.command.split(' ', 2).join(' ')
   return catalogue.get(commandPath)?.command.role === 'admin'

@@ -1,6 +1,8 @@
 /**
- * Checks a blueprint, a YAML file that describes how a cluster should be set up, in two stages: first the file alone,
- * with the line of each error; then, if the file is valid, whether each of its steps is possible on this cluster.
+ * The `blueprint check` command, which checks a blueprint (a YAML file that describes how a cluster should be set up).
+ *
+ * It first validates the file on its own, and reports each error with its line number. If the file is valid, it then
+ * checks whether each of its steps is possible on this cluster.
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'

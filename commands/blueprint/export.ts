@@ -1,5 +1,7 @@
 /**
- * Exports the cluster as a blueprint, and lists what a blueprint cannot describe.
+ * The `blueprint export` command, which writes the cluster's current setup as a blueprint, a YAML file that
+ * `blueprint plan` and `blueprint apply` can read. It also lists whatever a blueprint can't describe, such as
+ * containers.
  */
 import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'

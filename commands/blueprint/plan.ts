@@ -1,5 +1,6 @@
 /**
- * Shows each step of a blueprint: done, to do, or not possible. This is the dry run of `blueprint apply`.
+ * The `blueprint plan` command, which is the dry run of `blueprint apply`. It compares a blueprint (a YAML file that
+ * describes a cluster) with the cluster, and shows each step as done, to do or not possible.
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'

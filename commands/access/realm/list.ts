@@ -1,3 +1,7 @@
+/**
+ * The `access realm list` command, which lists Proxmox's authentication realms (the sources of its user accounts) and
+ * how many users each has. For Active Directory and LDAP, it also points out unencrypted or unverified connections.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../../src/core/command.ts'
 import { describeHiddenEntries } from '../../../src/core/evidence/hidden-lists.ts'
@@ -47,6 +51,7 @@ export default defineCommand({
   examples: [{ input: 'access realm list', answers: true }],
   async plan({ proxmox, translate, services, caller, signal }) {
     const { labels } = services.strings[caller.language]
+    // `hiddenFields` holds a warning if our API token can't see all users.
     const [realms, users, hiddenFields] = await Promise.all([
       proxmox.accessRealms({ signal }),
       proxmox.users({ signal }),
@@ -54,6 +59,7 @@ export default defineCommand({
     ])
 
     function describeConnection({ mode, secure, verify }: Awaited<ReturnType<typeof proxmox.realmOptions>>): string {
+      // A realm without `mode` uses the `secure` flag to select LDAPS.
       const protocol = mode ?? (secure === '1' ? 'ldaps' : 'ldap')
       if (protocol === 'ldap') return translate('open', { way: protocol })
       return verify === '1' ? protocol : translate('unverified', { way: protocol })
@@ -62,14 +68,14 @@ export default defineCommand({
     const rows = await Promise.all(
       realms.map(async ({ realm, type, isDefault, comment }) => {
         const options = await proxmox.realmOptions(realm, { signal })
-        const count = users.filter(({ id }) => id.endsWith(`@${realm}`)).length
+        const userCount = users.filter(({ id }) => id.endsWith(`@${realm}`)).length
         const servers = [options.server1, options.server2].filter(Boolean).join(', ')
         return [
           isDefault ? translate('standard', { realm }) : realm,
           type,
           servers || '–',
           type === 'ad' || type === 'ldap' ? describeConnection(options) : '–',
-          String(count),
+          String(userCount),
           comment ?? '',
         ]
       }),

@@ -1,9 +1,10 @@
 /**
- * Copies the users and groups of a directory (Active Directory or LDAP) into Proxmox.
+ * The `access realm sync` command, which imports the users and groups of a directory (Active Directory or LDAP) into
+ * Proxmox.
  *
- * A sync can delete accounts with all their permissions, so it takes two commands. `access realm test` makes a dry run
- * and shows the changes with an id. This command needs that id as `seen:`. workers/access/realm-sync.ts repeats the dry
- * run, and synchronizes only if the changes are still the same.
+ * A sync can delete accounts along with all their permissions, so it takes two commands. First, `access realm test`
+ * does a dry run and shows the changes with an ID. The user then passes that ID to this command as `seen:`. The worker,
+ * workers/access/realm-sync.ts, repeats the dry run and only syncs if the changes are still the same.
  */
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'

@@ -1,8 +1,9 @@
 /**
- * Runs a realm sync as a dry run and shows which users would be added and removed.
+ * The `access realm test` command, which does a dry run of a directory sync and shows which users would be added and
+ * removed. The result includes an ID for those changes, which `access realm sync` requires.
  *
- * Proxmox runs even a dry run as a task, so this is a job (workers/access/realm-sync.ts) and not a plain read. Its
- * result includes the id of the changes, which `access realm sync` requires.
+ * Proxmox runs even a dry run as a task, so this command queues a job (workers/access/realm-sync.ts) instead of
+ * replying directly.
  */
 import { z } from 'zod'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'

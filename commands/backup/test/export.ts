@@ -1,9 +1,12 @@
+/**
+ * The `backup test export` command, which exports all stored restore test results as a CSV file, including those of
+ * deleted guests. A restore test checks a backup by booting a temporary copy of it.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../../src/core/command.ts'
 import { toCsvLines } from '../../../src/features/restore-tests/csv.ts'
 import { maxTestsPerGuest, retentionDays } from '../../../src/features/restore-tests/store.ts'
 
-/** All stored results of restore tests in one file, also those of deleted guests. */
 export default defineCommand({
   aliases: { es: ['exportar'] },
   role: 'viewer',

@@ -1,4 +1,7 @@
-/** The schedules of restore tests, and the last result of each guest that has had its turn. Problems come first. */
+/**
+ * The `backup test list` command. A restore test checks a backup by booting a temporary copy of it. This command shows
+ * the test schedules, and the latest result of each guest that has been tested or skipped, with problems first.
+ */
 import { z } from 'zod'
 import { answer, defineCommand, type PlanContext } from '../../../src/core/command.ts'
 import { readResources } from '../../../src/core/guests/find.ts'
@@ -19,6 +22,7 @@ import { describeOutcome, formatRunTime } from '../../../src/features/schedules/
 import { nextOpenRun } from '../../../src/features/schedules/schedule.ts'
 
 const maxRows = 50
+/** The sort order of the results, worst first. */
 const toneOrder: Cell['tone'][] = ['bad', 'warning', 'off', 'good']
 
 const text = defineTexts({
@@ -65,8 +69,10 @@ export default defineCommand({
       services.restoreTests.store.histories(cluster),
       services.restoreTests.schedules(cluster),
     ])
+    // The finished tests, newest first, without those of earlier guests that had the same VMID.
     const testsByVmid = await readOwnTests(proxmox, resources, histories)
     const skipByVmid = new Map(histories.map(({ vmid, skip }) => [vmid, skip]))
+    // All guests that a schedule without a filter would test.
     const guests = resources.guests.filter((guest) => isCovered(guest, { filter: {} }))
 
     const rows = guests.flatMap(({ vmid, name }): [string, Cell, string][] => {
@@ -79,14 +85,14 @@ export default defineCommand({
     })
     rows.sort(([, a], [, b]) => toneOrder.indexOf(a.tone) - toneOrder.indexOf(b.tone))
 
-    const count = [...testsByVmid.values()].filter(([last]) => last && isProof(last)).length
+    const bootedCount = [...testsByVmid.values()].filter(([last]) => last && isProof(last)).length
     const notes: string[] = []
     if (schedules.length === 0) notes.push(translate('noSchedule'))
     if (rows.length > maxRows) notes.push(translate('more', { count: maxRows }))
 
     const texts = restoreTestTexts[caller.language]
     const card: Parameters<typeof answer>[0] = {
-      title: translate('title', { count, guestCount: guests.length }),
+      title: translate('title', { count: bootedCount, guestCount: guests.length }),
       fields: schedules.map((schedule) => describeSchedule(context, schedule)),
     }
     if (notes.length > 0) card.text = notes.join(' ')
@@ -108,10 +114,10 @@ function describeSchedule(
     lines.push(interpolate(restoreTestTexts[caller.language].nextRun, { time: formatRunTime(schedule, next, caller) }))
   }
 
-  const last = schedule.runs.find(({ outcome }) => outcome)?.outcome
-  if (last) {
+  const lastOutcome = schedule.runs.find(({ outcome }) => outcome)?.outcome
+  if (lastOutcome) {
     const nameOf = (identity: string): string => services.access.nameOf(identity)
-    lines.push(translate('lastRun', { outcome: describeOutcome(last, { ...caller, strings, nameOf }) }))
+    lines.push(translate('lastRun', { outcome: describeOutcome(lastOutcome, { ...caller, strings, nameOf }) }))
   }
   return { name: `${strings.schedules.id} ${schedule.id}`, value: lines.join('\n') }
 }

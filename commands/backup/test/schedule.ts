@@ -1,8 +1,9 @@
 /**
- * Tests backups again and again, as `backup verify` does once. It is approved once for a year.
+ * The `backup test schedule` command, which regularly runs the test that `backup verify` runs once, as in
+ * `backup test schedule all every sunday 03:00`. A single approval covers all runs for a year.
  *
- * The schedule stores a filter instead of a list, so a guest that is created later is tested too.
- * workers/backups/restore-test-schedule.ts saves it, and restore-test-run.ts is each of its runs.
+ * The schedule stores a filter instead of a list of guests, so guests that are created later get tested too. It is
+ * saved by workers/backups/restore-test-schedule.ts, and restore-test-run.ts in the same folder performs each run.
  */
 import { z } from 'zod'
 import { parseList } from '../../../src/cluster/guests/config/grammar.ts'
@@ -23,9 +24,9 @@ import restoreTestRun from '../../../workers/backups/restore-test-run.ts'
 import restoreTestSchedule from '../../../workers/backups/restore-test-schedule.ts'
 
 const minutesByWindow = { '30m': 30, '1h': 60, '2h': 120, '4h': 240, '8h': 480 }
-/** For days without a time. The plan shows the next runs before anybody confirms. */
+/** The time to use if the user only gives days. We show the next runs before the user confirms. */
 const defaultTime = '03:00'
-/** One test of a VM by hand. */
+/** The shell commands for testing one VM's backup by hand, which `--explain` shows. */
 const shellLines = [
   'qmrestore BACKUP VMID --unique 1',
   'qm set VMID --delete net0',
@@ -164,6 +165,7 @@ export default defineCommand({
     if (count === 0) throw new UserError('nothing-selected', { filter: filterText(filter) || guests })
 
     const withinMs = minutesByWindow[args.window] * 60_000
+    // `noticeMs: 0` means that runs aren't announced in advance.
     const times = { when, pattern: runs.pattern, tz, noticeMs: 0, withinMs }
     return planJob(restoreTestSchedule.job({ ...times, filter, timeoutSeconds: args.timeout }), {
       title: translate('title', { when }),

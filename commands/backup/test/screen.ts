@@ -1,6 +1,9 @@
 /**
- * The last screen of a guest's restore test, under the rights of `vm screen`: for operators within their pools, and only
- * for the person who asks. It is an action instead of an answer, so that the audit trail has who looked.
+ * The `backup test screen` command, which shows the screenshot taken at the end of a guest's restore test (a trial boot
+ * of its backup).
+ *
+ * It has the same restrictions as `vm screen`: operators can use it within their pools, and only the requester sees the
+ * image. It is implemented as an action instead of a plain answer, so that the audit trail records who looked.
  */
 import { z } from 'zod'
 import { vmidOf } from '../../../src/cluster/backups/backups.ts'
@@ -62,7 +65,7 @@ export default defineCommand({
     const vmid = vmidOf(resources, args.guest, cluster)
     const [history, screen] = await Promise.all([store.history(cluster, vmid), store.screen(cluster, vmid)])
 
-    // An earlier guest with this VMID may have been in another pool.
+    // Hide tests of an earlier guest with this VMID from users limited to pools, as it may have been in another pool.
     const visibleTests = caller.pools ? (await readOwnTests(proxmox, resources, [history])).get(vmid) : history.tests
     const test = visibleTests?.find(({ id }) => id === screen?.testId)
     if (!screen || !test) {

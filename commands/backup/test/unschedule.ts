@@ -1,9 +1,12 @@
+/**
+ * The `backup test unschedule` command, which ends a schedule of restore tests (regular trial boots of backups). The
+ * results are kept, and a run that has already begun continues.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import { describeFilter } from '../../../src/features/restore-tests/texts.ts'
 
-/** Ends a schedule of restore tests. Its results stay, and a run that has begun continues. */
 export default defineCommand({
   aliases: { es: ['desprogramar'] },
   role: 'operator',
@@ -51,6 +54,7 @@ export default defineCommand({
     const schedules = await restoreTests.schedules(cluster)
     if (schedules.length === 0) throw userError('no-test-schedule', { cluster })
 
+    // The argument can be a prefix of the ID, and can be omitted if there is only one schedule.
     const [schedule, ...others] = schedules.filter(({ id }) => id.startsWith(args.schedule?.trim().toLowerCase() ?? ''))
     if (!schedule || others.length > 0)
       throw userError('which-test-schedule', { ids: schedules.map(({ id }) => id).join(', ') })
