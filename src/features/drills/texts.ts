@@ -1,9 +1,14 @@
+/**
+ * The English and Spanish texts for drills, which make a node fail on purpose to test HA: the plan, the safety checks,
+ * the report and the schedules. The texts of the running job are in `job/texts.ts`.
+ *
+ * `{name}` is a placeholder, and an array of two texts holds the singular and the plural.
+ */
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
 import { defineTranslation } from '../../core/language.ts'
 
-/** What cards and commands say about drills. The texts of their job are in `job/texts.ts`. */
 export const drillEn = {
-  /** What happens to a guest that does not start elsewhere. */
+  /** What happens to a guest that isn't restarted on another node. */
   down: 'goes down with {node}',
   again: 'goes down with {node}; the drill starts it again at the end',
   alone: 'Not managed by HA: after a real failure nothing starts it. To change that: ha add {guest}',
@@ -15,7 +20,7 @@ export const drillEn = {
     noFailover: 'No guest will fail over.',
     start: 'Start drill',
   },
-  /** The job's own card at its end. */
+  /** The summary on the job's chat card once the drill has finished. */
   result: {
     moved: ['{guests} moved to {to}, as predicted.', '{guests} moved to {to}, as predicted.'],
     waited: ['{guests} was down for {time}.', '{guests} were down for up to {time}.'],
@@ -23,7 +28,7 @@ export const drillEn = {
     powerLoss: 'After a power loss, downtime would be 2 to 4 minutes.',
     report: 'Report',
   },
-  /** What each kind of drill tests, before it runs. */
+  /** What each kind of drill tests. Shown before it runs. */
   proves: {
     shutdown:
       'Tests that HA stops its guests in order and starts them on other nodes. It does not test a power loss, where downtime is 2 to 4 minutes.',
@@ -37,6 +42,7 @@ export const drillEn = {
     storage:
       'Shows that HA does not react to a lost storage: it watches nodes and processes. A guest without its disk hangs, but stays in the state "started". Only a probe of the guest can measure for how long. It does not test a failed node, nor a storage that fails for all nodes.',
   } as const satisfies Record<DrillKind, string>,
+  /** The text of each safety check (see `check.ts`) when it passes. */
   checks: {
     replicated: 'All guests that move have a replica.',
     'second-node': 'There is a second node.',
@@ -88,7 +94,7 @@ export const drillEn = {
     'goes-with': 'No other storage fails with it.',
     seen: 'Another node can reach it too, and tell when it is back.',
   },
-  /** The same checks when they fail or warn, with what to do first. */
+  /** The text of each safety check when it fails or warns, with what to do first. */
   failedChecks: {
     replicated: 'Without a replica, {about} cannot start on another node. First add a replication job in Proxmox.',
     'second-node': 'A drill needs a second node. To see what a failure would do: impact {node}',
@@ -144,7 +150,7 @@ export const drillEn = {
     'goes-with': 'These storages fail with it, because they use the same data: {about}',
     seen: 'No other node can reach this storage: only {node} can tell when it is back.',
   },
-  /** Why a drill was ended early. */
+  /** The reasons why a drill can be stopped early. */
   stops: {
     'another-node': 'another node is offline: {about}',
     'quorum-gone': 'the cluster lost quorum',
@@ -157,9 +163,9 @@ export const drillEn = {
     aborted: 'aborted by {about}',
     timeout: 'it took too long',
   },
-  /** The title of a report: `Drill passed: node pve1 shut down, web1 started in 73 s`. */
+  /** The start of a report's title, as in "Drill passed: node pve1 shut down, web1 started in 73 s". */
   titles: { passed: 'Drill passed', failed: 'Drill failed', stopped: 'Drill stopped' },
-  /** For what stands below a title that has told the result. */
+  /** Neutral headings, for content that appears below a title that already states the result. */
   headings: { report: 'Drill report: {subject}', timeline: 'Timeline: {subject}' },
   faults: {
     shutdown: 'node {node} shut down',
@@ -183,7 +189,7 @@ export const drillEn = {
     notAsPredicted: 'Not everything happened as predicted.',
   },
   results: { passed: 'passed', failed: 'failed', stopped: 'stopped' },
-  /** What a result means, in the report. */
+  /** Explains in the report what the result of each kind of drill means. */
   explanations: {
     shutdown: 'This was a graceful shutdown. After a power loss, downtime is 2 to 4 minutes.',
     migrate: 'The guests left the node before it shut down. After a power loss, downtime is 2 to 4 minutes.',

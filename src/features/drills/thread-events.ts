@@ -1,13 +1,15 @@
 /**
- * Adapts the watcher's events for the thread of a drill, so that a guest has only one downtime there.
+ * Removes the downtime from the cluster events that are posted in the chat thread of a drill (a node failure caused on
+ * purpose), so that users don't see two different figures for the same guest.
  *
- * The watcher has to estimate when a node failed. A drill knows that time, and later corrects it by the node's own
- * tasks, so the two figures differ by some seconds. Only the drill's figure is shown, on its card and in its report.
+ * The watcher, which monitors the cluster and produces these events, has to estimate when a node failed. A drill knows
+ * that time and later refines it with the node's own tasks, so the two figures differ by a few seconds. We only show
+ * the drill's figure, in its chat message and its report.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { drillWorkers } from './find.ts'
 
-/** Returns the event without the watcher's downtime if the job that expected it is a drill, and else unchanged. */
+/** Returns the event without its downtime if the job that expected the event is a drill, and unchanged otherwise. */
 export async function omitDowntimeInDrill(
   event: ClusterEvent,
   readJob: () => Promise<{ worker: string } | undefined>,

@@ -1,10 +1,12 @@
 /**
- * Brings the node of a drill back if Redis fails while the node is down.
+ * Brings a node back if Redis fails in the middle of a drill (a node failure caused on purpose).
  *
- * Every step of a job needs Redis, so without it the drill would never reach the step that restores the node. Before the
- * fault, the drill's worker calls `armDeadManSwitch`, which starts `restoreWhileRedisFails` in the background. That loop
- * polls Redis every second. After 8 s without an answer it powers the node on, and starts the guests that HA does not
- * manage. The loop lives only in memory, so a job that resumes after a crash arms a new one.
+ * Every step of a job needs Redis, so without it the drill would never reach the step that restores the node. To
+ * prevent that, the worker calls `armDeadManSwitch` before the fault, which starts `restoreWhileRedisFails` in the
+ * background. That loop polls Redis every second. After 8 s without a response, it powers the node on and starts the
+ * guests that HA doesn't manage.
+ *
+ * The loop only exists in memory, so a job that resumes after a crash starts a new one.
  */
 import { readBootProgress } from '../../../cluster/nodes/boot.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
@@ -17,10 +19,10 @@ import { readSurvivors } from './observe.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
 import { createUndoWithoutRedis } from './undo-fault.ts'
 
-/** A Redis that restarts or fails over answers again within this time. */
+/** How long we wait for Redis before restoring the node. This is enough for a restart or failover. */
 const redisGraceMs = 8_000
 const pollIntervalMs = 1_000
-const answerTimeoutMs = 2_000
+const responseTimeoutMs = 2_000
 const restoreIntervalMs = 15_000
 
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
@@ -31,13 +33,13 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
       ? `${powerDevices.powerControl(node).restore} starts ${node}`
       : `lab gives ${storage} back to ${node}`
 
-  // The audit trail needs Redis too, so the rescue is recorded in advance, as a change that sends nothing.
+  // The audit trail needs Redis too, so record the possible restore in advance, as a change that sends no request.
   const auditEntry = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
   await applyOnce('guard', auditEntry)
   drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, createDirectRestore(drill))
 }
 
-/** Restores the node and starts the guests without HA, without any stored step. Safe to repeat. */
+/** Returns a function that restores the node and starts its non-HA guests without using Redis. It is safe to repeat. */
 function createDirectRestore(drill: Drill): DirectRestore {
   const { context } = drill
   const { payload, proxmox } = context
@@ -49,7 +51,7 @@ function createDirectRestore(drill: Drill): DirectRestore {
     const { online, leaving } = await readSurvivors(proxmox, node)
     if (!online.includes(node) || leaving.includes(node)) return 'unfinished'
 
-    // A node that has just joined may not be ready to start guests yet.
+    // A node that has just rejoined the cluster may not be ready to start guests yet.
     const boot = await readBootProgress(proxmox, node)
     if (boot.verdict === 'booting') return 'unfinished'
 
@@ -59,7 +61,7 @@ function createDirectRestore(drill: Drill): DirectRestore {
       const { status } = await proxmox.guestState(guest, { avoid: [node] })
       if (status !== 'stopped') continue
 
-      // Marked first, so that a guest whose start fails is not retried for ever, ahead of the remaining guests.
+      // Mark the guest first. Otherwise a start that keeps failing would be retried forever and block the other guests.
       started.add(sid)
       await proxmox.guestPower(guest, 'start')
     }
@@ -69,16 +71,19 @@ function createDirectRestore(drill: Drill): DirectRestore {
 
 interface Options {
   redis: Pick<Redis, 'status'>
-  /** Asks Redis about the drill's job. `lost`: Redis has lost its data, so no worker process will continue the job. */
+  /** Reads the job's state from Redis. `lost` means that Redis has lost its data, so no worker will resume the job. */
   readJobState(): Promise<'running' | 'ended' | 'lost'>
-  /** Added to the log lines. */
+  /** Context that is added to the log messages. */
   about: object
-  /** Called repeatedly, so doing it twice must do no harm. */
+  /** Restores the node. Called repeatedly, so it must be idempotent. */
   restore: DirectRestore
   log: Pick<Log, 'warn'>
 }
 
-/** Runs until the job has ended: also while it waits for a retry, or is continued by another process. */
+/**
+ * Polls Redis, and restores the node whenever Redis doesn't respond or has lost the job. Runs until the job has
+ * finished, even while it waits for a retry or after another process has taken it over.
+ */
 export async function restoreWhileRedisFails(options: Options): Promise<void> {
   const { redis, about, log } = options
   let restoreDueAt = performance.now() + redisGraceMs
@@ -87,7 +92,7 @@ export async function restoreWhileRedisFails(options: Options): Promise<void> {
 
   // The status is `end` when this process closes its own connection.
   while (redis.status !== 'end') {
-    const state = await askRedis(options)
+    const state = await pollJobState(options)
     const now = performance.now()
     switch (state) {
       case 'ended':
@@ -108,7 +113,7 @@ export async function restoreWhileRedisFails(options: Options): Promise<void> {
         log.warn(about, 'Redis has lost this drill: restoring without it')
         lostAt ??= now
         const result = await tryToRestore(options)
-        // A lost job never becomes `ended`. Without this limit, a node that stays off would be powered on for ever.
+        // A lost job never reaches `ended`, so without a time limit we would keep powering on a dead node forever.
         const hasBootStalled = result === 'unfinished' && now - lostAt > bootLimitMs
         if (result === 'restored' || hasBootStalled) return
         await sleep(restoreIntervalMs)
@@ -118,11 +123,14 @@ export async function restoreWhileRedisFails(options: Options): Promise<void> {
   }
 }
 
-/** The client queues commands while it reconnects, and a frozen Redis never replies. Neither may block the loop. */
-async function askRedis({ redis, readJobState }: Options) {
+/**
+ * Returns the job's state, or `no-answer`. Needs a timeout so as not to block the loop, because the client queues
+ * commands while it reconnects, and a frozen Redis never responds.
+ */
+async function pollJobState({ redis, readJobState }: Options) {
   if (redis.status !== 'ready') return 'no-answer'
 
-  const timeout = sleep(answerTimeoutMs).then(() => 'no-answer' as const)
+  const timeout = sleep(responseTimeoutMs).then(() => 'no-answer' as const)
   return bestEffort(Promise.race([readJobState(), timeout]), 'a failure is no answer either', 'no-answer')
 }
 
@@ -132,5 +140,5 @@ const tryToRestore = ({ restore, about, log }: Options) =>
     return 'failed' as const
   })
 
-/** It ignores the job's abort signal, because the loop must outlive the attempt that started it. */
+/** Sleeps without the job's abort signal, because the loop must outlive the attempt that started it. */
 const sleep = (ms: number): Promise<void> => pause(ms, new AbortController().signal)

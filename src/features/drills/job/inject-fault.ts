@@ -1,13 +1,14 @@
 /**
- * The phase of a drill that breaks the node on purpose: by a shutdown or reboot through Proxmox, or by cutting its
- * power, network or storage.
+ * The phase of a drill that makes the node fail on purpose, either with a shutdown or reboot through Proxmox, or by
+ * cutting its power, network or storage.
  *
- * None of these has a Proxmox task that could be found again, and a node that is online may already have been down and
- * come back. So the time is stored first, and an attempt that finds it stored never sends the fault, even if the crash
- * came before the command. A drill that breaks nothing is better than one that breaks a node twice.
+ * The fault must happen at most once, even though the job is run again from the top after a crash. That is hard to
+ * check, because none of these faults leaves a Proxmox task, and a node that is online may already have gone down and
+ * come back. So we store the time first, and an attempt that finds it stored never sends the fault, even if the crash
+ * came before the command. A drill that does nothing is better than one that takes a node down twice.
  *
- * Redis can lose its last second, and that step with it. A resumed job therefore also looks for traces in the cluster,
- * such as a boot since the drill was requested.
+ * Redis can lose its last second of writes, including that record. A resumed job therefore also looks for traces in the
+ * cluster, such as a boot since the drill was requested.
  */
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
@@ -23,25 +24,31 @@ import { readSurvivors } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
 import { undoUncertainFault } from './undo-fault.ts'
 
-/** The fault happened between `from` and `to`, in seconds on Proxmox's clock. */
+/** When and how the fault was injected. It happened between `from` and `to`, in seconds on Proxmox's clock. */
 export interface InjectedFault {
   from: number
   to: number
-  /** Whether the command is known to have been sent. A crash can hide that. */
+  /** Whether we know that the command was sent. After a crash, we may not be able to tell. */
   isCertain: boolean
-  /** An earlier attempt of this job injected it, so the node may be back already. */
+  /** Set if an earlier attempt of this job may have injected the fault, so the node may already be back. */
   isResumed: boolean
 }
 
-/** A device obeys within this time or returns an error. */
+/** The longest that a power device takes to act or return an error. */
 const deviceTimeoutSeconds = 12
-/** A BMC is read before it is switched, which takes several requests. */
+/** The same limit for a Redfish BMC, which is higher because reading and then switching it takes several requests. */
 const redfishTimeoutSeconds = 60
 
-/** Running jobs have stored these iterations: the first of the step `guard`, the others of `inject`. */
+/**
+ * Numbers that distinguish the stored results of steps with the same name (`guard` for `earlyStop`, `inject` for the
+ * others). Don't change them, because running jobs have stored results under them.
+ */
 const iterations = { earlyStop: 2, sendFault: 2, readEnd: 3 }
 
-/** Finds out whether the drill was aborted before the fault. The answer is stored, so that a crash does not mix it up with a later abort. */
+/**
+ * Returns the reason if the drill was stopped before the fault. The result is stored, so that after a crash a later
+ * abort isn't mistaken for an early one.
+ */
 export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
   const stopRequest = await context.runStep(
     'guard',
@@ -52,22 +59,24 @@ export async function findEarlyStop({ context }: Drill): Promise<StopReason | un
 }
 
 /**
- * Shuts the node down, or cuts its power, network or storage: at most once. After a crash the command is never repeated,
- * even if the node is online, because it may have been down and come back.
- * @throws UserError `checks-failed`, `device-failed`, or what Proxmox refuses
+ * Shuts down or reboots the node, or cuts its power, network or storage. After a crash the command is never repeated,
+ * even if the node is online, because it may have gone down and come back.
+ *
+ * @throws UserError `checks-failed` or `device-failed`, or if Proxmox rejects the request
  */
 export async function injectFault({ context, clockNode, nooutOwner, mustRecountVotes }: Drill): Promise<InjectedFault> {
   const { payload, proxmox, powerDevices, runStep } = context
   const { node } = payload
   const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
 
-  // A step that an earlier attempt has stored does not run again, which leaves this true.
+  // After a crash, `runStep` returns the stored result without calling the function, so this stays true.
   let isResumed = true
   const from = await runStep('inject', async () => {
     const earlierFaultAt = await findUnrecordedFault(context)
     if (earlierFaultAt !== undefined) return earlierFaultAt
 
     isResumed = false
+    // Repeat the critical checks. The owner of Ceph's `noout` flag is only `nobody` if the drill stops no OSD.
     if (nooutOwner !== 'nobody') await requireSafeCeph(context, readTime)
     if (mustRecountVotes) await requireQuorumWithoutNode(context, readTime)
     return readTime()
@@ -77,10 +86,11 @@ export async function injectFault({ context, clockNode, nooutOwner, mustRecountV
   const isCertain = result === 'made'
   if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
 
-  const latest =
+  // A device takes a while to act, so the fault happened some time before now, and at most its timeout after `from`.
+  const latestFaultTime =
     from + (powerDevices.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
   const readEnd = async () =>
-    Math.min(latest, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latest)
+    Math.min(latestFaultTime, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latestFaultTime)
   const to = await runStep('inject', readEnd, iterations.readEnd)
   return { from, to, isCertain, isResumed }
 }
@@ -88,7 +98,9 @@ export async function injectFault({ context, clockNode, nooutOwner, mustRecountV
 const isCausedByProxmox = ({ kind }: DrillContext['payload']): boolean =>
   kind === 'shutdown' || kind === 'migrate' || kind === 'reboot'
 
-/** Checks Ceph once more, because after a crash the checks of the first phase may be old. */
+/**
+ * Throws if Ceph can't safely lose the node. We check again because after a crash the first check may be out of date.
+ */
 async function requireSafeCeph(context: DrillContext, readTime: () => Promise<number>): Promise<void> {
   const { payload, job, proxmox, drills } = context
   const { node } = payload
@@ -107,6 +119,7 @@ async function requireQuorumWithoutNode(context: DrillContext, readTime: () => P
   throw context.userError('checks-failed', failure)
 }
 
+/** Sends the command at most once. Returns `made` if this attempt sent it, and `there` if not. */
 async function sendFault(context: DrillContext, { from, isResumed }: Pick<InjectedFault, 'from' | 'isResumed'>) {
   const { payload, job, proxmox, drills, applyOnce } = context
   const { node, kind } = payload
@@ -117,7 +130,7 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
   const fault = {
     call: isByProxmox ? `POST /nodes/${node}/status ${command}` : `${kind} ${nameFaultTarget(payload)} off`,
     id: node,
-    // Right before the command the cluster is not asked again: that would only delay the fault after its time was read.
+    // Only query the cluster after sending. Before that, it would just delay the fault past the time that we stored.
     isDone: async () => isResumed || (isSent && (await isInEffect(context))),
     async send() {
       isSent = true
@@ -130,9 +143,9 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
   try {
     return await applyOnce('inject', fault, iterations.sendFault)
   } catch (error) {
-    // A refusal ends the drill. After any other error the job is tried again.
+    // A `UserError` ends the drill, so clean up. After any other error, the job is retried.
     if (error instanceof UserError) {
-      // A device that returns an error, or none in time, may still have obeyed.
+      // A device that returns an error or times out may still have cut the node off.
       if (!isByProxmox) await undoUncertainFault(context)
       await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: from }).catch(() => {})
     }
@@ -151,20 +164,21 @@ async function cutOff({ powerDevices, strings, userError, payload }: DrillContex
 }
 
 /**
- * Looks for a fault that this drill may have injected although no step says so, because Redis can lose what it stored last.
- * Returns the time from which on it may have happened.
- * @throws if the node does not say when it booted: then nothing is broken
+ * Detects a fault that this drill may have injected even though no step records it, because Redis lost its last writes.
+ * Returns the earliest time at which it may have happened, or `undefined` if there was no fault.
+ *
+ * @throws if the node's boot time can't be read, so that the caller doesn't inject a fault
  */
 async function findUnrecordedFault(context: DrillContext): Promise<number | undefined> {
   const { payload, job, proxmox, drills } = context
   const { node, kind } = payload
   if (!job.mayHaveActed) return undefined
 
-  // Earlier drills of the same job have ended with a report.
+  // Don't look back beyond the latest report, because one job can run several drills in a row.
   const reports = await drills.list(job.cluster)
   const since = Math.max(job.ordered.at, ...reports.map(({ endedAt }) => endedAt))
 
-  // A network or storage that was cut and connected again leaves no trace, so it is not cut a second time.
+  // A network or storage cut leaves no trace once it has been undone, so assume that it happened.
   if (kind === 'network' || kind === 'storage') return since
   if (await isInEffect(context)) return kind === 'power' ? Math.max(since, await readLastHaReport(context)) : since
 
@@ -175,8 +189,9 @@ async function findUnrecordedFault(context: DrillContext): Promise<number | unde
 }
 
 /**
- * When the node last wrote its HA status, in seconds, or 0 if it never did. It writes every 10 seconds, so this dates the loss of
- * its power. The time of the order does not, because an approval may have taken minutes.
+ * Returns when the node last wrote its HA status, in seconds, or 0 if it never has. It does so every 10 seconds, which
+ * makes this a good estimate of when it lost power. The time of the request isn't, since the approval may have taken
+ * minutes.
  */
 async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): Promise<number> {
   const manager = await proxmox.managerStatus({ avoid: [node] })
@@ -184,15 +199,16 @@ async function readLastHaReport({ payload: { node }, proxmox }: DrillContext): P
 }
 
 /**
- * If Redis has lost that the drill had begun at all, its first phase refuses to run it again, because the node is down. Then
- * the node is restored, as far as that is possible without knowing how the cluster was before.
+ * Restores the node if Redis has lost the record that the drill had started at all. In that case the first phase runs
+ * again and rejects the drill, because the node is down. We restore what we can without knowing the cluster's earlier
+ * state.
  */
 export async function undoUnrecordedFault(context: DrillContext): Promise<void> {
   const faultAt = await bestEffort(findUnrecordedFault(context), 'the job fails anyway, and its card reads the node')
   if (faultAt !== undefined) await undoUncertainFault(context)
 }
 
-/** Whether the node is offline or on its way down, or has lost its storage. */
+/** Returns whether the fault has taken effect: the node is offline or shutting down, or has lost its storage. */
 async function isInEffect({ payload: { node, storage }, proxmox }: DrillContext): Promise<boolean> {
   if (storage !== undefined) {
     const active = await isStorageActive(proxmox, node, storage)

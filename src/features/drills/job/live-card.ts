@@ -1,9 +1,10 @@
 /**
- * Keeps the state of each guest up to date on the card of a running drill, such as `web1 (vm:100): started @ pve2`.
+ * Shows the current state of each guest, such as `web1 (vm:100): started @ pve2`, on the card (chat message) of a
+ * running drill, which makes a node fail on purpose.
  *
- * The card's thread reports what Quorum's watcher sees, whichever phase the drill is in. To agree with that thread, the
- * card also follows the watcher while the drill takes no snapshots of its own, such as during the boot of the node.
- * This reads only Redis and sends no request to Proxmox.
+ * The thread below the card reports what the watcher, Quorum's cluster monitor, sees in every phase of the drill. To
+ * stay consistent with that thread, the card also follows the watcher while the drill takes no snapshots itself, for
+ * example while the node boots. This only reads from Redis and sends no requests to Proxmox.
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -26,7 +27,7 @@ export class LiveCard {
     this.#baseline = baseline
   }
 
-  /** Shows the watcher's snapshots until `stop` is called. */
+  /** Keeps updating the card from the watcher's snapshots until `stop` is called. */
   followWatcher(): void {
     const { drills, job } = this.#context
     const refresh = async (): Promise<void> => {
@@ -53,16 +54,16 @@ export class LiveCard {
     await this.#context.addCardFields(fields)
   }
 
-  /** Returns undefined for a guest that HA does not manage. */
+  /** Returns the guest's HA state and node, or `undefined` if HA doesn't manage it. */
   #describeGuest(sid: string, { services, online, tasks = [] }: GuestStates): string | undefined {
     const service = services[sid]
     if (!service) return undefined
 
-    // HA lists a guest as `started` on a node that is off until it has fenced that node.
+    // Point out that the node is offline, because HA keeps listing its guests as `started` until it has fenced it.
     const { node, state } = service
     if (!online.includes(node)) return `${state} @ ${node} (${this.#context.strings.nodeStates.offline})`
 
-    // The thread reports a start as soon as its task has ended. HA says `starting` until its next round.
+    // HA says `starting` until its next round, but the thread reports the start as soon as the task ends, so we do too.
     const vmid = String(vmidOfSid(sid))
     const hasStarted = tasks.some(
       (task) => task.id === vmid && task.node === node && task.starttime >= this.#baseline.at && hasStartedGuest(task),

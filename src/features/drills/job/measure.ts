@@ -1,13 +1,15 @@
 /**
- * The phase of a drill that watches the cluster from the deliberate failure of a node until its guests have recovered.
+ * The phase of a drill that observes the cluster from the moment a node is made to fail until its guests have
+ * recovered.
  *
- * Proxmox HA first fences a lost node (makes sure that it has reset itself), and then starts its guests elsewhere.
- * Snapshots of the cluster during that time give the timeline and each guest's downtime. The phase ends early if a
- * person aborts, or if something unpredicted happens, such as the loss of quorum or of another node. The next phase
- * restores the node in any case.
+ * Proxmox HA first fences the lost node (makes sure that it has reset itself), and then starts its guests elsewhere. We
+ * take snapshots of the cluster throughout, which yield the timeline and each guest's downtime. The phase stops early
+ * if a user aborts or something unpredicted happens, such as the loss of quorum or of another node. Either way, the
+ * next phase restores the node.
  *
- * There are two steps: until the node is lost, and until the guests run. A crash repeats only the unfinished one, and
- * the times of the guests are derived again from Proxmox's tasks.
+ * The phase has two steps whose results are stored: waiting for the node to go down, and waiting for the guests to run
+ * again. After a crash, only an unfinished step is repeated, and the guests' times are derived again from Proxmox's
+ * tasks.
  */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -23,36 +25,38 @@ import type { Baseline, Drill } from './prepare.ts'
 import { hasBootedSinceFault } from './restore.ts'
 
 const timeoutMs = 20 * 60_000
-/** A node that was told to shut down says so within this time; seconds on Proxmox's clock. */
+/** How long a node may take to show that it is shutting down, in seconds on Proxmox's clock. */
 const reactionSeconds = 90
 
 export const lossStep = defineStep('measure', 2).returning<Measurements>()
 export const recoveryStep = defineStep('measure').returning<Measurements>()
 
-/** Why a drill is ended early. */
+/** Why a drill was stopped early. `about` fills the placeholder in the text for `code`. */
 export interface StopReason {
   code: keyof typeof drillEn.stops
   about: string
 }
 
-/** What was measured while the fault lasted. Times are seconds on Proxmox's clock. */
+/** What was measured during the fault. Times are in seconds on Proxmox's clock. */
 export interface Measurements {
   guests: Record<string, GuestMeasurement>
   timeline: { at: number; what: string }[]
-  /** When the node, or its storage, was lost. */
+  /** When the node went down or lost its storage. Undefined if that hasn't been seen. */
   lostAt?: number
-  /** Why the drill was ended early. */
+  /** Set if the drill was stopped early. */
   stop?: StopReason
 }
 
-/** Decides by a snapshot whether the phase is `done`, or the drill has to stop. Without a decision the phase continues. */
+/**
+ * Evaluates a snapshot. Returns `done` if the wait is over, a reason to stop the drill, or `undefined` to keep waiting.
+ */
 export type Judge = (snapshot: Snapshot) => Promise<'done' | StopReason | undefined>
 
-/** Measures from the fault until every guest that moves runs elsewhere, or until there is a reason to stop. */
+/** Measures from the fault until every guest that should move runs elsewhere, or until there is a reason to stop. */
 export async function measure(drill: Drill, fault: InjectedFault): Promise<Measurements> {
   const { runStep, strings } = drill.context
 
-  // This step is stored as soon as the node is lost, because after a crash it may be back already.
+  // Store the loss of the node as a separate step, because after a crash the node may already be back.
   const untilLoss = await runStep(lossStep, () => waitForLoss(drill, fault))
   const { stop, ...measurements } = await runStep(recoveryStep, async () =>
     untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
@@ -62,6 +66,9 @@ export async function measure(drill: Drill, fault: InjectedFault): Promise<Measu
   return { ...measurements, stop: { ...stop, about: stop.about || strings.common.unknown } }
 }
 
+/**
+ * Waits until the node is offline or has lost its storage. Stops the drill if the fault seems to have had no effect.
+ */
 async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurements> {
   const { context } = drill
   const { node, kind } = context.payload
@@ -75,28 +82,29 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
   return observeUntil(drill, fault, measurements, async (snapshot) => {
     if (hasBootedSinceFault(snapshot, fault)) {
       measurements.lostAt = fault.to
-      // Only a reboot can be that fast. Otherwise the node has been down while nobody looked.
+      // Only a reboot can be over this quickly. In any other case, the node was down while we weren't watching.
       if (kind !== 'reboot' || fault.isResumed) return { code: 'control-lost', about: '' }
     }
     if (measurements.lostAt !== undefined) return 'done'
 
+    // `bootedAt` stays undefined until the node has responded, so a node that hasn't may already be going down.
     const isGoingDown = snapshot.bootedAt === undefined || snapshot.leaving?.includes(node)
     if (isGoingDown || snapshot.now - fault.to < reactionSeconds) return undefined
     return { code: fault.isCertain ? 'not-gone' : 'control-lost', about: node }
   })
 }
 
-/** Waits until every guest that moves runs elsewhere. A guest that takes longer than predicted opens an incident. */
-function waitForRecovery(drill: Drill, fault: InjectedFault, lost: Measurements): Promise<Measurements> {
+/** Waits until every guest that should move runs elsewhere. Opens an incident if that takes longer than predicted. */
+function waitForRecovery(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Measurements> {
   const { context, baseline, withinSeconds } = drill
   const { node, kind } = context.payload
-  if (kind === 'storage') return observeUntil(drill, fault, lost, waitForStorageHold(context, lost))
+  if (kind === 'storage') return observeUntil(drill, fault, measurements, waitForStorageHold(context, measurements))
 
   let isLate = false
-  return observeUntil(drill, fault, lost, async (snapshot) => {
-    if (hasRecovered(baseline, snapshot, lost.lostAt)) return 'done'
+  return observeUntil(drill, fault, measurements, async (snapshot) => {
+    if (hasRecovered(baseline, snapshot, measurements.lostAt)) return 'done'
 
-    const secondsSinceLoss = snapshot.now - (lost.lostAt ?? snapshot.now)
+    const secondsSinceLoss = snapshot.now - (measurements.lostAt ?? snapshot.now)
     if (!isLate && secondsSinceLoss > withinSeconds) {
       isLate = true
       await context.endExpectation({ succeeded: false })
@@ -107,7 +115,7 @@ function waitForRecovery(drill: Drill, fault: InjectedFault, lost: Measurements)
   })
 }
 
-/** Takes snapshots and adds them to the measurements until `judge` is done or there is a reason to stop. */
+/** Takes snapshots and adds them to the measurements until `judge` returns `done` or there is a reason to stop. */
 async function observeUntil(
   drill: Drill,
   fault: InjectedFault,
@@ -117,7 +125,7 @@ async function observeUntil(
   const { context, baseline, observer } = drill
   let previous: Snapshot | undefined
   let sawClusterAt = performance.now()
-  let consecutiveStopReasons = 0
+  let stopReasonCount = 0
 
   async function observeOnce(): ReturnType<Judge> {
     const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
@@ -128,7 +136,7 @@ async function observeUntil(
       previous = snapshot
     }
 
-    // This comes after the snapshot, so that the report of an aborted drill names the guests that are already down.
+    // Check for an abort after taking the snapshot, so that the report lists the guests that are already down.
     const stopRequest = await context.readStopRequest()
     if (stopRequest) return stopReasonFor(stopRequest)
 
@@ -140,9 +148,9 @@ async function observeUntil(
     const result = findStopReason(baseline, snapshot) ?? (await judge(snapshot))
     if (result === 'done') return result
 
-    // One snapshot may be wrong: a reason to stop must be in two in a row.
-    consecutiveStopReasons = result === undefined ? 0 : consecutiveStopReasons + 1
-    return consecutiveStopReasons > 1 ? result : undefined
+    // A single snapshot may be wrong, so only stop after two in a row have given a reason to.
+    stopReasonCount = result === undefined ? 0 : stopReasonCount + 1
+    return stopReasonCount > 1 ? result : undefined
   }
 
   const end = await context.pollUntil(observeOnce, { intervalMs: snapshotIntervalMs, timeoutMs })
@@ -153,6 +161,9 @@ async function observeUntil(
 export const stopReasonFor = (request: StopRequest): StopReason =>
   'by' in request ? { code: 'aborted', about: request.by } : { code: 'not-allowed', about: '' }
 
+/**
+ * Updates `measurements` in place with the snapshot's timeline entries, the loss of the node, and each guest's times.
+ */
 function addSnapshot(
   { context, baseline }: Drill,
   fault: InjectedFault,
@@ -168,7 +179,8 @@ function addSnapshot(
     measurements.lostAt = Math.max(snapshot.seenAt, fault.to)
   }
 
-  // Guests go down at once with their power or network, else at some time during the shutdown of their node.
+  // Estimate when the guests went down. A power or network cut stops them immediately, while a shutdown stops them at
+  // some point before the node goes offline. Use the middle of that interval.
   const isSudden = kind === 'power' || kind === 'network'
   const from = isSudden ? fault.from : fault.to
   const to = isSudden ? fault.to : (measurements.lostAt ?? snapshot.now)
@@ -182,10 +194,13 @@ function addSnapshot(
   }
 }
 
-/** Looks for something that the drill did not predict, and returns the first that it finds. */
+/**
+ * Returns the first unpredicted event in the snapshot, if any. Checks for lost quorum, another node going offline, a
+ * guest newly in the HA state `error`, and HA recovering a guest that the fault shouldn't affect.
+ */
 export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReason | undefined {
   const { node, kind } = baseline.impact
-  // A node that loses a storage stays online, and HA leaves its guests alone.
+  // In a storage drill no node should fail, so HA should leave all guests alone.
   const mayFail = (name: string) => name === node && kind !== 'storage'
   if (!snapshot.quorate) return { code: 'quorum-gone', about: '' }
 
@@ -203,7 +218,7 @@ export function findStopReason(baseline: Baseline, snapshot: Snapshot): StopReas
   return recovering.length > 0 ? { code: 'unpredicted', about: recovering.join(', ') } : undefined
 }
 
-/** Whether the node is offline and every guest that moves runs elsewhere, or never will. */
+/** Returns whether the node has gone down and every guest that should move either runs elsewhere or never will. */
 export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: number | undefined): boolean {
   const { node, predictions, kind } = baseline.impact
   if (lostAt === undefined || (kind !== 'reboot' && snapshot.online.includes(node))) return false
@@ -216,7 +231,9 @@ export function hasRecovered(baseline: Baseline, snapshot: Snapshot, lostAt: num
   return moving.every((guest) => runsElsewhere(guest) || isStuck(snapshot, guest.sid))
 }
 
-/** The lines of the timeline: nodes and HA states that changed between two snapshots, named as Proxmox names them. */
+/**
+ * Returns timeline entries for what changed between two snapshots, such as `pve1 offline` or `vm:100 started @ pve2`.
+ */
 function describeChanges(before: Snapshot | undefined, after: Snapshot): { at: number; what: string }[] {
   if (!before) return []
 

@@ -1,12 +1,13 @@
 /**
- * Observes the cluster during a drill, while one of its nodes is broken on purpose.
+ * Takes snapshots of the cluster during a drill, which makes one of its nodes fail on purpose.
  *
- * The drill needs exact times, but must not add load to a cluster that is recovering. So it reuses what Quorum's
- * watcher has read anyway (quorum, nodes and HA states), and asks one question of its own per round of about a second:
- * the time, one guest, the tasks, or the node's boot time or storage. Requests avoid the broken node.
+ * The drill needs exact times, but must not add load to a cluster that is recovering. So we reuse what the watcher
+ * (Quorum's cluster monitor) reads anyway: quorum, nodes and HA states. On top of that, we make one query per polling
+ * round of about a second, taking turns between the time, one guest, the tasks, and the node's boot time or storage.
+ * Requests avoid the failing node.
  *
- * Each guest is read from its own node, because Proxmox's list of all guests shows those of a dead node as running for
- * another minute. Nothing here is stored, so after a crash a new observer reads everything again.
+ * We read each guest from its own node, because the cluster-wide list shows the guests of a dead node as running for
+ * another minute. Nothing is stored, so after a crash a new observer reads everything again.
  */
 
 import { isStorageActive } from '../../../cluster/storage/storage-probes.ts'
@@ -21,30 +22,32 @@ import { ProxmoxClock } from '../proxmox-clock.ts'
 import type { LiveCard } from './live-card.ts'
 import type { BaselineGuest, DrillContext } from './prepare.ts'
 
-/** The cluster during a drill, seen from a node that does not fail. Times are seconds on Proxmox's clock. */
+/** The cluster during a drill, as seen from a surviving node. Times are in seconds on Proxmox's clock. */
 export interface Snapshot {
   now: number
-  /** When the states below were read, which may be a little earlier. */
+  /** When the node and HA states below were read, which may be slightly before `now`. */
   seenAt: number
   quorate: boolean
   online: readonly string[]
   /** Nodes that are shutting down or rebooting, according to their HA service. */
   leaving?: readonly string[]
   awaitingLock?: WatcherSnapshot['awaitingLock']
-  /** Guests managed by HA, with their HA state. */
+  /** The node and HA state of each guest that HA manages. */
   services: Readonly<Record<string, { node: string; state: string }>>
-  /** Guests that were seen to work, with their uptime in seconds. */
+  /** The guests that we have seen running, with their uptime in seconds. */
   running: Readonly<Record<string, { node: string; uptime: number }>>
-  /** What the last question about each guest has shown. */
+  /** The result of the latest query for each guest. */
   conditions?: Readonly<Record<string, Observed<GuestCondition>>>
   tasks: readonly ClusterTask[]
-  /** When the node of the drill has booted last. It is unknown until the node has answered. */
+  /** When the drill's node last booted. Undefined until that node has responded. */
   bootedAt?: number | undefined
-  /** Whether the node reaches the storage that it loses in this drill. */
+  /** In a storage drill, whether the node can reach the storage, and when we checked. */
   storage?: { active: boolean; at: number } | undefined
 }
 
-/** HA sees a process and does nothing about such a guest, so a drill does not wait for it. */
+/**
+ * Returns whether the guest has a process but doesn't run. HA doesn't act on that, so the drill doesn't wait for it.
+ */
 export function isStuck({ conditions }: Snapshot, sid: string): boolean {
   const condition = conditions?.[sid]
   return condition?.isKnown === true && (condition.value === 'halted' || condition.value === 'start-failed')
@@ -52,51 +55,60 @@ export function isStuck({ conditions }: Snapshot, sid: string): boolean {
 
 /** How often a phase takes a snapshot. */
 export const snapshotIntervalMs = 250
-/** If nobody can see the cluster for this long, a drill ends and restores the node. */
+/** If the cluster can't be read for this long, the drill stops and restores the node. */
 export const maxBlindMs = 60_000
-/** Without a watcher the observer reads the cluster itself, but only in every third round: it takes three requests. */
+/**
+ * Without a watcher we read the cluster state ourselves, but only every third round, because it takes three requests.
+ */
 const roundsPerOwnSnapshot = 3
 
-interface Question {
-  /** Asked again after this many rounds. */
+/** One of the recurring queries that the observer takes turns making. */
+interface Query {
+  /** The minimum number of polling rounds between two runs of this query. */
   everyRounds: number
-  /** Returns a promise only if there is something to ask now. */
+  /** Starts the query, or returns `undefined` if there is nothing to query right now. */
   ask(view: WatcherSnapshot): Promise<unknown> | undefined
   askedAt?: number
 }
 
+/** Combines the watcher's state with the remembered results of its own queries into snapshots. */
 export class DrillObserver {
   readonly clock: ProxmoxClock
   readonly #context: DrillContext
   readonly #guests: readonly BaselineGuest[]
   readonly #liveCard: LiveCard | undefined
-  readonly #questions: readonly Question[]
+  readonly #queries: readonly Query[]
   readonly #tasks = new Map<string, ClusterTask>()
   readonly #running = new Map<string, { node: string; since: number; seenAt: number }>()
   readonly #conditions = new Map<string, Observed<GuestCondition>>()
   #bootedAt: number | undefined
   #storage: { active: boolean; at: number } | undefined
+  /** The cached cluster state that we read ourselves if there is no watcher. */
   #ownSnapshot: { snapshot: WatcherSnapshot; at: number } | undefined
-  #askedAt = Number.NEGATIVE_INFINITY
-  #nextGuest = 0
-  #isAskingStorage = false
+  #lastQueryAt = Number.NEGATIVE_INFINITY
+  #nextGuestIndex = 0
+  #isReadingStorage = false
 
   constructor(context: DrillContext, guests: readonly BaselineGuest[], liveCard?: LiveCard) {
     this.#liveCard = liveCard
     this.#context = context
     this.#guests = guests
     this.clock = new ProxmoxClock(context.drills.polling.hasRealClock)
-    this.#questions = [
-      { everyRounds: 5, ask: (view) => this.#askTime(view) },
-      { everyRounds: 0, ask: (view) => this.#askNextGuest(view) },
-      { everyRounds: 5, ask: () => this.#askTasks() },
+    this.#queries = [
+      { everyRounds: 5, ask: (view) => this.#queryTime(view) },
+      { everyRounds: 0, ask: (view) => this.#queryNextGuest(view) },
+      { everyRounds: 5, ask: () => this.#queryTasks() },
       context.payload.storage === undefined
-        ? { everyRounds: 5, ask: (view) => this.#askBootTime(view) }
-        : { everyRounds: 2, ask: (view) => this.#askStorage(view) },
+        ? { everyRounds: 5, ask: (view) => this.#queryBootTime(view) }
+        : { everyRounds: 2, ask: (view) => this.#queryStorage(view) },
     ]
   }
 
-  /** @throws if no node of the cluster answers */
+  /**
+   * Returns the current state of the cluster, and makes the next query if a polling round has passed.
+   *
+   * @throws if no node of the cluster responds
+   */
   async takeSnapshot(): Promise<Snapshot> {
     const { drills, job } = this.#context
     const watched = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
@@ -105,9 +117,9 @@ export class DrillObserver {
     this.#forgetMovedGuests(view)
     await this.#liveCard?.show(watched)
 
-    if (performance.now() - this.#askedAt >= drills.polling.intervalMs) {
-      this.#askedAt = performance.now()
-      await bestEffort(this.#askNextQuestion(view), 'it is asked again, and only an answer counts')
+    if (performance.now() - this.#lastQueryAt >= drills.polling.intervalMs) {
+      this.#lastQueryAt = performance.now()
+      await bestEffort(this.#runNextQuery(view), 'it is asked again, and only an answer counts')
     }
 
     const now = this.clock.now()
@@ -136,46 +148,47 @@ export class DrillObserver {
     return { ...this.#ownSnapshot.snapshot, ageMs: now - this.#ownSnapshot.at }
   }
 
-  /** Guests that have moved, or whose node is offline, are asked about again. */
+  /** Forgets the guests that have moved or whose node is offline, so that they are queried again. */
   #forgetMovedGuests(view: WatcherSnapshot): void {
     for (const [sid, { node }] of this.#running) {
       if (node !== this.#findNode(sid, view) || !view.online.includes(node)) this.#running.delete(sid)
     }
   }
 
+  /** Returns the node that HA lists for the guest. A guest outside HA stays on the drill's node. */
   #findNode = (sid: string, view: WatcherSnapshot) => view.services[sid]?.node ?? this.#context.payload.node
 
-  /** Of the questions that are due, asks the one that was asked longest ago. */
-  async #askNextQuestion(view: WatcherSnapshot): Promise<void> {
+  /** Runs the due query that has waited longest. Skips queries that have nothing to do. */
+  async #runNextQuery(view: WatcherSnapshot): Promise<void> {
     const now = performance.now()
     const { intervalMs } = this.#context.drills.polling
-    const age = ({ askedAt = Number.NEGATIVE_INFINITY }: Question) => now - askedAt
-    const due = this.#questions.filter((question) => age(question) >= question.everyRounds * intervalMs)
+    const msSinceLastRun = ({ askedAt = Number.NEGATIVE_INFINITY }: Query) => now - askedAt
+    const due = this.#queries.filter((query) => msSinceLastRun(query) >= query.everyRounds * intervalMs)
 
-    for (const question of due.sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0))) {
-      const answer = question.ask(view)
-      if (!answer) continue
-      question.askedAt = now
-      await answer
+    for (const query of due.sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0))) {
+      const request = query.ask(view)
+      if (!request) continue
+      query.askedAt = now
+      await request
       return
     }
   }
 
   #requestOptions = () => ({ avoid: [this.#context.payload.node], wait: 'routine' }) as const
 
-  async #askTime({ online }: WatcherSnapshot): Promise<void> {
+  async #queryTime({ online }: WatcherSnapshot): Promise<void> {
     const { payload, proxmox } = this.#context
     const other = online.find((name) => name !== payload.node) ?? payload.node
     this.clock.read(await proxmox.nodeTime(other, this.#requestOptions()))
   }
 
-  /** The speed of a simulated clock may have changed since it was read. */
+  /** Reads a simulated clock again, because its speed may have changed. Does nothing for a real clock. */
   async #updateSimulatedClock(view: WatcherSnapshot): Promise<void> {
-    if (!this.#context.drills.polling.hasRealClock) await this.#askTime(view)
+    if (!this.#context.drills.polling.hasRealClock) await this.#queryTime(view)
   }
 
-  /** Asks about a guest that should run on an online node and has not been seen there. */
-  #askNextGuest(view: WatcherSnapshot): Promise<void> | undefined {
+  /** Queries one of the guests that should be running on an online node but haven't been seen there, taking turns. */
+  #queryNextGuest(view: WatcherSnapshot): Promise<void> | undefined {
     const unseen = this.#guests.filter(({ sid }) => {
       const state = view.services[sid]?.state ?? 'started'
       const isNodeOnline = view.online.includes(this.#findNode(sid, view))
@@ -183,55 +196,59 @@ export class DrillObserver {
     })
     if (unseen.length === 0) return undefined
 
-    const guest = unseen[this.#nextGuest % unseen.length]!
-    this.#nextGuest += 1
-    return observe(this.#askGuest(guest, view)).then((condition) => {
+    const guest = unseen[this.#nextGuestIndex % unseen.length]!
+    this.#nextGuestIndex += 1
+    return observe(this.#queryGuest(guest, view)).then((condition) => {
       this.#conditions.set(guest.sid, condition)
     })
   }
 
-  async #askGuest({ sid, vmid, kind }: BaselineGuest, view: WatcherSnapshot): Promise<GuestCondition> {
+  async #queryGuest({ sid, vmid, kind }: BaselineGuest, view: WatcherSnapshot): Promise<GuestCondition> {
     const node = this.#findNode(sid, view)
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
     const since = await this.#readStartTime(request, view)
     const { status } = await request
     if (!isWorking({ status })) return judgeGuest({ status })
 
-    // Only a list that is newer than the process is sure to have its start.
-    const [guest] = markOpenStarts([{ vmid, node, status }], await this.#askTasks())
+    // A process exists even if its start task has failed or is still running, so check the tasks. Fetch them now,
+    // because an older list may not include that task.
+    const [guest] = markOpenStarts([{ vmid, node, status }], await this.#queryTasks())
     if (isWorking(guest!)) this.#running.set(sid, { node, since, seenAt: this.clock.now() })
     return judgeGuest(guest!)
   }
 
-  #askBootTime(view: WatcherSnapshot): Promise<void> | undefined {
+  #queryBootTime(view: WatcherSnapshot): Promise<void> | undefined {
     const { payload, proxmox } = this.#context
     if (!view.online.includes(payload.node)) return undefined
     const request = proxmox.hostStatus(payload.node, this.#requestOptions())
     return this.#readStartTime(request, view).then((bootedAt) => {
       this.#bootedAt = bootedAt
 
-      // A reboot can fit between two snapshots, and what was seen before it says nothing of a guest now.
+      // A reboot can fit between two snapshots, so forget the guests that we last saw on this node before it booted.
       for (const [sid, { node, seenAt }] of this.#running) {
         if (node === payload.node && seenAt < bootedAt) this.#running.delete(sid)
       }
     })
   }
 
-  /** Works out when a guest or node was started, from the uptime in its answer. */
+  /** Calculates when a guest or node started, from the uptime in the response. */
   async #readStartTime(request: Promise<{ uptime: number }>, view: WatcherSnapshot): Promise<number> {
-    const answer = request.then(({ uptime }) => ({ uptime, at: performance.now() }))
-    const [{ uptime, at }] = await Promise.all([answer, this.#updateSimulatedClock(view)])
+    const response = request.then(({ uptime }) => ({ uptime, at: performance.now() }))
+    const [{ uptime, at }] = await Promise.all([response, this.#updateSimulatedClock(view)])
     return this.clock.now(at) - uptime
   }
 
-  /** A node takes 10 s or more to give up on a dead storage. The snapshots go on meanwhile. */
-  async #askStorage(view: WatcherSnapshot): Promise<void> {
-    if (this.#isAskingStorage) return
+  /**
+   * Starts reading the storage's status in the background. A node takes 10 s or more to give up on a dead storage, and
+   * the snapshots must continue in the meantime.
+   */
+  async #queryStorage(view: WatcherSnapshot): Promise<void> {
+    if (this.#isReadingStorage) return
     await this.#updateSimulatedClock(view)
 
-    this.#isAskingStorage = true
+    this.#isReadingStorage = true
     void bestEffort(this.#readStorage(), 'it is asked again, and only an answer counts').then(() => {
-      this.#isAskingStorage = false
+      this.#isReadingStorage = false
     })
   }
 
@@ -243,17 +260,17 @@ export class DrillObserver {
     this.#storage = { active, at }
   }
 
-  async #askTasks(): Promise<readonly ClusterTask[]> {
+  async #queryTasks(): Promise<readonly ClusterTask[]> {
     const tasks = await this.#context.proxmox.clusterTasks(this.#requestOptions())
     for (const task of tasks) this.#tasks.set(taskKey(task), task)
     return tasks
   }
 }
 
-/** A task keeps its key when it ends. */
+/** Identifies a task by the fields that stay the same when it finishes. */
 const taskKey = ({ node, type, id, starttime }: ClusterTask) => `${node}/${type}/${id}/${starttime}`
 
-/** Reads the cluster through any node but the one that fails. */
+/** Reads the quorum, node and HA states through the nodes other than `failingNode`. */
 export async function readSurvivors(proxmox: ProxmoxPort, failingNode: string): Promise<WatcherSnapshot> {
   const options = { avoid: [failingNode], wait: 'routine' } as const
   const [status, entries, manager] = await Promise.all([
@@ -271,13 +288,13 @@ export async function readSurvivors(proxmox: ProxmoxPort, failingNode: string): 
   }
 }
 
-/** Converts what the cluster's watcher has read, if that is complete enough to be trusted. */
+/** Converts the watcher's cluster state to a `WatcherSnapshot`. Returns `undefined` if essential parts are missing. */
 export function snapshotOfWatcher(cluster: ClusterSnapshot): WatcherSnapshot | undefined {
   const { ha, status, tasks, manager } = cluster
   const quorate = isQuorate(cluster)
   if (quorate === undefined || !ha || !status) return undefined
 
-  // A node counts as online again only when HA has seen it too.
+  // Only count a node as online again once HA has seen it too.
   const online = status.members.filter((member) => isUp(member) && !isLostForHa(manager?.nodes[member.name]))
   const snapshot: WatcherSnapshot = {
     quorate,

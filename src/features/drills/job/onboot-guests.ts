@@ -1,9 +1,10 @@
 /**
- * Shuts down the guests that were off before a drill, and that the boot of the restored node has started.
+ * Shuts down guests that were off before a drill (a node failure caused on purpose) but were started when the node
+ * booted again.
  *
- * A node that boots starts every guest with the option `onboot`, whether or not it ran before, and a drill must leave
- * the cluster as it found it. The list of those guests is stored as a step, so after a crash each shutdown task is
- * found again.
+ * A booting node starts every guest that has the `onboot` option, whether or not it was running before, and a drill
+ * must leave the cluster as it found it. We store the list of these guests as a job step, so that after a crash we find
+ * their existing shutdown tasks.
  */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import {
@@ -17,7 +18,7 @@ import { known, type Observed, observe } from '../../../core/observed.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { Drill } from './prepare.ts'
 
-/** Returns the guests that were asked to shut down. After a crash, no request is sent twice. */
+/** Shuts these guests down and returns them, or the reason why they couldn't be read. Sends no request twice. */
 export async function stopOnbootGuests({
   context,
   baseline,

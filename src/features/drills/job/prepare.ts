@@ -1,12 +1,14 @@
 /**
- * The first phase of a drill, and the types that all later phases share.
+ * The first phase of a drill, which makes a node fail on purpose to test HA. Also defines the types that the later
+ * phases share. This phase:
+ * 1. Repeats the safety checks and records the baseline: which nodes are online, where each guest runs, and what we
+ *    predict for it.
+ * 2. Sets Ceph's `noout` flag if Ceph will lose copies, so that it doesn't start rebuilding them.
+ * 3. Declares the predicted events as expected, so that they don't alert anyone, and announces the drill.
+ * 4. Starts the probes that measure whether the guests' services respond.
  *
- * It repeats the safety checks and records the baseline: which nodes are online, where each guest runs, and what is
- * predicted for it. If Ceph would lose copies, it sets the flag `noout`, so that Ceph does not rebuild them. It then
- * declares the predicted events, which must not alert anybody, and starts the probes.
- *
- * The baseline is stored as a step. After a crash the job compares with the cluster as it was before the fault, and
- * does not repeat checks that its own fault would fail.
+ * The baseline is stored as a job step, which isn't run again after a crash. A resumed job therefore still compares
+ * against the cluster as it was before the fault, and doesn't repeat checks that its own fault would now fail.
  */
 
 import { reducesCopies } from '../../../cluster/ceph/loss.ts'
@@ -32,48 +34,51 @@ import { LiveCard } from './live-card.ts'
 import { DrillObserver } from './observe.ts'
 import type { drillJobTexts } from './texts.ts'
 
-/** What the job runner offers: steps that are stored, Proxmox, the chat, and the services of drills. */
+/** What the job runner provides to a drill: stored steps, the Proxmox API, the chat and the drill services. */
 export type DrillContext = RunContext<DrillOrder, typeof drillJobTexts.en>
 
-/** The cluster before the fault. */
+/** The state of the cluster before the fault. */
 export interface Baseline {
-  /** Seconds on Proxmox's clock. */
+  /** When the baseline was taken, in seconds on Proxmox's clock. */
   at: number
   online: readonly string[]
-  /** Guests that ran, and their nodes. */
+  /** Maps the HA ID (such as `vm:100`) of each running guest to its node. */
   running: Readonly<Record<string, string>>
-  /** Guests that were in the HA state `error` already. */
+  /** The guests that were already in the HA state `error`. */
   errors: readonly string[]
-  /** What the fault is predicted to do to the cluster and to each guest. */
+  /** The predicted effect of the fault on the cluster and on each guest. */
   impact: Impact
   /** Guests managed by HA. */
   managed: readonly string[]
 }
 
-/** A guest that ran on the node before the fault. */
+/** A guest that was running on the drill's node before the fault. */
 export interface BaselineGuest {
   sid: string
   vmid: number
   kind: 'qemu' | 'lxc'
 }
 
-/** What the first phase stores for the others. */
+/** What the first phase stores for the later ones. */
 export interface Prepared {
   baseline: Baseline
   guests: readonly BaselineGuest[]
-  /** Guests that move must run again within this time. */
+  /** The longest acceptable downtime for a guest that moves. */
   withinSeconds: number
-  /** Another node, whose clock dates the fault. */
+  /** Another node, whose clock we use to time the fault. */
   clockNode: string
-  /** The guests that are off and that the boot of the node may start. Earlier releases did not store them. */
+  /** The stopped guests that the node's boot may start. Missing in jobs stored by earlier releases. */
   onbootVmids?: number[]
-  /** The same guests with their names, which Proxmox forgets while their node is off. Earlier releases did not store them. */
+  /**
+   * The same guests with their names, which Proxmox doesn't report while their node is off. Missing in jobs stored by
+   * earlier releases.
+   */
   onbootGuests?: { sid: string; name: string }[]
 }
 
 export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof readBaseline>>>()
 
-/** What each phase of a running drill works with. */
+/** The state that all phases of a running drill share. */
 export interface Drill extends Prepared {
   context: DrillContext
   observer: DrillObserver
@@ -81,20 +86,25 @@ export interface Drill extends Prepared {
   probes: DowntimeProbes
   failedStarts: FailedStarts
   nooutOwner: NooutOwner
-  /** The checks were made before a crash, or a QDevice votes, whose service can end without any other sign. */
+  /**
+   * Whether to check quorum again right before the fault. Set if the checks ran before a crash, or if the cluster has a
+   * QDevice, whose service can stop without any other sign.
+   */
   mustRecountVotes: boolean
 }
 
-/** Predicted events open no incidents. If the job dies without cleaning up, they do so again after this time. */
+/** How long the predicted events are kept from opening incidents if the job dies without cleaning up. */
 const expectedForMs = 3600_000
 
 /**
- * Predicts and checks again, since the approval may be hours old, and tells the watcher which events to
- * expect. Nothing has been broken when it throws.
+ * Runs the first phase. Predicts and checks again, because the approval may be hours old. It injects no fault, so the
+ * node is untouched if it throws.
+ *
  * @throws UserError `checks-failed`, `device-test-failed`
  */
 export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const { payload, job, runStep, drills } = context
+  // After a crash, `runStep` returns the stored result without calling the function, so this stays true.
   let isCheckOld = true
   const { changes, stopsOsds, hasQdevice, ...prepared } = await runStep(checkStep, () => {
     isCheckOld = false
@@ -130,7 +140,7 @@ async function readBaseline(context: DrillContext) {
 
   const clusterFacts = await readPlanFacts(withCurrentGuests(proxmox), payload, { work, signal })
   const own = await locateQuorumIn(clusterFacts.look, context.power, context.job.cluster)
-  // Jobs and incidents were checked when the drill was ordered.
+  // Skip the checks for jobs and incidents, which ran when the drill was requested.
   const facts = { ...clusterFacts, jobs: [], incidents: [], own, powerControl: powerDevices.powerControl(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
@@ -173,7 +183,7 @@ async function testPowerDevice({ payload: { node }, powerDevices, strings, userE
   }
 }
 
-/** Guests that HA does not start again. */
+/** Returns the node's guests that HA won't restart, because it doesn't manage them. */
 export const guestsWithoutHa = ({
   baseline,
   guests,

@@ -1,9 +1,10 @@
 /**
- * Tells people what a drill has left different from before, and what they have to do about it.
+ * Tells users what is different after a drill (a node failure caused on purpose) and what they need to do about it, for
+ * example "pve1 has not come back. Press its power button, or: node wake pve1".
  *
- * `listRemains` is for a drill that reached its report, and works from the results of its phases. `listDrillLeftovers` is
- * for a job that has failed, and reads the cluster instead. Both suggest a command such as `vm start 101` for each
- * guest that is down and that HA will not start.
+ * `listRemains` is for a drill that reached its report, and uses the results of its phases. `listDrillLeftovers` is for
+ * a job that has failed, and reads the cluster instead. Both suggest a command such as `vm start 101` for each guest
+ * that is down and that HA won't start.
  */
 import { hasProcess, readGuests } from '../../../cluster/guests/guest-states.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -20,7 +21,7 @@ import type { drillJobTexts } from './texts.ts'
 
 type RestoredResult = DrillResult & { restored: Restored }
 
-/** What a person has to know or do after a drill. The list is empty if everything is as before. */
+/** Returns what users need to know or do after a drill, as a list of sentences. Empty if everything is as before. */
 export function listRemains(drill: Drill, guests: readonly DrillGuest[], result: DrillResult): string[] {
   const { restored, verification } = result
   if (!restored) return []
@@ -58,7 +59,7 @@ function describeNodeRemains(drill: Drill, guests: readonly DrillGuest[], result
   const lines: string[] = []
   if (wasStoppedAfterFault(result)) {
     const wentDown = guests.filter(({ downAt }) => downAt !== undefined)
-    lines.push(translate('undone', { node, guests: nameGuests(wentDown) || strings.ha.drill.labels.none }))
+    lines.push(translate('undone', { node, guests: formatGuestNames(wentDown) || strings.ha.drill.labels.none }))
   }
   if (result.restored.node === 'never-down') lines.push(translate('neverDown', { node }))
   if (result.restored.node === 'still-down') lines.push(translate('stillDown', { node }))
@@ -74,7 +75,9 @@ function describeStorageRemains(drill: Drill, storage: string, result: RestoredR
   if (wasStoppedAfterFault(result)) {
     const hanging = impact.predictions.filter(({ outcome }) => outcome === 'stalls')
     const lostAt = measurements.lostAt ?? measurements.timeline[0]?.at ?? restored.at
-    lines.push(translate('waited', { guests: nameGuests(hanging), storage, seconds: Math.round(restored.at - lostAt) }))
+    lines.push(
+      translate('waited', { guests: formatGuestNames(hanging), storage, seconds: Math.round(restored.at - lostAt) }),
+    )
   }
 
   const isStillCut = restored.node === 'still-down' || verification.missing.includes(nameFaultTarget(impact))
@@ -82,16 +85,16 @@ function describeStorageRemains(drill: Drill, storage: string, result: RestoredR
   return lines
 }
 
-/** Whether the drill was ended early although its fault had taken effect. */
+/** Returns whether the drill was stopped early after its fault had already taken effect. */
 function wasStoppedAfterFault({ measurements: { stop }, restored }: RestoredResult): boolean {
   if (stop === undefined) return false
   return stop.code !== 'not-gone' && restored.node !== 'never-down'
 }
 
-const nameGuests = (guests: readonly { name: string; sid: string }[]): string =>
+const formatGuestNames = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
-/** Suggests the command that starts a guest: `vm start 101` for `vm:101`. */
+/** Suggests the command that starts a guest, such as `vm start 101` for `vm:101`. */
 const suggestStart = (sid: string, translate: DrillContext['translate']): string =>
   translate('startLine', { line: sid.replace(':', ' start ') })
 
@@ -104,8 +107,9 @@ type EndedDrill = Pick<
 >
 
 /**
- * Reads how a drill whose job has failed has left the cluster.
- * @param prepared what its first phase has stored, if it got as far as the fault
+ * Reads the cluster after a drill's job has failed, and describes the state that the drill has left it in.
+ *
+ * @param prepared What the first phase stored, or `undefined` if the job didn't get as far as the fault.
  */
 export async function listDrillLeftovers(
   { payload: { node, storage }, proxmox, translate }: EndedDrill,
@@ -124,7 +128,7 @@ export async function listDrillLeftovers(
   const { guests, onbootVmids = [], onbootGuests = [] } = prepared
   const current = await readGuests(proxmox, [...guests.map(({ vmid }) => vmid), ...onbootVmids])
   for (const { sid, vmid } of guestsWithoutHa(prepared)) {
-    // A guest whose state cannot be read is on a node that is not back.
+    // Also suggest a start if the guest's state can't be read, which means that its node isn't back yet.
     const guest = current.get(vmid)
     if (guest && !isWorking(guest)) lines.push(suggestStart(sid, translate))
   }

@@ -1,14 +1,15 @@
 /**
- * Starts the guests that went down with the node of a drill and that Proxmox HA does not manage.
+ * Restarts the guests that went down with the node during a drill (a node failure caused on purpose) and that HA
+ * doesn't manage.
  *
- * Whether a guest needs a start is stored as a step, since its node may have started it at boot. After a crash the same
- * guests are chosen, and their start tasks are found again.
+ * The node may already have started some of them at boot, so we check each guest and store the result as a job step.
+ * After a crash, we therefore choose the same guests and find their existing start tasks.
  */
 import { UserError } from '../../../core/errors.ts'
 import type { FailedStart } from '../failed-starts.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
 
-/** Starts the guests on the restored node that HA does not start. Returns those that did not start, which it has announced. */
+/** Starts the non-HA guests on the restored node. Announces those that fail to start in the chat, and returns them. */
 export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]> {
   const { payload, proxmox, startTaskOnce, waitForTask, runStep } = drill.context
   const { node } = payload
@@ -18,7 +19,7 @@ export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]>
     const guest = { node, kind, vmid }
     const isStopped = async (): Promise<boolean> => (await proxmox.guestState(guest)).status === 'stopped'
 
-    // Each guest has two stored steps, which need numbers of their own: the check and the start.
+    // Each guest has two stored steps, the check and the start, and each needs a unique iteration number.
     const checkIteration = 2 * index + 1
     const needsStart = await runStep('restart', isStopped, checkIteration)
     if (!needsStart) continue
@@ -29,7 +30,7 @@ export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]>
       await waitForTask('restart', await startTaskOnce('restart', start, checkIteration + 1))
     } catch (error) {
       if (!(error instanceof UserError)) throw error
-      // Proxmox or a person may have started it meanwhile.
+      // It isn't a failure if Proxmox or a user has started the guest in the meantime.
       if (!(await isStopped())) continue
 
       const failure = { sid, node, reason: error.raw ?? error.code }
