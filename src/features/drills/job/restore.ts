@@ -1,13 +1,14 @@
 /**
- * The phase of a drill that brings the broken node back, and asks a person for help if it cannot.
- * workers/drills/drill.ts calls it after the measuring, also if the drill was aborted.
+ * The phase of a drill that brings the node back after we have made it fail on purpose. `workers/drills/drill.ts` calls
+ * it after measuring, even if the drill was aborted.
  *
- * It first waits until the node is really down, because a node that is still shutting down ignores a request to power
- * on. It then reconnects or powers on the node, and repeats that until the node is back. A person is asked after five
- * minutes, or at once if nothing else can power it on. After 30 minutes (3 for a storage) an incident may open, and
- * after two hours the drill gives up.
+ * 1. Wait until the node is really down, because a node that is still shutting down ignores a power-on request.
+ * 2. Reconnect it or power it on, and repeat that until it is back.
+ * 3. Ask for help in the chat after 5 minutes, or immediately if only a person can power it on.
+ * 4. Let an incident open after 30 minutes, and give up after two hours.
  *
- * A crash repeats the unfinished wait, with its timers from zero.
+ * If the node has only lost a storage, we ask for help and let an incident open after 3 minutes. After a crash, the
+ * unfinished wait is repeated with its timers reset.
  */
 import type { PowerControl } from '../../../cluster/nodes/power-device.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -18,54 +19,58 @@ import { maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
 import { choosePowerOn, retryUndo, type UndoResult, undoFault } from './undo-fault.ts'
 
-/** How a drill has left its node. */
+/** The state in which a drill has left its node. */
 export interface Restored {
-  /** Seconds on Proxmox's clock. */
+  /** When the phase ended, in seconds on Proxmox's clock. */
   at: number
-  /** `back`: online, or connected to its storage again. `never-down`: it ignored the command to shut down. */
+  /** `back` means online or reconnected to its storage. `never-down` means that it ignored the shutdown command. */
   node: 'back' | 'still-down' | 'never-down'
-  /** The person who said that the node is handled, which ended the waiting. */
+  /** The user who ended the wait with `drill done`, if any. */
   by?: string
 }
 
-// All seconds in this file are counted on Proxmox's clock.
+// All durations in seconds in this file are measured on Proxmox's clock.
 const maxShutdownSeconds = 20 * 60
-/** If a crash hid whether the node was told to shut down, it may never do so. */
+/** A shorter limit for when a crash leaves us unsure whether the shutdown command was sent, so it may never happen. */
 const maxUncertainShutdownSeconds = 60
 const askAgainSeconds = 10 * 60
 const maxWaitSeconds = 2 * 3600
 
 /**
- * How often the fault is undone again, when a person is asked for help, and when the people on call are told. Until a node
- * votes, nothing shows whether it boots or is still off.
+ * How often we retry the undo, when we ask for help, and when the people on call are alerted. We have to rely on time,
+ * because until a node rejoins the cluster, nothing shows whether it is booting or still off.
  */
 const nodeLimits = { retryMs: 30_000, askAfterSeconds: 5 * 60, incidentAfterSeconds: 30 * 60 }
 const storageLimits = { retryMs: 10_000, askAfterSeconds: 3 * 60, incidentAfterSeconds: 3 * 60 }
 
-/** The first iteration of `restore` stores whether the node went down, and the second undoes the fault. */
+/** Stores the result of this phase. Iteration 1 of `restore` stores whether the node went down, and 2 is the undo. */
 export const returnStep = defineStep('restore', 3).returning<Restored>()
 
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer } = drill
   const { runStep } = context
 
-  // The answer is stored: after a crash the node may be back, and nobody must wait for it to go down again.
+  // Store the result, so that after a crash we don't wait for a node to go down that is already back.
   const wentDown = await runStep('restore', async () => (await waitUntilDown(drill, fault, measurements)) === 'down')
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
-  // A node that reboots comes back by itself.
+  // A rebooting node comes back on its own.
   const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFault(context)
   return runStep(returnStep, () => waitUntilBack(drill, firstUndo, measurements))
 }
 
-/** If the cluster cannot be read for `maxBlindMs`, the node counts as down, so that it is not left without power. */
+/**
+ * Waits for the node to go offline. If the cluster can't be read for `maxBlindMs`, we assume that it has, so that it
+ * isn't left without power.
+ */
 async function waitUntilDown(
   { context, observer }: Drill,
   fault: InjectedFault,
   measurements: Measurements,
 ): Promise<'down' | 'still-up'> {
   const { node, storage } = context.payload
-  // There is nothing to wait for if the measuring saw the node go, or if it has only lost a storage and stays online.
+  // There's nothing to wait for if we have already seen the node go down, or if it only lost a storage and stays
+  // online.
   if (measurements.lostAt !== undefined || storage !== undefined) return 'down'
   if (measurements.stop?.code === 'not-gone') return 'still-up'
 
@@ -90,10 +95,12 @@ async function waitUntilDown(
   return result ?? 'still-up'
 }
 
-/** A fast reboot can fall between two snapshots. Then only the boot time shows that the node was down. */
+/** Returns whether the node has booted since the fault, which is the only sign of a reboot between two snapshots. */
 export const hasBootedSinceFault = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): boolean => bootedAt > fault.from
 
-/** Polls until the node is back, and retries the undo: a node that was still shutting down has ignored the first one. */
+/**
+ * Polls until the node is back. Keeps retrying the undo, because a node that was still shutting down has ignored it.
+ */
 async function waitUntilBack(
   { context, observer }: Drill,
   firstUndo: UndoResult,
@@ -117,15 +124,16 @@ async function waitUntilBack(
       if (isBack(payload, snapshot, waitingSince)) return { at: now, node: 'back' }
     }
 
-    // Somebody has typed `drill done` to take the node over.
+    // Stop waiting if a user has typed `drill done` to take over.
     const handledBy = await drills.handledBy(job.id)
     if (handledBy !== undefined) return { at: now, node: 'still-down', by: handledBy }
 
-    // `now` stands still while the cluster cannot be read. Without the local clock, nobody would be asked for help then.
+    // `now` doesn't advance while the cluster can't be read, so also use the local clock. Otherwise we would never ask
+    // for help in that case.
     const waitedSeconds = Math.max(now - (waitingSince ?? now), (performance.now() - startedAtMs) / 1000)
     if (waitedSeconds > maxWaitSeconds) return { at: now, node: 'still-down' }
 
-    // `too-early` has sent nothing, so it needs no pause before the next try.
+    // After `too-early` no request has been sent, so we can retry without a pause.
     const isRetryDue = lastUndo === 'too-early' || performance.now() - lastUndoAtMs > limits.retryMs
     if (isRetryDue) {
       const offlineSeconds = Math.max(waitedSeconds, now - (lostAt ?? now))
@@ -140,26 +148,29 @@ async function waitUntilBack(
   return restored ?? { at: now, node: 'still-down' }
 }
 
-/** Returns a function to call while the node is down. It asks for help when that is due, and later lets an incident open. */
+/**
+ * Returns a function to call on every poll while the node is down. It asks for help when that is due, repeats the
+ * request every `askAgainSeconds`, and eventually lets an incident open.
+ */
 function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfterSeconds }: typeof nodeLimits) {
   let timesAsked = 0
   let isIncidentAllowed = false
 
-  function countDueRequests(waitedSeconds: number, lastUndo: UndoResult): number {
-    // A node that reboots comes back by itself, even if only a person could power it on.
+  function countDueHelpRequests(waitedSeconds: number, lastUndo: UndoResult): number {
+    // A rebooting node comes back on its own, even if only a person could power it on.
     const cannotComeBack = lastUndo === 'needs-person' && context.payload.kind !== 'reboot'
     const isHelpNeeded = cannotComeBack || waitedSeconds > askAfterSeconds
     return isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
   }
 
   return async (waitedSeconds: number, lastUndo: UndoResult): Promise<void> => {
-    const timesDue = countDueRequests(waitedSeconds, lastUndo)
+    const timesDue = countDueHelpRequests(waitedSeconds, lastUndo)
     if (timesDue > timesAsked) {
       await askForHelp(context, { iteration: timesDue, lastUndo, isReminder: timesAsked > 0 })
       timesAsked = timesDue
     }
 
-    // An outage that the drill expects alerts nobody. Ending the expectation opens the incident.
+    // The drill has declared this outage as expected, so it alerts no one. Ending the expectation opens the incident.
     if (!isIncidentAllowed && waitedSeconds > incidentAfterSeconds) {
       await context.endExpectation({ succeeded: false })
       isIncidentAllowed = true
@@ -167,14 +178,17 @@ function createEscalation(context: DrillContext, { askAfterSeconds, incidentAfte
   }
 }
 
-/** A storage's status from before `since` is stale: it may still say `active` from before the cut. */
+/**
+ * Returns whether the node is online, or in a storage drill whether the storage is active. A storage status from before
+ * `since` is ignored, because it may still say `active` from before the cut.
+ */
 function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, since: number): boolean {
   if (storage === undefined) return snapshot.online.includes(node)
   return snapshot.storage?.active === true && snapshot.storage.at >= since
 }
 
 interface HelpRequest {
-  /** Counts from 1. Each iteration posts a new message; after a crash the message of the same one is edited. */
+  /** The number of this request, from 1. Each number posts a new message, and a repeat after a crash edits it. */
   iteration: number
   lastUndo: UndoResult
   isReminder: boolean
@@ -183,7 +197,7 @@ interface HelpRequest {
 async function askForHelp(context: DrillContext, { iteration, lastUndo, isReminder }: HelpRequest): Promise<void> {
   const { payload, job, postInThread, translate, drills } = context
   const { node, storage } = payload
-  // This comes before the message, because `drill done` is refused until help was asked for.
+  // Record this before posting, because `drill done` is rejected until we have asked for help.
   await drills.noteHelpAsked(job.id)
 
   const values = { node, minutes: ((iteration - 1) * askAgainSeconds) / 60 }
@@ -201,7 +215,9 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
   await postInThread(`person.${iteration}`, { title, state: 'waiting', text }, { isReminder })
 }
 
-/** People are told that a webhook was asked only if it has accepted a request. */
+/**
+ * Chooses the `how-…` text that tells users what we have tried. It only mentions a webhook that accepted our request.
+ */
 function chooseInstructions(context: DrillContext, lastUndo: UndoResult): PowerControl['restore'] | 'refused' {
   const { restore: method } = context.powerDevices.powerControl(context.payload.node)
   if (method === 'webhook') return choosePowerOn(context) === 'webhook' && lastUndo === 'undone' ? method : 'person'

@@ -1,8 +1,12 @@
+/**
+ * The English and Spanish texts of the job that runs a drill (a node failure caused on purpose): the labels of its
+ * steps, what it asks users to do, and its errors. `{name}` is a placeholder. An error has a message (`says`) and a
+ * suggested command (`hint`).
+ */
 import { nooutTexts } from '../../../cluster/ceph/noout.ts'
 import { lossErrors } from '../../../cluster/ceph/texts.ts'
 import { defineTexts } from '../../../core/language.ts'
 
-/** What the job of a drill says: its steps, what it asks people to do, and why it fails. */
 export const drillJobTexts = defineTexts({
   en: {
     title: 'Drill on {node} ({kind})',

@@ -1,11 +1,16 @@
 /**
- * The phase of a drill that checks, after the broken node is back, that the cluster is as it was before the fault.
+ * The phase of a drill that checks whether the cluster is as it was before we made the node fail. It runs after the
+ * attempt to restore the node.
  *
- * Proxmox HA restarts its own guests, and moves some back to their preferred node (failback). Once the node has booted,
- * this phase starts the other guests, shuts down those that only the node's boot has started, and waits up to 15
- * minutes for the rest. A guest that cannot be read is reported as unknown, never as fine or as missing.
+ * Proxmox HA restarts the guests that it manages, and moves some of them back to their preferred node (failback). If
+ * the node is back, this phase:
+ * 1. Waits for it to finish booting, and starts the guests that HA doesn't manage.
+ * 2. Shuts down the guests that were off before and have been started by the boot.
+ * 3. Waits up to 15 minutes for everything else to recover, and then reads all these guests once more.
+ * 4. Refines the measured downtimes with the node's own task list.
  *
- * Each wait stores its result as an iteration of the step `verify`, so a crash repeats only the unfinished one.
+ * A guest that can't be read is reported as unknown, never as fine or missing. Each wait stores its result as an
+ * iteration of the job step `verify`, so after a crash only the unfinished wait is repeated.
  */
 import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -33,36 +38,39 @@ import type { BaselineGuest, Drill } from './prepare.ts'
 import { startGuestsWithoutHa } from './restart-guests.ts'
 import type { Restored } from './restore.ts'
 
-/** The cluster at the end of a drill. */
+/** The state of the cluster at the end of a drill. */
 export interface Verification {
-  /** Seconds on Proxmox's clock. */
+  /** When the cluster was checked, in seconds on Proxmox's clock. */
   at: number
-  /** What is not as before: guests by their HA id, the node, or its storage. */
+  /** What isn't as before: guests by their HA ID (such as `vm:100`), the node, or its storage. */
   missing: string[]
-  /** Why a part of the cluster could not be read. An empty `missing` proves nothing then. */
+  /** Why part of the cluster couldn't be read. If this is set, an empty `missing` doesn't mean that all is well. */
   unread?: Reason | undefined
-  /** The names of the guests that the boot has started, and that are off again. */
+  /** The names of the guests that the boot started and that we have shut down again. */
   stoppedAgain?: string[]
   /** A sentence for each start that failed, with its reason. @default [] */
   failedStarts?: string[]
-  /** Where each guest runs, and since when. */
+  /** The node on which each running guest ended up, and since when it has been running, by HA ID. */
   ends: Record<string, { node: string; since: number }>
 }
 
-/** Only `clear` means "as before". */
+/** Returns `clear` if everything is confirmed to be as before, and otherwise `problems` or `unknown`. */
 export const concludeDrill = ({ missing, unread }: Verification): Conclusion<string> =>
   conclude(known(missing), unread ? { isKnown: false, reason: unread } : known([]))
 
 const timeoutMs = 15 * 60_000
 const finalCheckTimeoutMs = 60_000
-/** More than a node does during a drill, even with a hundred guests. */
+/** The limit for the node's task list. A node runs fewer tasks than this during a drill, even with a hundred guests. */
 const maxTasks = 1000
-/** Iterations of the step `verify`, which running jobs have stored. The first one is the wait for the guests. */
+/**
+ * The iteration numbers of the `verify` step. Iteration 1 is the wait for the guests. Don't change them, because
+ * running jobs have stored results under them.
+ */
 const iterations = { correctMeasurements: 2, storage: 3, finalCheck: 4 }
 
 /**
- * Starts the guests without HA and waits until everything is as before: each guest runs, and is back on its node if it fails
- * back by itself. Then corrects the measurements by the tasks that only the node itself knows.
+ * Starts the non-HA guests and waits until everything is as before: each guest is running, and is back on its node if
+ * HA fails it back. Then corrects the measurements with the tasks that only the node itself knows about.
  */
 export async function verifyRecovery(
   drill: Drill,
@@ -80,7 +88,7 @@ export async function verifyRecovery(
 
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedSids = failedStarts.map(({ sid }) => sid)
-  const unwanted = await stopOnbootGuests(drill)
+  const startedByBoot = await stopOnbootGuests(drill)
   const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
 
   const afterStorage = isStorageDrill
@@ -88,7 +96,7 @@ export async function verifyRecovery(
     : afterGuests
   const verification = await runStep(
     'verify',
-    () => runFinalCheck(drill, afterStorage, unwanted),
+    () => runFinalCheck(drill, afterStorage, startedByBoot),
     iterations.finalCheck,
   )
 
@@ -101,7 +109,9 @@ export async function verifyRecovery(
 }
 
 /**
- * A node votes long before its API answers, and starts its own guests last.
+ * Waits until the node has finished booting. Being online isn't enough: a node rejoins the cluster long before its API
+ * responds, and it starts its guests last.
+ *
  * @throws UserError `boot-stalled`
  */
 async function requireBoot(drill: Drill): Promise<void> {
@@ -110,11 +120,13 @@ async function requireBoot(drill: Drill): Promise<void> {
   const boot = await context.runStep('boot', () => waitForBoot(context, node))
   if (boot.verdict === 'booted') return
 
+  // If the boot got as far as the API, start the non-HA guests before giving up.
   const hasApi = boot.awaits === 'ha' || boot.awaits === 'guests'
   if (hasApi) await startGuestsWithoutHa(drill)
   throw new UserError('boot-stalled', { node, cause: describeBoot(node, boot, context.job.language) })
 }
 
+/** Polls until all guests have recovered, or until those that haven't are known to stay down. */
 async function waitUntilAsBefore(
   drill: Drill,
   restored: Restored,
@@ -136,12 +148,13 @@ async function waitUntilAsBefore(
     findings = restored.node === 'still-down' ? { missing } : separateUnread(missing, snapshot)
     await drill.failedStarts.announceTasks(snapshot)
 
-    // Waiting helps neither a node that has not come back, nor a guest that nothing will start again.
+    // There's no point in waiting if the node hasn't come back, or for a guest that nothing will restart.
     if (restored.node === 'still-down') return 'done'
     const staysDown = (sid: string): boolean =>
       failedSids.includes(sid) || isStuck(snapshot, sid) || snapshot.services[sid]?.state === 'error'
 
-    // Until the node has its lock again, HA does not manage the guests that failed back, and another drill is refused.
+    // Also wait for the node's HA lock. Until it has that, HA doesn't manage the guests that failed back, and another
+    // drill would be rejected.
     const isHaReady = !snapshot.awaitingLock?.includes(drill.context.payload.node)
     return missing.every(staysDown) && isHaReady ? 'done' : undefined
   }
@@ -157,23 +170,27 @@ async function waitUntilAsBefore(
   }
 }
 
-/** A guest that could not be asked about is not known to be missing. */
+/** Leaves the guests whose query failed out of `missing`, and reports the failure as `unread` instead. */
 function separateUnread(
-  unseen: readonly string[],
+  unseenSids: readonly string[],
   { conditions = {} }: Snapshot,
 ): Pick<Verification, 'missing' | 'unread'> {
-  const failure = unseen.map((sid) => conditions[sid]).find((condition) => condition?.isKnown === false)
-  return { missing: unseen.filter((sid) => conditions[sid]?.isKnown !== false), unread: failure?.reason }
+  const failure = unseenSids.map((sid) => conditions[sid]).find((condition) => condition?.isKnown === false)
+  return { missing: unseenSids.filter((sid) => conditions[sid]?.isKnown !== false), unread: failure?.reason }
 }
 
-/** The observer stops asking about a guest that it has seen working, and never asks about those that were off. */
+/**
+ * Reads the guests once more and compares them with their state before the drill. This is needed because the observer
+ * stops querying a guest once it has seen it running, and never queries those that were off.
+ */
 async function runFinalCheck(
   { context, onbootVmids = [] }: Drill,
   findings: Verification,
-  unwanted: Observed<UnwantedGuest[]>,
+  startedByBoot: Observed<UnwantedGuest[]>,
 ): Promise<Verification> {
   const vmids = [...Object.keys(findings.ends).map(vmidOfSid), ...onbootVmids]
   const read = () => readConditions(context.proxmox, vmids)
+  // Wait for a definite state for every guest. After the timeout, use whatever we get.
   const readSettled = async () => {
     const guests = await read()
     return [...guests.values()].some((guest) => isInTransition(guest) || guest.condition === 'unknown')
@@ -186,7 +203,7 @@ async function runFinalCheck(
 
   const missing = new Set(findings.missing)
   const ends = { ...findings.ends }
-  let unread = unwanted.isKnown ? findings.unread : unwanted.reason
+  let unread = startedByBoot.isKnown ? findings.unread : startedByBoot.reason
   for (const vmid of vmids) {
     const guest = guests.value.get(vmid)
     const conditionBefore = onbootVmids.includes(vmid) ? 'stopped' : 'works'
@@ -198,11 +215,15 @@ async function runFinalCheck(
     }
   }
 
-  const shutdownRequested = unwanted.isKnown ? unwanted.value : []
+  const shutdownRequested = startedByBoot.isKnown ? startedByBoot.value : []
   const stopped = shutdownRequested.filter(({ vmid }) => guests.value.get(vmid)?.condition === 'stopped')
   return { ...findings, missing: [...missing], ends, unread, stoppedAgain: stopped.map(({ name }) => name) }
 }
 
+/**
+ * Returns what hasn't recovered: guests that aren't running, haven't failed back or are in an unsettled HA state, and
+ * the node or storage itself.
+ */
 function findMissing({ baseline: { impact }, guests }: Drill, snapshot: Snapshot): string[] {
   const isMissing = ({ sid }: BaselineGuest) => {
     const running = snapshot.running[sid]
@@ -220,7 +241,9 @@ function findMissing({ baseline: { impact }, guests }: Drill, snapshot: Snapshot
   return missing
 }
 
-/** A task that ended in the last seconds before the node went down is only in the node's own list. */
+/**
+ * Refines the downtimes with the node's own task list, the only one that has the tasks from just before it went down.
+ */
 async function correctMeasurements(
   { context: { payload, proxmox }, baseline }: Drill,
   measurements: Measurements,

@@ -1,4 +1,9 @@
-/** Calls the webhook that powers on the node of a drill: once for each job, and only when the node must be off. */
+/**
+ * Powers a node back on through a webhook after a drill (a node failure caused on purpose). Used by `undo-fault.ts`.
+ *
+ * A webhook may simply press the power button, which would turn a running node off. So we call it once per job, and
+ * only when the node should be off by now.
+ */
 import { PowerDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { offAfterMs, type PowerOnAttempt, WebhookSwitch } from '../../../cluster/nodes/webhook-switch.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -9,14 +14,14 @@ import type { DrillContext } from './prepare.ts'
 import type { UndoResult } from './undo-fault.ts'
 
 /**
- * A `WebhookSwitch` remembers that it was called. A call made while Redis was down is in no journal, so the job would
- * repeat it afterwards unless both used the same object.
+ * The `WebhookSwitch` of each job, which remembers whether it has been called. A call made while Redis was down isn't
+ * recorded in Redis, so the job would repeat it later if the two code paths didn't share this object.
  */
 const switchesByJob = new Map<string, { webhook: WebhookSwitch; usedAtMs: number }>()
-/** A drill gives up after two hours, so an entry that was unused for a day belongs to a job that has ended. */
+/** A drill gives up after two hours, so an entry that hasn't been used for a day belongs to a finished job. */
 const evictAfterMs = 24 * 3600_000
 
-/** Returns a function to poll, for callers that do not know since when the node is offline. */
+/** Returns a function to poll, which tracks how long the node has been offline. For callers that don't know that. */
 export function createWebhookUndo(context: DrillContext, apply: PowerOnAttempt['apply']): () => Promise<UndoResult> {
   let offlineSinceMs: number | undefined
   return async () => {
@@ -30,12 +35,17 @@ export function createWebhookUndo(context: DrillContext, apply: PowerOnAttempt['
   }
 }
 
+/**
+ * Calls the webhook once the node has been offline long enough to be powered off, and returns `too-early` until then.
+ *
+ * @param apply Sends the request, either directly or through the job's record in Redis.
+ */
 export async function callWebhookOnce(
   context: DrillContext,
   offlineMs: number,
   apply: PowerOnAttempt['apply'],
 ): Promise<UndoResult> {
-  // A node whose power was cut has no shutdown to finish, so the wait counts as over.
+  // A node whose power was cut has no shutdown to finish, so skip the wait.
   const silentMs = context.payload.kind === 'power' ? offAfterMs : offlineMs
   try {
     const result = await getSwitch(context).powerOn(context, { silentMs, isAwake: () => isOnline(context), apply })

@@ -1,9 +1,12 @@
 /**
- * Finds the first thing that a site lacks for a guest to survive the loss of its node, and the command that adds it.
+ * Finds the next step that an installation needs for a guest to survive the failure of its node, and the command for
+ * that step. For example, three nodes with only `local-lvm` need shared storage, so we suggest `storage add`.
  *
- * High availability (HA) restarts a guest elsewhere only if the other nodes keep quorum and reach its drives, and only
- * a drill proves that. The answer is read from the cluster each time, because people also work in Proxmox itself. For
- * example, three nodes with nothing but `local-lvm` lack `storage`, which `storage add` supplies.
+ * HA can only restart a guest elsewhere if the other nodes keep quorum and can reach its drives, and only a drill (a
+ * node failure caused on purpose) proves that it works. So we check, in this order, for a cluster, enough votes, shared
+ * storage, an ISO image, a VM, a guest under HA, and a passed drill.
+ *
+ * We read this from the cluster every time, because users also make changes directly in Proxmox.
  */
 import { diskContent } from '../../../cluster/guests/create/choose-storage.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
@@ -29,35 +32,50 @@ import { type NextCommand, steps } from './steps.ts'
 
 type Context = Pick<CommonPlanContext, 'proxmox' | 'cluster' | 'services' | 'signal'>
 
-/** The guest (by name or VMID) and the node that the person has just worked on. They are preferred to others. */
+/** The guest (by name or VMID) and the node that the user has just worked on, which we prefer in suggestions. */
 export interface Focus {
   guest?: string | undefined
   node?: string | undefined
 }
 
-/** `needs-person`: no single command helps, as for a passed-through device or a missing replication job. */
+/**
+ * Why there is no step to suggest:
+ * - `lacks-nothing`: a guest is under HA and a drill has passed.
+ * - `lone-host`: a single host is already in use, and no other host is configured.
+ * - `outage`: quorum, a node or a storage is unavailable right now.
+ * - `needs-person`: no single command helps, as with a passed-through device or a missing replication job.
+ */
 export type NoStep = 'lacks-nothing' | 'lone-host' | 'outage' | 'needs-person'
 
 interface Site extends Resources, ClusterStatus {
-  /** Shared ones come first. Unlike the list of resources, the configuration has a new storage at once. */
+  /**
+   * The enabled storages, shared ones first. The configuration lists a new storage sooner than the resource list does.
+   */
   sections: StorageConfig[]
   /** The requested state of each guest that HA manages, by its ID such as `vm:100`. */
   haStates: ReadonlyMap<string, string>
   reports: DrillReport[]
 }
 
-/** Nobody could guess where the lab has its NAS, so the form comes with it. */
+/**
+ * The address of the NAS in the lab (the simulated cluster). We prefill it in the form, since users couldn't guess it.
+ */
 const labNas = { server: '172.16.1.20', export: '/volume1/NASAccess' }
 
-/** Each guest that is inspected costs a request. */
+/** We inspect only this many guests, because each costs a request. */
 const maxInspectedGuests = 3
 
-/** With fewer nodes, it depends on a QDevice whether one may fail. */
+/** With fewer nodes than this, the cluster needs a QDevice to survive the failure of one. */
 const nodesForMajority = 3
 
-/** @throws if a read fails or the token sees only a part, since nothing is then known to be missing */
+/**
+ * Returns the next command to suggest, or the reason why there is none.
+ *
+ * @throws if a request fails or the token can't see all guests and storages, since we then can't tell what is missing
+ */
 export async function findNextStep(context: Context, focus: Focus): Promise<NextCommand | NoStep> {
   const site = await readSite(context)
+  // Look for a host in `quorum.yaml` that isn't a member of the cluster yet.
   const newHost = context.services.hosts.find((host) => site.members.every(({ name }) => name !== host.name))
 
   if (!site.cluster) return site.guests.length > 0 && !newHost ? 'lone-host' : steps.createCluster()
@@ -97,7 +115,7 @@ async function readSite({ proxmox, cluster, services, signal }: Context): Promis
 async function lacksVotes(site: Site, { proxmox, signal }: Context): Promise<boolean> {
   if (site.members.length >= nodesForMajority) return false
 
-  // A QDevice that has lost its connection needs a repair, not a further node.
+  // Don't suggest another node if there is a QDevice. If it has lost its connection, it needs a repair instead.
   const voters = await readVotersOf(site, proxmox, { signal })
   if (voters.unread) throw new Error('the votes could not be read')
   return !voters.qdevice && !survivesOneFailure(voters)
@@ -108,34 +126,43 @@ const provesRecovery = ({ verdict, guests }: DrillReport): boolean =>
 
 const servesSeveralNodes = ({ shared, nodes }: StorageConfig): boolean => shared && nodes?.length !== 1
 
-/** Proxmox cannot create a disk on an iSCSI target itself, only in a volume group on one of its LUNs. */
+/**
+ * Returns a shared storage that can hold the disks of this kind of guest. Skips iSCSI targets, because Proxmox can only
+ * create disks in a volume group on one of their LUNs.
+ */
 function findSharedStorage({ sections }: Site, kind: Guest['kind']): string | undefined {
   return sections
     .filter(servesSeveralNodes)
     .find(({ type, content }) => type !== 'iscsi' && content.includes(diskContent(kind)))?.storage
 }
 
-/** By default, `storage add` gives a NAS no disks of guests. */
+/**
+ * Suggests how to get shared storage for disks, preferably from an existing iSCSI target or NAS. A NAS may only need
+ * disks to be allowed on it, which `storage add` doesn't do by default.
+ */
 function chooseStorageStep({ sections }: Site, { services }: Context): NextCommand {
-  const array = sections.find(({ type }) => type === 'iscsi')
-  if (array) return steps.chooseLun(array.storage)
+  const iscsiTarget = sections.find(({ type }) => type === 'iscsi')
+  if (iscsiTarget) return steps.chooseLun(iscsiTarget.storage)
 
   const nas = sections.filter(servesSeveralNodes).find(({ type }) => type === 'nfs' || type === 'cifs')
   if (nas) return steps.allowDisks(nas)
   return services.isSimulated ? steps.addStorage(labNas) : steps.addStorage()
 }
 
+/**
+ * Suggests creating a VM from an ISO image or else from a template. If there is neither, suggests downloading an ISO.
+ */
 async function findVmStep(site: Site, storage: string, { proxmox, signal }: Context): Promise<NextCommand> {
-  const lists = site.sections
+  const isoRequests = site.sections
     .filter(({ content }) => content.includes('iso'))
     .flatMap((section) => {
       const nodes = site.members.filter(({ name }) => section.nodes?.includes(name) ?? true)
-      const askedNodes = section.shared ? nodes.slice(0, 1) : nodes
-      return askedNodes.map(({ name }) => proxmox.storageContents(name, section.storage, 'iso', { signal }))
+      const nodesToQuery = section.shared ? nodes.slice(0, 1) : nodes
+      return nodesToQuery.map(({ name }) => proxmox.storageContents(name, section.storage, 'iso', { signal }))
     })
-  const images = (await Promise.all(lists)).flat().filter(({ volid }) => !isDriversIso(volid))
+  const images = (await Promise.all(isoRequests)).flat().filter(({ volid }) => !isDriversIso(volid))
 
-  // Windows also needs its drivers, so any other system is the shorter way.
+  // Prefer a system other than Windows (which has a preset), because Windows also needs drivers and takes longer.
   const names = images.map(getFileName)
   const iso = names.find((name) => suggestPreset(name) === undefined) ?? names[0]
   if (iso !== undefined) {
@@ -143,14 +170,17 @@ async function findVmStep(site: Site, storage: string, { proxmox, signal }: Cont
     return steps.createVm(preset ? { iso, preset, storage } : { iso, storage })
   }
 
+  // We only get here if all guests are templates.
   const template = site.guests.find(({ kind }) => kind === 'qemu')
   return template ? steps.createVm({ template: String(template.vmid), storage }) : steps.downloadImage()
 }
 
+/** Inspects the most promising guests, and returns the first useful step for one of them. */
 async function findGuestStep(site: Site, focus: Focus, context: Context): Promise<NextCommand | NoStep> {
   const { proxmox, cluster, services, signal } = context
-  const own = await locateQuorum(services.power, cluster, site)
-  const isTestable = ({ node }: Guest): boolean => listOwnParts(own, node).length === 0
+  const botLocation = await locateQuorum(services.power, cluster, site)
+  // A drill can't run on a node that hosts Quorum's bot or its Redis.
+  const isTestable = ({ node }: Guest): boolean => listOwnParts(botLocation, node).length === 0
 
   const guests = rankGuests(site, focus)
     .filter((guest) => !site.haStates.has(sidOf(guest)) || isTestable(guest))
@@ -170,7 +200,7 @@ async function findGuestStep(site: Site, focus: Focus, context: Context): Promis
   return candidates.find(isUseful) ?? 'needs-person'
 }
 
-/** Returns those nodes of these guests on which a drill would leave an HA guest down. */
+/** Returns the nodes of the HA-managed `guests` on which a drill would leave some HA guest down. */
 async function findNodesWithGaps(site: Site, guests: readonly Guest[], context: Context): Promise<Set<string>> {
   const nodes = new Set(guests.filter((guest) => site.haStates.has(sidOf(guest))).map(({ node }) => node))
   if (nodes.size === 0) return new Set()
@@ -178,11 +208,15 @@ async function findNodesWithGaps(site: Site, guests: readonly Guest[], context: 
   const isInspected = ({ vmid }: Guest): boolean => guests.some((guest) => guest.vmid === vmid)
   const model = modelCluster(await readPlacementFacts(context.proxmox, isInspected, context.signal))
   const sids = new Set(site.guests.filter(({ node }) => nodes.has(node)).map(sidOf))
+  // Ignore the cause `other`, which is a temporary state or something that we couldn't read.
   const gaps = findFailoverGaps(model, sids).filter(({ cause }) => cause !== 'other')
   return new Set(gaps.map(({ from }) => from))
 }
 
-/** The guest in focus comes first, then those that are nearest to a drill. One that HA is to keep off is left alone. */
+/**
+ * Sorts the guests by `preferences`, with the focused guest first and then those that are closest to being ready for a
+ * drill. Ties go to the highest VMID. Omits templates, and HA guests whose requested state isn't `started`.
+ */
 function rankGuests(site: Site, focus: Focus): Guest[] {
   const preferences: ((guest: Guest) => boolean)[] = [
     ({ name, vmid }) => focus.guest === name || focus.guest === String(vmid),
@@ -201,21 +235,22 @@ function rankGuests(site: Site, focus: Focus): Guest[] {
     .sort(compare)
 }
 
+/** Returns the next step for one guest: move a local disk, eject an ISO, add it to HA, or run a drill on its node. */
 function chooseGuestStep(site: Site, guest: Guest, blockers: readonly StartBlocker[]): NextCommand | 'needs-person' {
   if (blockers.some(({ code }) => code !== 'ha-local-disk' && code !== 'ha-cdrom')) return 'needs-person'
 
-  // The disc is ejected last, because an installation may still need it.
+  // Move disks before ejecting the ISO, which an installation may still need.
   const localDisk = blockers.find(({ code }) => code === 'ha-local-disk')
   if (localDisk) {
     const storage = findSharedStorage(site, guest.kind)
     return storage === undefined ? 'needs-person' : steps.moveDisk(guest, localDisk.values.key, storage)
   }
 
-  const [localDisc] = blockers
-  if (localDisc) return steps.ejectDisc(guest, localDisc.values.key)
+  const [cdromBlocker] = blockers
+  if (cdromBlocker) return steps.ejectDisc(guest, cdromBlocker.values.key)
   if (!site.haStates.has(sidOf(guest))) return steps.addToHa(guest)
 
-  // The confirmation of the drill names the guests that stay down.
+  // The node's non-HA guests stay down during the drill. Its confirmation lists them, so there mustn't be too many.
   const stayingDown = site.guests.filter(
     (other) => other.node === guest.node && other.status === 'running' && !site.haStates.has(sidOf(other)),
   )

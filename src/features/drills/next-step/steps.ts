@@ -1,19 +1,25 @@
-/** The steps from bare hosts to a passed drill: what each supplies, its command, and the label of its button. */
+/**
+ * The setup steps that lead from bare Proxmox hosts to a passed drill (a node failure caused on purpose to test HA).
+ * `find-step.ts` chooses one of them, and `offer-step.ts` shows it as a button in the chat.
+ */
 import type { Language } from '../../../core/language.ts'
 import type { Guest, StorageConfig } from '../../../proxmox/port.ts'
 
-/** What a guest needs to survive the loss of its node. Each builds on those before it. */
+/** What a guest needs in order to survive the failure of its node. Each requirement builds on the ones before it. */
 export const requirements = ['cluster', 'votes', 'storage', 'image', 'vm', 'ha', 'drill'] as const
 export type Requirement = (typeof requirements)[number]
 
 export interface NextCommand {
+  /** The requirement that this command helps to meet. */
   supplies: Requirement
+  /** The command's name, such as `storage add`. */
   path: string
-  /** The command's form asks for any required value that is not among these. */
+  /** Prefilled arguments. If a required one is missing, the button opens a form that asks for it. */
   values?: Record<string, string>
   label: Record<Language, string>
 }
 
+/** Proxmox's storage content types for the disks of VMs and of containers. */
 const diskContents = ['images', 'rootdir']
 
 export const steps = {

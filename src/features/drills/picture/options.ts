@@ -1,9 +1,10 @@
 /**
- * Lays out the pictures of drill reports as options for the chart library ECharts. Sizes are in pixels.
+ * Builds the ECharts options for the pictures in the reports of drills (node failures caused on purpose). Sizes are in
+ * pixels.
  *
- * There are two charts. The timeline of one drill has a row for the node and for each guest, with coloured bands for up
- * and down; it is a `custom` series that draws one rectangle per band. The trend has one bar per drill, for its longest
- * downtime.
+ * There are two charts. The timeline of a drill has a row for the node and one for each guest, with coloured bands that
+ * show when it was up or down. The bands are drawn as rectangles by `custom` series. The trend chart has one bar per
+ * drill, which shows its longest downtime.
  */
 import type { BandState, Bands, Picture, Trend } from '../report/report-picture.ts'
 
@@ -17,6 +18,7 @@ const colours: Record<BandState, string> = {
 const textColour = '#1f2328'
 const font = { fontFamily: 'DejaVu Sans', color: textColour }
 const width = 960
+// `right`, `top` and `bottom` are the margins around the timeline's rows.
 const right = 150
 const rowHeight = 44
 const top = 120
@@ -28,17 +30,17 @@ interface SizedChart {
   option: Record<string, unknown>
 }
 
-/** The picture as a chart, wide enough for a phone held upright. */
+/** Returns the chart's size and ECharts options. The width suits a phone that is held upright. */
 export function layOutDrillChart(picture: Picture): SizedChart {
   const { height, ...option } =
     picture.kind === 'bands' ? buildBandsChart(picture.bands) : buildTrendChart(picture.trend)
   return { width, height, option: { animation: false, backgroundColor: '#ffffff', ...option } }
 }
 
-/** Without a canvas text is measured as if it were thin; bold letters take so much more. */
+/** How much wider bold text is than ECharts assumes. Without a canvas, it measures all text as if it weren't bold. */
 const boldWidthFactor = 1.4
 
-/** A long title continues in a second line. */
+/** Builds the chart's title, which wraps if it is too long. */
 const buildTitle = (text: string) => ({
   text,
   left: 24,
@@ -53,7 +55,7 @@ const buildTitle = (text: string) => ({
   },
 })
 
-/** An axis of seconds with about eight marks, the last of them at its end. */
+/** Builds an axis in seconds with about eight ticks, the last of which is at its end. */
 function buildSecondsAxis(name: string, highest: number) {
   const steps = [1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600, 900, 1800, 3600]
   const interval = steps.find((step) => highest / step <= 9) ?? 7200
@@ -81,6 +83,7 @@ function buildBandsChart({ title, to, rows, marks, legend, axis }: Bands) {
   const spans = rows.flatMap((row, index) => row.spans.map((span) => ({ ...span, index })))
   const states = (Object.keys(colours) as BandState[]).filter((state) => spans.some((span) => span.state === state))
   const end = Math.max(to / 1000, 1)
+  // One series per state, so that each gets a legend entry. A data item is `[row, from, to]`, with times in seconds.
   const bands = states.map((state) => ({
     type: 'custom',
     name: legend[state],
@@ -89,6 +92,7 @@ function buildBandsChart({ title, to, rows, marks, legend, axis }: Bands) {
     data: spans.filter((span) => span.state === state).map((span) => [span.index, span.from / 1000, span.to / 1000]),
     renderItem: drawBand(colours[state]),
   }))
+  // Print each row's note to the right of its bands.
   const notes = {
     type: 'custom',
     data: rows.flatMap(({ note }, row) => (note === undefined ? [] : [[row, end, note]])),
@@ -137,6 +141,7 @@ interface RenderItemApi {
   size(point: number[]): [number, number]
 }
 
+/** Returns an ECharts `renderItem` callback that draws a band over 62% of its row's height, at least 2 pixels wide. */
 const drawBand = (fill: string) => (_: unknown, api: RenderItemApi) => {
   const [x, y] = api.coord([api.value(1), api.value(0)])
   const [end] = api.coord([api.value(2), api.value(0)])

@@ -1,11 +1,11 @@
 /**
- * Writes the report of a drill whose job has failed after the fault.
+ * Writes the report of a drill (a node failure caused on purpose) whose job has failed after injecting the fault.
  *
- * The failover may have been measured in full by then, and without a report the newest one would still be that of the
- * previous drill. So the report is made from the stored steps and one reading of the guests. It is saved before anything is
- * read, because a cluster that does not answer can use up the time of a clean-up.
+ * By then the failover may have been measured in full, and without a report, the latest one would still be that of the
+ * previous drill. So we build the report from the job's stored steps and a final look at the guests. We save a first
+ * version before querying Proxmox, because an unresponsive cluster can use up all the time allowed for the cleanup.
  *
- * A crash repeats all of it, which replaces the same report and edits the same messages.
+ * After a crash, all of this runs again, which overwrites the same report and edits the same messages.
  */
 import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import type { MessageError } from '../../../core/message.ts'
@@ -18,10 +18,10 @@ import { returnStep } from '../job/restore.ts'
 import type { Verification } from '../job/verify.ts'
 import { buildReport, type DrillReport, postReport, type ReportedDrill, reportGuestsLeftOff } from './report.ts'
 
-/** The measurements with those of the probes, which are stored when a later phase throws. */
+/** The step that stores the measurements, including the probes' results, when a later phase throws. */
 export const probedStep = defineStep('verify', 5).returning<Measurements>()
 
-/** Does nothing for a drill that did not get as far as its fault, or that has its report. */
+/** Saves and posts the report. Does nothing if the drill didn't get as far as its fault or already has a report. */
 export async function reportFailedJob(
   context: ReportedDrill['context'],
   results: StoredSteps,
@@ -32,6 +32,7 @@ export async function reportFailedJob(
 
   const { payload, job, drills, translate } = context
   const drill: ReportedDrill = { ...prepared, context }
+  // Use the most complete measurements that were stored.
   const measurements = results.get(probedStep) ??
     results.get(recoveryStep) ??
     results.get(lossStep) ?? { guests: {}, timeline: [] }
@@ -46,13 +47,13 @@ export async function reportFailedJob(
     return report
   }
 
-  // Such a drill has not verified the whole cluster, so it never counts as settled.
+  // This drill hasn't verified the whole cluster, so set `unread` to keep it from counting as settled.
   const lastSeenAt = Math.max(prepared.baseline.at, restored?.at ?? 0, measurements.timeline.at(-1)?.at ?? 0)
   const unverified: Verification = { at: lastSeenAt, missing: [], ends: {}, unread: unobserved('no-answer').reason }
   await saveReport(unverified, [])
 
   const [verification, leftovers] = await Promise.all([
-    readEnds(drill, unverified),
+    readFinalGuestStates(drill, unverified),
     observe(listDrillLeftovers(context, prepared)),
   ])
   await reportGuestsLeftOff(drill, verification)
@@ -65,8 +66,8 @@ export async function reportFailedJob(
   await postReport(context, report, await drills.list(job.cluster))
 }
 
-/** Reads which of the node's guests work, and where. */
-async function readEnds(
+/** Reads which of the drill's guests are running, and on which nodes. */
+async function readFinalGuestStates(
   { context: { proxmox }, guests, clockNode }: ReportedDrill,
   unverified: Verification,
 ): Promise<Verification> {

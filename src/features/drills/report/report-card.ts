@@ -1,9 +1,10 @@
 /**
- * Renders the report of a drill: as a card in the chat, as Markdown for a ticket, and as JSON.
+ * Renders the report of a drill (a node failure caused on purpose) as a chat message, as Markdown for a ticket, and as
+ * JSON.
  *
- * The report compares the prediction for each guest with what happened. Its headline is the longest downtime among the
- * guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 started in 73 s". Guests outside HA count
- * only if there are no others, because their downtime depends on when the node returns. Up to five earlier drills of
+ * The report compares each guest's prediction with what actually happened. Its title shows the longest downtime among
+ * the guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 started in 73 s". Guests outside HA only
+ * count if there are no others, because their downtime depends on when the node returns. Up to five earlier drills of
  * the same kind are listed for comparison.
  */
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
@@ -23,12 +24,12 @@ import { isMoving } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
 
-/** Language and time zone of the reader of a report. */
+/** The texts, language and time zone for the reader of a report. */
 export type ReportContext = Omit<RenderContext, 'nameOf'>
 
 /**
- * Programs that were written against earlier releases read these keys of `compared`. They are downtimes after one graceful
- * shutdown on other clusters, so no card or picture shows them.
+ * Keys of `compared` in the JSON report that we keep for scripts written against earlier releases. They are downtimes
+ * after a single graceful shutdown on other clusters, so no message or picture shows them.
  */
 const deprecatedComparison = { thesisSeconds: 10, realClusterSeconds: 64 }
 
@@ -38,14 +39,16 @@ const cardStates = { passed: 'ok', failed: 'failed', stopped: 'warning' } as con
 
 const badVerdicts: readonly DrillGuest['verdict'][] = ['elsewhere', 'late', 'not-back', 'hit']
 
-/** A HA state is seen up to this much later than it began. */
+/** How long after an HA state begins we may first see it. */
 const stateDelaySeconds = 20
 const maxTimelineLines = 30
 
-/** `73 s`, `2 min 56 s`: the same in every language. */
+/** Formats a downtime such as `73 s` or `2 min 56 s`, which is the same in every language. */
 export const formatDowntime = (seconds: number): string => (seconds < 120 ? `${seconds} s` : formatDuration(seconds))
 
-/** The guests that HA recovered, or all that were down if there are none; the slowest first. */
+/**
+ * Returns the guests that HA recovered, slowest first. If there are none, returns all guests with a measured downtime.
+ */
 function listRecoveredGuests({ guests }: DrillReport): (DrillGuest & { downSeconds: number })[] {
   const measured = guests.flatMap((guest) =>
     guest.downSeconds === undefined ? [] : [{ ...guest, downSeconds: guest.downSeconds }],
@@ -54,14 +57,17 @@ function listRecoveredGuests({ guests }: DrillReport): (DrillGuest & { downSecon
   return (byHa.length > 0 ? byHa : measured).sort((a, b) => b.downSeconds - a.downSeconds)
 }
 
-/** HA has done its part for these, but their users still wait. */
+/** Returns the guests that have started again but whose probe or guest agent hasn't responded yet. */
 const listSilentGuests = (report: DrillReport): DrillGuest[] =>
   listRecoveredGuests(report).filter(({ signal }) => isSilence(signal))
 
 export const findSlowestGuest = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
   listRecoveredGuests(report)[0]
 
-/** The longest downtime in seconds. For a lost storage: what the probes noticed. */
+/**
+ * Returns the longest downtime in seconds. For a storage drill, that is how long the guests' probes failed, or
+ * `unknown` if a guest that should hang has no probe result.
+ */
 function findLongestDowntime(report: DrillReport): number | 'none' | 'unknown' {
   const longest = findSlowestGuest(report)
   if (longest) return longest.downSeconds
@@ -73,7 +79,7 @@ function findLongestDowntime(report: DrillReport): number | 'none' | 'unknown' {
   return probed.length < hanging.length ? 'unknown' : Math.max(...probed)
 }
 
-/** The longest downtime for a cell of a table, which stays empty if no guest was down. */
+/** Formats the longest downtime for a table cell. Returns an empty string if no guest was down. */
 export function formatLongestDowntime(report: DrillReport, strings: Strings): string {
   const seconds = findLongestDowntime(report)
   if (seconds === 'none') return ''
@@ -86,7 +92,7 @@ const findEarlierOfKind = (report: DrillReport, history: readonly DrillReport[])
     .filter(({ startedAt }) => startedAt < report.startedAt)
     .sort((a, b) => b.startedAt - a.startedAt)
 
-/** The newest of these drills that have measured a downtime. One that was stopped may not have seen its end. */
+/** Returns the newest drills that measured a downtime. Skips stopped drills, which may not have seen the end of it. */
 function listComparable(earlier: readonly DrillReport[]) {
   const measured = earlier.flatMap((report) => {
     const { id, node, startedAt, verdict } = report
@@ -111,11 +117,11 @@ function describeComparison(report: DrillReport, history: readonly DrillReport[]
 const describeSubject = (report: DrillReport, strings: Strings): string =>
   `${nameFaultTarget(report)} (${strings.ha.impact.kinds[report.kind as DrillKind]})`
 
-/** A title without the result: `Timeline: pve1 (graceful shutdown)`. */
+/** Returns a heading that doesn't state the result, such as `Timeline: pve1 (graceful shutdown)`. */
 export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, strings: Strings): string =>
   interpolate(strings.ha.drill.headings[part], { subject: describeSubject(report, strings) })
 
-/** `Drill passed: node pve1 shut down, web1 started in 73 s and answers again`. */
+/** Builds a title such as `Drill passed: node pve1 shut down, web1 started in 73 s and answers again`. */
 function buildTitle(report: DrillReport, strings: Strings): string {
   const { titles, faults } = strings.ha.drill
   const kind = report.kind as DrillKind
@@ -128,6 +134,7 @@ function buildTitle(report: DrillReport, strings: Strings): string {
   return detail === '' ? title : `${title}, ${detail}`
 }
 
+/** Returns the part of the title after the comma, such as `still offline` or `web1 started in 73 s`. May be empty. */
 function describeTitleDetail(report: DrillReport, strings: Strings): string {
   const texts = strings.ha.drill.details
   if (report.verdict === 'failed' && report.backAt === undefined && !report.hasJobFailed) {
@@ -159,7 +166,7 @@ function describeGuest({ name, sid, ...guest }: DrillGuest, strings: Strings): F
   return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
 }
 
-/** The end of the job's own card. */
+/** Builds the final result that is shown on the job's own chat message. */
 export function reportOutcome(report: DrillReport, strings: Strings): Outcome & { values: { title: string } } {
   const fields = report.guests.map((guest) => describeGuest(guest, strings))
   fields.push(...describeStoppedAgain(report, strings))
@@ -170,11 +177,12 @@ export function reportOutcome(report: DrillReport, strings: Strings): Outcome & 
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(strings.ha.drill.details.notAsPredicted)
   for (const { name } of listSilentGuests(report)) warnings.push(`${name}: ${strings.ha.drill.labels.stillSilent}`)
 
-  // What could not be read is among the warnings, and such a drill has not passed.
+  // `verified` can always be known: anything that we couldn't read is among the warnings, and the drill then hasn't
+  // passed.
   return { verified: known(report.verdict), values: { title: buildTitle(report, strings) }, fields, warnings }
 }
 
-/** A probe that was silent for this much longer than the downtime tells something that the title does not. */
+/** If a probe failed for this much longer than the guest was down, the title doesn't tell the whole story. */
 const notableProbeDelaySeconds = 20
 
 function isUneventful({ verdict, downSeconds, probeSeconds = 0, probeSilent, signal }: DrillGuest): boolean {
@@ -182,7 +190,10 @@ function isUneventful({ verdict, downSeconds, probeSeconds = 0, probeSilent, sig
   return probeSeconds - downSeconds < notableProbeDelaySeconds
 }
 
-/** What people read below the title of the job's card. A guest that needs a second look keeps its field. */
+/**
+ * Builds the summary below the title of the job's chat message. Uneventful guests are covered by a few sentences, while
+ * a guest that needs attention keeps its own field.
+ */
 export function summarizeReport(report: DrillReport, strings: Strings): NonNullable<Outcome['summary']> {
   const texts = strings.ha.drill.result
   const { node, kind, guests } = report
@@ -199,7 +210,7 @@ export function summarizeReport(report: DrillReport, strings: Strings): NonNulla
     const group = moved.filter((guest) => guest.to === to)
     return interpolate(plural(texts.moved, group.length), { guests: nameAll(group), to })
   })
-  // The title has the downtime of an only guest.
+  // If there is only one guest, the title already shows its downtime.
   if (waited.length > 0 && guests.length > 1) {
     const time = formatDowntime(Math.max(...waited.map(({ downSeconds }) => downSeconds!)))
     sentences.push(interpolate(plural(texts.waited, waited.length), { guests: nameAll(waited), time }))
@@ -216,8 +227,9 @@ export function summarizeReport(report: DrillReport, strings: Strings): NonNulla
 }
 
 /**
- * The whole report: a row for each guest with prediction and measurement, and the timeline.
- * @param history the stored reports of the cluster
+ * Builds the full report as a chat message, with a table of each guest's prediction and measurement, and the timeline.
+ *
+ * @param history The cluster's stored reports, for the comparison.
  */
 export function reportCard(report: DrillReport, context: ReportContext, history: readonly DrillReport[] = []): Message {
   const { strings } = context
@@ -277,7 +289,7 @@ function describePredicted({ from, predicted }: DrillGuest, strings: Strings): s
   })
 }
 
-/** `pve2 ✅`, or `pve3 ❌ not the predicted node`. */
+/** Describes where the guest ended up, such as `pve2 ✅` or `pve3 ❌ not the predicted node`. */
 function describeActual({ to, end = '', verdict }: DrillGuest, strings: Strings): string {
   const node = to ?? end
   if (verdict === 'as-predicted') return `${node} ✅`.trim()
@@ -313,7 +325,10 @@ function describeIncidents({ answered = [] }: DrillReport, strings: Strings): st
   return lines.join('; ') || labels.none
 }
 
-/** The HA states of the guest that was down for longest, with the seconds since the drill began, as in the timeline. */
+/**
+ * Lists the HA states that the slowest guest went through, with the seconds since the start of the drill, such as
+ * `web1: +125 s fence @ pve1 → +135 s started @ pve2`.
+ */
 function describeHaPhases(report: DrillReport): string | undefined {
   const guest = findSlowestGuest(report)
   if (!guest?.downSeconds || guest.downAt === undefined) return undefined
