@@ -1,13 +1,13 @@
 /**
- * Plans the migrations and checks the guests of a node during `node update`.
+ * Plans the migrations and checks the guests of a node that `node update` is updating.
  *
- * Running guests migrate to other nodes before the update (the drain), and return afterwards. Stopped guests stay,
- * since a reboot does not interrupt them. A guest that cannot migrate stops the update, unless people have agreed to
- * shut it down with the node. HA's failback, which moves a guest back to its preferred node by itself, is disabled
- * meanwhile.
+ * Running guests migrate to other nodes before the update (the drain) and return afterwards. Stopped guests stay where
+ * they are, since a reboot doesn't affect them. A guest that can't migrate stops the update, unless the user has agreed
+ * to shut it down with the node. In the meantime we disable HA's failback, which would automatically move guests back
+ * to their preferred node.
  *
- * Only `restartGuests` changes the cluster. It stores the list of guests to start as a step, so after a crash each
- * start task is found again.
+ * Only `restartGuests` changes the cluster. It stores the list of guests to start as a job step, so that after a crash
+ * the job finds each start task again.
  */
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -36,7 +36,10 @@ import { type GuestLabel, listGuests, maxListedCount, type UpdateContext } from 
 
 const startTimeoutMs = 5 * 60_000
 
-/** The guests that are not known to be stopped. Their nodes are asked, because the list of the cluster is up to 10 s old. */
+/**
+ * Returns the matching guests that aren't known to be stopped. We query their nodes, because the cluster-wide list can
+ * be up to 10 s old.
+ */
 export async function readActiveGuests(
   proxmox: Proxmox,
   isWanted: (guest: Guest) => boolean,
@@ -50,7 +53,7 @@ export async function readActiveGuests(
     .filter(({ status }) => status !== 'stopped')
 }
 
-/** What `planDrain` needs to migrate only the running guests of these nodes. */
+/** Fetches the input for `planDrain`, leaving out the stopped guests on `nodes` so that they aren't migrated. */
 export async function readRunningFacts(
   proxmox: Proxmox,
   nodes: readonly string[],
@@ -59,7 +62,8 @@ export async function readRunningFacts(
   const active = await readActiveGuests(proxmox, ({ node }) => nodes.includes(node))
   const sids = new Set(active.map(({ sid }) => sid))
 
-  // A plan must not rest on a list that failed, so those guests are asked one by one, and an error ends it.
+  // If a node's list couldn't be fetched, query its guests one by one. An error here aborts the planning, so that the
+  // plan is never based on a guess.
   const unread = active.filter(({ status }) => status === 'unknown')
   await requestEach(unread, async (guest) => {
     if ((await proxmox.guestState(guest)).status === 'stopped') sids.delete(guest.sid)
@@ -72,18 +76,23 @@ export async function readRunningFacts(
   return { ...facts, model: { ...facts.model, guests: [...running, ...elsewhere] } }
 }
 
+/** Formats the guests that can't leave the node, one per line with the reason. */
 export function listStays(stays: readonly StayingGuest[], node: string, strings: Strings): string {
   const lines = stays.map((stay) => describeStay(stay, node, strings)).map(({ name, value }) => `${name} ${value}`)
   return shortenList(lines, getLanguage(strings), maxListedCount).join('\n')
 }
 
-/** @throws UserError if a guest cannot migrate and nobody has agreed to shut it down */
+/**
+ * Plans the migrations that move all running guests off the node.
+ * @throws UserError if a guest can't migrate and the user hasn't agreed to shut it down
+ */
 export async function planDeparture(
   context: UpdateContext,
   node: string,
 ): Promise<Drain & { failbacks: FailbackPlace[] }> {
   const { proxmox, payload, drains, job, strings, signal } = context
   const facts = await readRunningFacts(proxmox, [node], signal)
+  // Avoid migrating to other nodes that are drained.
   const avoid = (await drains.list(job.cluster)).map((drain) => drain.node)
   const { moves, stays } = planDrain(facts, node, { copies: payload.mayCopyDisks, avoid })
 
@@ -99,8 +108,9 @@ export async function planDeparture(
 }
 
 /**
- * @param drainWarnings what the drain has said about the guests that it left
- * @throws UserError if a reboot would stop a guest that nobody has agreed to shut down
+ * Checks that no guests are running on the node, apart from those that the user has agreed to shut down.
+ * @param drainWarnings the drain's warnings about guests that it left behind, which are quoted in the error
+ * @throws UserError if a reboot would stop any other guest
  */
 export async function requireDrained(
   { proxmox, payload, job }: UpdateContext,
@@ -126,20 +136,22 @@ interface ReturnPlan {
   moves: MoveFromNode[]
   stays: StayingGuest[]
   failbacks: FailbackPlace[]
-  /** The running guests that return, also those that HA fails back by itself. */
+  /** The running guests that will return, including those that HA moves back automatically. */
   returning: GuestLabel[]
-  /** The nodes that they are on now. */
+  /** The nodes that the drained guests are currently running on. */
   sources: string[]
-  /** When the guests left, which may have been in an earlier job. */
+  /** When each guest left the node, which may have been in an earlier job. */
   leftAtSeconds: number[]
 }
 
+/** Plans the migrations that bring the drained guests back to the node. */
 export async function planGuestReturn(
   { proxmox, drains, job, signal }: UpdateContext,
   node: string,
 ): Promise<ReturnPlan> {
   const allDrains = await drains.list(job.cluster)
   const drain = allDrains.find((candidate) => candidate.node === node)
+  // Skip guests whose VMID has been reused since the drain.
   const sids = drain ? await findUnreplacedGuests(proxmox, drain.guests) : []
   const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))
   const facts = await readMigrationFacts(proxmox, hasLeft, signal)
@@ -158,6 +170,7 @@ export async function planGuestReturn(
 
 const isOnAnyNode = (): boolean => true
 
+/** Returns those of `guests` that have a process on an expected node, even if they are paused or frozen. */
 async function readWithProcess(
   proxmox: Proxmox,
   guests: readonly GuestLabel[],
@@ -173,14 +186,17 @@ async function readWithProcess(
 const exclude = (guests: readonly GuestLabel[], others: readonly GuestLabel[]): GuestLabel[] =>
   guests.filter(({ sid }) => !others.some((other) => other.sid === sid))
 
-/** A VM that somebody has paused migrates as it is. It does not stop the update, whose last card names it. */
+/**
+ * Returns the guests that aren't working on an expected node. A paused VM counts as working, because it migrates as it
+ * is and shouldn't stop the update. The update's final message mentions it instead.
+ */
 async function findNotWorking(
   proxmox: Proxmox,
   guests: readonly GuestLabel[],
   isOnExpectedNode: (guest: Guest) => boolean,
 ): Promise<GuestLabel[]> {
   const withProcess = await readWithProcess(proxmox, guests, isOnExpectedNode)
-  // The lists of the nodes cost less, so single guests are asked only once all are there.
+  // The nodes' guest lists are cheaper, so only query individual guests once all of them have a process.
   const missing = exclude(guests, withProcess)
   if (missing.length > 0) return missing
 
@@ -188,7 +204,7 @@ async function findNotWorking(
   return withProcess.filter((_, i) => !['works', 'paused'].includes(readings[i]!.condition))
 }
 
-/** @throws UserError unless these guests run within minutes, on any node */
+/** Waits until these guests are running on any node. Throws a `UserError` after `startTimeoutMs`. */
 export function waitUntilRunning(context: UpdateContext, guests: readonly GuestLabel[]): Promise<void> {
   return waitToPass(context, startTimeoutMs, async () => {
     const down = await findNotWorking(context.proxmox, guests, isOnAnyNode)
@@ -200,7 +216,7 @@ export function waitUntilRunning(context: UpdateContext, guests: readonly GuestL
   })
 }
 
-/** @throws UserError unless these guests run on the node within minutes after HA's last migration */
+/** Waits for HA to finish migrating these guests and for them to run on `node`. Throws a `UserError` on timeout. */
 export function waitUntilBack(context: UpdateContext, node: string, guests: readonly GuestLabel[]): Promise<void> {
   const { proxmox, pollUntil } = context
   async function hasHaFinished(): Promise<true | undefined> {
@@ -220,7 +236,7 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
   })
 }
 
-/** Starts the guests that were shut down with the node, except those that Proxmox starts at boot or by HA. */
+/** Starts the guests that were shut down with the node, except those that Proxmox starts at boot or through HA. */
 export async function restartGuests(
   context: UpdateContext,
   node: string,

@@ -1,12 +1,12 @@
 /**
- * Finds, installs and reads back the package updates of one node.
+ * Finds, installs and verifies the package updates of one node for `node update`.
  *
- * Proxmox's API can list updates and refresh the package lists, but cannot install anything. So Quorum either runs apt
- * through a root login, or asks a person to paste a line into the node's shell. It cannot see that shell, so the line
- * ends with a refresh of the lists, whose task shows that apt has succeeded.
+ * Proxmox's API can list updates and refresh the package lists, but it can't install anything. So Quorum either runs
+ * apt through a root login, or asks the user to paste a command into the node's shell. We can't see that shell, so the
+ * command ends by refreshing the package lists. That creates a Proxmox task, which tells us that apt has succeeded.
  *
- * The list of packages and the time at which the wait began are stored as steps. After a crash the job waits for the
- * same packages, and also recognises a line that was pasted while no worker ran.
+ * The package list and the time at which we began waiting are stored as job steps. After a crash, the job therefore
+ * waits for the same packages, and also notices a command that was pasted while no worker was running.
  */
 import {
   installAsRoot,
@@ -25,20 +25,24 @@ import { refreshPackageLists } from './refresh-lists.ts'
 import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
+/** What has to be done on one node. */
 export interface NodeWork {
   node: string
   packages: string[]
   needsReboot: boolean
-  /** An earlier update may have stopped here, in the middle of apt. */
+  /** Whether the node was already drained. If so, an earlier update may have been interrupted while apt was running. */
   wasDrained: boolean
 }
 
-/** After the last package, dpkg still runs triggers such as building the initramfs. */
+/** How long we allow after the last package for dpkg's triggers, such as building the initramfs. */
 const triggerSeconds = 120
-/** The list of updates does not change while apt downloads. */
+/** How long we allow for apt's downloads, during which the list of updates doesn't change. */
 const downloadSeconds = 600
 
-/** @throws UserError if a repository cannot be read, or leads to another major version */
+/**
+ * Refreshes the node's package lists and returns what needs to be done, as a stored job step.
+ * @throws UserError if a repository can't be read or would upgrade Proxmox to another major version
+ */
 export async function findWork(context: UpdateContext, node: string, iteration: number): Promise<NodeWork> {
   const { proxmox, drains, job, payload } = context
   async function read(): Promise<NodeWork> {
@@ -65,10 +69,11 @@ export async function readPendingKernel(proxmox: Proxmox, node: string): Promise
   return findPendingKernel(kernel, packages)
 }
 
-/** The second command starts a task, which tells Quorum that the first one has ended well. */
+/** Returns the shell command for the user to paste. Its second half starts the task that signals apt's success. */
 export const upgradeLine = (node: string): string =>
   shellLine`apt-get dist-upgrade && pvesh create /nodes/${node}/apt/update`
 
+/** Runs the upgrade through a root login. With nothing to install, only checks that an earlier apt run has finished. */
 export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Promise<void> {
   const installation = buildInstallation(context, work)
   if (work.packages.length > 0) return installAsRoot(context, installation)
@@ -76,8 +81,10 @@ export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Pro
 }
 
 /**
- * Waits for the task of `upgradeLine`. An upgrade that was started in another way counts only if the API shows the state of all
- * its packages, since any other one could still be waiting for an answer.
+ * Waits until the user has run `upgradeLine`, which we detect from its refresh task.
+ *
+ * An upgrade that was started in some other way only counts if the API reports the state of all its packages, because a
+ * package that it doesn't report on could still be waiting at a prompt.
  */
 export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Promise<void> {
   const { proxmox } = context
@@ -86,7 +93,7 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
 
   const since = await context.runStep('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
-  // `changedAfter` is the time of the last poll that still saw more pending packages.
+  // `changedAfter` is the time of the last poll before the pending list shrank. Only later refreshes count.
   const progress = { pendingCount: packages.length, polledAt: since, changedAfter: since }
 
   async function isDone(): Promise<boolean> {
@@ -96,28 +103,32 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
     progress.pendingCount = pending.length
     progress.polledAt = nowSeconds
 
-    // The line is withdrawn if a node fails before anybody has pasted it. Later, packages may restart corosync.
+    // Until the upgrade has begun, check the votes, so that we withdraw the command if a node fails. We stop checking
+    // afterwards, because packages may restart corosync.
     const isUntouched = pending.length > 0 && pending.length === packages.length
     if (isUntouched) {
       const voters = await readVoters(proxmox, {})
       const { absentNodes = [] } = context.payload
-      // The next poll reads them again.
+      // If the votes couldn't be read but no node has gone offline, try again on the next poll.
       const isUnread = voters.unread !== undefined || listNodesWithView(voters.qdevice, 'unread').length > 0
       if (isUnread && voters.members.every((member) => isUp(member) || absentNodes.includes(member.name))) return false
       requireSpareVotes(voters, [node], absentNodes)
     }
 
     if (pending.length > 0) {
-      // A refresh by hand or by Proxmox's daily timer looks like that of the line. Time shows that apt has kept the rest back.
+      // Some updates are still pending. A manual refresh or Proxmox's daily timer looks just like our command's
+      // refresh, so wait a while before concluding that apt has finished and kept the rest back.
       const refreshedAt = await findRootRefresh(proxmox, node, progress.changedAfter)
       const quietSeconds = isUntouched ? downloadSeconds : triggerSeconds
       return refreshedAt !== undefined && nowSeconds - refreshedAt >= quietSeconds && areConfigured(proxmox, node)
     }
 
+    // Nothing is pending. We are done once all packages are configured and the refresh task has appeared.
     const installed = await proxmox.installedPackages(node)
     if (installed.some(({ state }) => state !== 'Installed')) return false
     if ((await findRootRefresh(proxmox, node, progress.changedAfter)) !== undefined) return true
 
+    // Without a refresh task, the upgrade was started in some other way.
     const installedNames = installed.map(({ name }) => name)
     if (packages.length === 0 || !packages.every((name) => installedNames.includes(name))) return false
     installedAtSeconds ??= nowSeconds
@@ -139,14 +150,14 @@ function buildInstallation({ proxmox, payload }: UpdateContext, work: NodeWork):
   }
 }
 
-/** When root last refreshed the package lists, if that was after `sinceSeconds`. */
+/** Returns when root@pam last refreshed the package lists, or `undefined` if it hasn't since `sinceSeconds`. */
 async function findRootRefresh(proxmox: Proxmox, node: string, sinceSeconds: number): Promise<number | undefined> {
   const refreshes = await proxmox.tasks(node, { source: 'all', typefilter: 'aptupdate', since: sinceSeconds })
   const byRoot = refreshes.filter(({ user, tokenid }) => user === 'root@pam' && tokenid === undefined)
   return byRoot.length > 0 ? Math.max(...byRoot.map(({ starttime }) => starttime)) : undefined
 }
 
-/** The updates that are not installed. After apt has ended well, these are the ones that it has kept back. */
+/** Returns the updates that aren't installed yet. After apt has succeeded, these are the ones it kept back. */
 export async function listPending(proxmox: Proxmox, { node, packages }: NodeWork): Promise<string[]> {
   const listed = new Set((await proxmox.updates(node)).map(({ name }) => name))
   return packages.filter((name) => listed.has(name)).sort()

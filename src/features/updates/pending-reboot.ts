@@ -1,13 +1,19 @@
+/**
+ * Detects whether a node needs a reboot to run a newly installed kernel. Used by `node update` and the health check.
+ */
 import type { InstalledPackage } from '../../proxmox/replies/packages.ts'
 
-/** The release in the name of a kernel image, as `uname -r` prints it. Metapackages such as `proxmox-kernel-6.8` have none. */
+/**
+ * Matches a kernel image package such as `proxmox-kernel-6.8.12-4-pve-signed`, and captures its release as `uname -r`
+ * prints it. Doesn't match metapackages such as `proxmox-kernel-6.8`.
+ */
 const kernelImage = /^(?:proxmox|pve)-kernel-(\d.*-pve)(?:-signed)?$/
 
 const compareReleases = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
 
 /**
- * The newest installed kernel if the node runs an older one, and so needs a reboot. The API does not show whether the older
- * one is pinned.
+ * Returns the newest installed kernel if the node is running an older one, and otherwise `undefined`. The API doesn't
+ * tell us whether the older kernel is pinned on purpose.
  */
 export function findPendingKernel(runningKernel: string, packages: readonly InstalledPackage[]): string | undefined {
   return packages

@@ -1,8 +1,8 @@
 /**
- * Refreshes the package lists of a node, which Proxmox does in a task of the type `aptupdate`.
+ * Refreshes a node's package lists, which Proxmox does in an `aptupdate` task.
  *
- * That task ends OK even if a repository is unreachable, and the node would then look up to date. So its log is
- * searched for apt's errors. After a crash the same task is found again and its log is read once more.
+ * That task ends with OK even if a repository is unreachable, and the node would then look up to date. So we also
+ * search its log for apt errors. After a crash, the job finds the same task again and rereads its log.
  */
 import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
@@ -15,7 +15,7 @@ type Context = Pick<
 
 const maxLogLines = 500
 
-/** Runs `apt-get update` in the step `refresh`. Returns apt's error, if there is one. */
+/** Runs `apt-get update` as the job step `refresh`. Returns the error message if it failed, or else `undefined`. */
 export async function refreshPackageLists(
   { proxmox, startTaskOnce, waitForTask }: Context,
   node: string,
@@ -39,7 +39,10 @@ export async function refreshPackageLists(
   return findAptError(lines) ?? taskError
 }
 
-/** The first repository that apt could not read, and why. When a server is unreachable, apt only warns and the task ends OK. */
+/**
+ * Returns apt's first error in the log, such as `Err:1 http://…`, together with the indented line after it that gives
+ * the reason. Warnings count too, because apt only warns when a server is unreachable.
+ */
 function findAptError(lines: readonly string[]): string | undefined {
   const index = lines.findIndex((line) => /^(?:Err:\d|E: |W: (?:Failed to fetch|Some index files failed))/.test(line))
   if (index < 0) return undefined

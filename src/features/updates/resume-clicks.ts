@@ -1,9 +1,9 @@
 /**
- * Handles the button Retry on the card of a `node update` that has failed.
+ * Handles the Retry button on the chat message (card) of a failed `node update`.
  *
- * An update stops at the first surprise, such as a node that does not come back healthy. Its approval was given before
- * that, so the button does not simply run the job again. The original command is planned, confirmed and approved again
- * on the same card, with the person who clicked as its requester.
+ * An update stops at the first unexpected problem, such as a node that doesn't come back healthy. It was approved
+ * before that happened, so the button doesn't simply rerun the job. Instead, the original command is planned, confirmed
+ * and approved again in the same message, with the user who clicked as the requester.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Runs } from '../../engine/jobs/runs.ts'
@@ -11,6 +11,7 @@ import type { CardClicks } from '../../orders/events.ts'
 import { followPlan } from '../../orders/flow/execute.ts'
 import { planOrder } from '../../orders/planning.ts'
 
+/** Creates the click router. It returns `undefined` for anything but a Retry click on a `node update` job. */
 export const resumeUpdateClicks =
   (runs: Pick<Runs, 'record'>): CardClicks =>
   async (clicked, _locale, services) => {
@@ -21,6 +22,7 @@ export const resumeUpdateClicks =
     if (!record) return undefined
 
     const { card, path, values, line, cluster, target, thread, language, tz, run = 0 } = record
+    // Rebuild the original request (the order) as a new run on the same card.
     const original = { card, path, values, line, cluster, target, language, tz }
     const inPlace = thread ? { ...original, thread } : original
     const order = { ...inPlace, run: run + 1, requester: clicked.identity, askedAt: clicked.at ?? services.now() }

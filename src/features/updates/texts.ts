@@ -1,3 +1,4 @@
+/** The English and Spanish step names, status lines and error messages of `node update`. */
 import { lossErrors } from '../../cluster/ceph/texts.ts'
 import { installErrors } from '../../cluster/hosts/packages/texts.ts'
 import { createErrorFactory } from '../../core/errors.ts'

@@ -1,14 +1,20 @@
 /**
- * Updates one node of a rolling `node update`: checks the cluster, migrates the guests away (the drain), installs the
- * packages, reboots if there is a new kernel and that is allowed, waits for the cluster to recover, and brings the
- * guests back.
+ * Updates one node as part of a rolling `node update`. The phases are:
  *
- * Any surprise throws, which ends the whole update before the next node is touched. The drain, the reboot and the
- * return are the jobs of `node drain`, `node reboot` and `node undrain`, run as parts of this one.
+ * 1. `check`: make sure that the cluster can do without the node, and plan the migrations.
+ * 2. `drain`: migrate the running guests to other nodes.
+ * 3. `install`: install the packages.
+ * 4. `reboot`: reboot, if there is a new kernel and the user allows it.
+ * 5. `recover`: wait until the cluster is healthy again.
+ * 6. `undrain`: migrate the guests back.
+ * 7. `verify`: check the guests and the kernel, and measure the downtime.
  *
- * Each phase of each node is a numbered part with its own stored steps. For example, if the process dies while the node
- * reboots, the next one passes through the check, the drain and the installation with their stored results, and waits
- * for that reboot.
+ * Anything unexpected throws, which ends the whole update before the next node is touched. Phases 2, 4 and 6 reuse the
+ * jobs of `node drain`, `node reboot` and `node undrain`.
+ *
+ * Each phase runs as a numbered child job (a "part") whose step results are stored. For example, if the process dies
+ * during the reboot, the next process replays the first three phases from their stored results and then waits for that
+ * same reboot.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
@@ -42,7 +48,7 @@ import {
 import { updateError } from './texts.ts'
 import { type GuestLabel, maxListedCount, type UpdateContext } from './update-job.ts'
 
-/** The workers of `node update`, `node drain`, `node reboot` and `node undrain`. */
+/** The workers for `node update`, `node drain`, `node reboot` and `node undrain`. */
 export type UpdateWorkers = Record<'update' | 'drain' | 'power' | 'undrain', Pick<Worker, 'job'>>
 
 export interface NodeResult {
@@ -51,24 +57,27 @@ export interface NodeResult {
   warnings: string[]
 }
 
-/** The node after apt has ended. Jobs of earlier releases have stored it without the optional fields. */
-interface Installed {
+/** The node's state after apt has finished. Jobs from earlier releases stored this without the optional fields. */
+interface StateAfterInstall {
+  /** The kernel that a reboot would switch to, if any. */
   newKernel: string | undefined
+  /** The guests that are still running on the node. */
   staying: GuestLabel[]
   keptBack?: string[]
-  /** The node that tells the time during the reboot: another one, if there is one. */
+  /** The node whose clock we use during the reboot. It is another node if one is online. */
   clockNode?: string
   atSeconds: number
 }
 
-/** Each phase is a part of the job, and so has its own stored steps. Their order must not change while jobs are stored. */
+/** A phase's position determines the part under which its steps are stored, so don't reorder while jobs are stored. */
 const phases = ['check', 'drain', 'install', 'reboot', 'recover', 'undrain', 'verify'] as const
 type Phase = (typeof phases)[number]
 
+/** Returns the 1-based number of the part that runs this phase for this node. */
 export const partNumber = (nodes: readonly string[], node: string, phase: Phase): number =>
   nodes.indexOf(node) * phases.length + phases.indexOf(phase) + 1
 
-/** Ceph has to catch up on what was written while the node was away. */
+/** How long the cluster may take to recover. Ceph has to catch up on the writes that the node missed. */
 const healthyTimeoutMs = 30 * 60_000
 const serviceRestartTimeoutMs = 60_000
 
@@ -108,7 +117,7 @@ export class NodeUpdate {
     const installed = await this.#runPhase('install', (context) => this.#install(context, before.moves, drain))
     const { newKernel, staying, keptBack = [], clockNode = node, atSeconds } = installed
     const isRebooted = newKernel !== undefined && payload.mayReboot
-    const shutDown = isRebooted ? staying : []
+    const shutDownGuests = isRebooted ? staying : []
     if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
 
     const returnPlan = await this.#runPhase('recover', async (context) => {
@@ -118,7 +127,7 @@ export class NodeUpdate {
           await requireStorages(proxmox, node, before.storages)
         }),
       )
-      await restartGuests(context, node, shutDown)
+      await restartGuests(context, node, shutDownGuests)
       return context.runStep('return', () => planGuestReturn(context, node))
     })
     await this.#runJob(
@@ -128,7 +137,7 @@ export class NodeUpdate {
 
     return this.#runPhase('verify', (context) =>
       context.runStep('verify', async () => {
-        await waitUntilBack(context, node, [...returnPlan.returning, ...shutDown])
+        await waitUntilBack(context, node, [...returnPlan.returning, ...shutDownGuests])
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
           throw updateError('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
@@ -146,7 +155,8 @@ export class NodeUpdate {
         const count = this.#work.packages.length - keptBack.length
         const summary = translate(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel })
 
-        const interrupted = [...before.moves, ...returnPlan.returning, ...shutDown]
+        // Check every guest that was moved or shut down, and measure its downtime.
+        const interrupted = [...before.moves, ...returnPlan.returning, ...shutDownGuests]
         const interruptedBySid = new Map(interrupted.map((guest) => [guest.sid, guest]))
         const guests = [...interruptedBySid.values()].map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
         warnings.push(...(await warnUnlessWorking(context, guests)))
@@ -164,7 +174,7 @@ export class NodeUpdate {
     await requireHealthy(proxmox, [this.#node], job.language, payload.absentNodes)
   }
 
-  async #install(context: UpdateContext, moved: readonly GuestLabel[], drain: Outcome): Promise<Installed> {
+  async #install(context: UpdateContext, moved: readonly GuestLabel[], drain: Outcome): Promise<StateAfterInstall> {
     const { payload, runStep, translate } = context
     const node = this.#node
     await runStep('drained', async () => {
@@ -180,6 +190,7 @@ export class NodeUpdate {
       await upgradeByPaste(context, this.#work)
     }
 
+    // The upgrade may have restarted Proxmox's services, so allow them time to respond again.
     return runStep('kernel', async () => {
       const polling = { intervalMs: 3000, timeoutMs: serviceRestartTimeoutMs }
       await waitToPass(context, serviceRestartTimeoutMs, () => this.#requireHealthy())
@@ -187,7 +198,7 @@ export class NodeUpdate {
     })
   }
 
-  async #readInstalled(): Promise<Installed> {
+  async #readInstalled(): Promise<StateAfterInstall> {
     const { proxmox } = this.#context
     const node = this.#node
 
@@ -203,13 +214,16 @@ export class NodeUpdate {
     }
   }
 
-  /** @param ordered the end of the installation: only a later boot counts as this reboot */
+  /**
+   * Reboots the node.
+   * @param ordered when the installation ended. Only a boot after that time counts as this reboot.
+   */
   async #reboot(ordered: UpdateContext['job']['ordered']): Promise<void> {
     const { proxmox, payload } = this.#context
     const node = this.#node
     const reboot = this.#workers.power.job({ node, action: 'reboot', lone: payload.isSingleNode })
 
-    // A stored check can be hours old after a crash, so the last one is part of sending the command.
+    // Repeat the safety checks right before sending the command. After a crash, the stored ones can be hours old.
     const hostPower: typeof proxmox.hostPower = async (...call) => {
       await requireDrained(this.#context, node)
       requireSpareVotes(await readVoters(proxmox, {}), [node], payload.absentNodes)
@@ -221,16 +235,17 @@ export class NodeUpdate {
     await this.#runJob('reboot', { ...reboot, worker: { ...reboot.worker, run } })
   }
 
+  /** Shows the phase in the chat message and runs `request` as that phase's part. */
   async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
     const { payload, runChild, translate } = this.#context
-    // On the only node these phases move nothing.
+    // On a single-node cluster these phases have nothing to migrate, so don't show them.
     const isIdle = payload.isSingleNode && (phase === 'drain' || phase === 'undrain')
     if (!isIdle) await this.#showState(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
     return runChild({ n, of: payload.nodes.length * phases.length }, request)
   }
 
-  /** Runs steps of the update's own worker as a part. */
+  /** Runs `work` as a part with its own stored steps, by wrapping it in a job of the update's own worker. */
   async #runPhase<T>(phase: Phase, work: (context: UpdateContext) => Promise<T>): Promise<T> {
     const request = this.#workers.update.job(this.#context.payload)
     let result!: T

@@ -1,16 +1,16 @@
 /**
  * Computes the disk and network rates of guests for the `top` command.
  *
- * Proxmox lists this traffic only as totals since a guest's start, so a rate takes two readings. To answer at once, the
- * watcher stores an earlier reading in Redis, from the list of guests that it polls anyway. For example, 300 MB more
- * than 30 seconds of uptime ago is 10 MB/s.
+ * Proxmox only reports this traffic as totals since the guest started, so a rate needs two readings. To let `top` reply
+ * immediately, the cluster watcher stores an earlier reading in Redis, taken from the guest list that it polls anyway.
+ * For example, if a total has grown by 300 MB over 30 seconds of uptime, the rate is 10 MB/s.
  */
 import type { RemoteStore } from '../../engine/messaging/remote-answers.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 
 type CounterRow = [vmid: number, uptimeSeconds: number, diskBytes: number, networkBytes: number]
 
-/** The rows are arrays, which keeps the record of 10,000 guests small. */
+/** The totals of all guests at one moment. Rows are arrays to keep the record small even with 10,000 guests. */
 export interface CounterReading {
   rows: CounterRow[]
 }
@@ -20,7 +20,7 @@ export interface CounterStore {
   save(cluster: string, reading: CounterReading): Promise<void>
 }
 
-/** Bytes a second. `disk` is absent where Proxmox does not count it. */
+/** Rates in bytes per second, averaged over `periodSeconds`. `disk` is undefined if Proxmox didn't count it. */
 export interface Rates {
   disk?: number
   network: number
@@ -28,9 +28,9 @@ export interface Rates {
 }
 
 const readIntervalMs = 30_000
-/** Uptimes are whole seconds, so a shorter period would be too inexact. */
+/** The shortest period to compute a rate over. Uptimes are whole seconds, so shorter ones are too imprecise. */
 const minPeriodSeconds = 9
-/** An average over a longer time says little about now. */
+/** The longest period to compute a rate over. A longer average says little about the present. */
 const maxPeriodSeconds = 300
 
 function toRow({ vmid, uptime, counters }: Guest): CounterRow | undefined {
@@ -41,7 +41,7 @@ export const takeReading = (guests: readonly Guest[]): CounterReading => ({
   rows: guests.map(toRow).filter((row) => row !== undefined),
 })
 
-/** The rates by VMID. The clock is each guest's own uptime, which Proxmox reads together with its counters. */
+/** Returns the rates by VMID. Time is measured by each guest's uptime, which Proxmox samples with its counters. */
 export function computeRates(earlier: CounterReading | undefined, guests: readonly Guest[]): Map<number, Rates> {
   const earlierByVmid = new Map(earlier?.rows.map((row) => [row[0], row]))
 
@@ -55,7 +55,7 @@ export function computeRates(earlier: CounterReading | undefined, guests: readon
   return ratesByVmid
 }
 
-/** There are no rates across a restart or a migration, after which the uptime and the counters begin again. */
+/** Returns `undefined` if the period is unsuitable, or if a restart or migration has reset the uptime and counters. */
 function compareRows(before: CounterRow, after: CounterRow): Rates | undefined {
   const [, uptimeBefore, diskBefore, networkBefore] = before
   const [, uptime, disk, network] = after
@@ -65,23 +65,28 @@ function compareRows(before: CounterRow, after: CounterRow): Rates | undefined {
   if (network < networkBefore) return undefined
 
   const rates: Rates = { network: (network - networkBefore) / periodSeconds, periodSeconds }
-  // Proxmox lists 0 for a VM that did not answer in time. The next total would then look like the work of one period.
+  // Ignore an earlier total of 0, which Proxmox reports for a VM that didn't respond in time. The guest's whole total
+  // would otherwise look like the traffic of one period.
   if (diskBefore > 0 && disk >= diskBefore) rates.disk = (disk - diskBefore) / periodSeconds
   return rates
 }
 
-interface Recording {
-  /** Milliseconds. */
+interface RecorderOptions {
+  /** Returns the current time in milliseconds. */
   now(): number
-  /** It must not throw. */
+  /** Stores a reading. Must not throw. */
   save(reading: CounterReading): void
 }
 
 /**
- * A client that takes a reading from its list of resources every 30 s. It saves the one before, so that the saved reading is
- * always old enough to compare with. Only the first is saved at once.
+ * Wraps a Proxmox client so that its `resources()` calls also take a counter reading every 30 s. Each time we save the
+ * previous reading rather than the new one, so that the saved one is old enough to compare with. The new reading is
+ * only saved if we have no recent previous one.
  */
-export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(proxmox: P, { now, save }: Recording): P {
+export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(
+  proxmox: P,
+  { now, save }: RecorderOptions,
+): P {
   let last: { reading: CounterReading; atMs: number } | undefined
 
   const resources: Proxmox['resources'] = async (options) => {
@@ -89,7 +94,7 @@ export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(proxmo
     const ageMs = last ? now() - last.atMs : Number.POSITIVE_INFINITY
     if (ageMs >= 0 && ageMs < readIntervalMs) return listed
 
-    // Another worker may have been the watcher since the last reading.
+    // Don't save a previous reading that is too old. Another worker may have been watching in the meantime.
     const reading = takeReading(listed.guests)
     save(last && ageMs < 3 * readIntervalMs ? last.reading : reading)
     last = { reading, atMs: now() }

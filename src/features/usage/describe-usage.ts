@@ -1,9 +1,9 @@
 /**
- * The sentences, fields and buttons that the answers of the `top` command share. `top` shows what uses a cluster's CPU,
- * memory, disks and network.
+ * The sentences, fields and buttons that are shared by the replies of the `top` command, which shows what is using a
+ * cluster's CPU, memory, disks and network.
  *
- * Two measures of waiting appear. Pressure is Linux's share of time in which processes waited for a resource; I/O wait
- * is the share of time in which a node's CPUs were idle while waiting for disks.
+ * We report two measures of waiting. Pressure is the share of time in which Linux processes waited for a resource. I/O
+ * wait is the share of time in which a node's CPUs were idle while waiting for disks.
  */
 import { asDetail, percentOf } from '../../core/cards/marks.ts'
 import { andMore } from '../../core/cards/name-list.ts'
@@ -21,13 +21,13 @@ import type { UsageTexts } from './texts.ts'
 export interface UsageContext extends Locale {
   texts: UsageTexts
   strings: Strings
-  /** A role that is limited to pools sees neither the figures of nodes nor the tasks of other guests. */
+  /** `own-pools` means the user's role is limited to some pools, which hides node figures and other guests' tasks. */
   sees: 'everything' | 'own-pools'
-  /** The guests that the reader may see, whether they run or not. */
+  /** The guests that the user is allowed to see, whether or not they are running. */
   guests: readonly Guest[]
 }
 
-/** Proxmox does not know how fast disks and links are, so their bars are full at about 1 Gbit/s. */
+/** The rate that fills a bar, about 1 Gbit/s. Proxmox doesn't know how fast the disks and links really are. */
 export const fullBarBytesPerSecond = 120 * MiB
 
 const maxNamedTasks = 3
@@ -41,6 +41,7 @@ export function formatAmount(resource: Resource, amount: number, { texts }: Usag
   return resource === 'memory' ? formatSize(amount) : formatRate(amount)
 }
 
+/** Returns a title for a finding, such as "Node pve1 is short of CPU". */
 export function titleFinding({ of, resource, sign }: UsageFinding, subject: string, { texts }: UsageContext): string {
   const { titles } = texts
   const values = { subject, object: texts.objects[resource] }
@@ -50,7 +51,10 @@ export function titleFinding({ of, resource, sign }: UsageFinding, subject: stri
   return interpolate(resource === 'cpu' ? titles.guestCpu : titles.guestMemory, values)
 }
 
-/** @param tense the sentences for now, or those for the past */
+/**
+ * Describes a finding in one sentence. Returns an empty string if `tense` has no template for it.
+ * @param tense the templates in the present tense (`texts.now`) or the past tense (`texts.past`)
+ */
 export function describeUsageFinding(
   { resource, sign, value }: UsageFinding,
   name: string,
@@ -64,7 +68,7 @@ export function describeUsageFinding(
   return interpolate(template, { name, value: formattedValue, object: texts.objects[resource] })
 }
 
-/** A finding of a node, with what is uncertain about it. */
+/** Describes a node's finding, with a caveat if its memory figure may include the ZFS cache. */
 export function describeNodeFinding(
   finding: UsageFinding,
   { node, history }: NodeUsage,
@@ -84,7 +88,10 @@ export function keepVisibleTasks(tasks: readonly Task[], { sees, guests }: Usage
   return tasks.filter(({ id }) => vmids.has(id))
 }
 
-/** @param allTasks tell whether a VMID has been given to another guest since */
+/**
+ * Lists the first few tasks with their times.
+ * @param allTasks used to detect whether a task's VMID has since been reused by another guest
+ */
 export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], context: UsageContext): string {
   const { texts, strings, guests } = context
   const formatTime = (seconds: number): string => timestampMarkup(seconds * 1000, context, 'time')
@@ -101,7 +108,7 @@ export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], con
   return named.join('; ')
 }
 
-/** A field with a bar. `percent` is absent if it is unknown. */
+/** Builds a field with a percentage bar, or one that says "unknown" if `percent` is undefined. */
 export function percentField(name: string, percent: number | undefined, { strings }: UsageContext): Field {
   if (percent === undefined) return { name, value: strings.common.unknown }
   return { name, value: formatPercent(percent), percent: percentOf(percent, 100) }
@@ -112,7 +119,7 @@ export function iowaitField(name: string, { history }: NodeUsage, context: Usage
   return percentField(name, iowait === undefined ? undefined : iowait * 100, context)
 }
 
-/** There are none before Proxmox VE 9. */
+/** Builds a field for each kind of pressure in the sample. Before Proxmox VE 9 there are none. */
 export function pressureFields(sample: UsageSample | NodeUsageSample | undefined, context: UsageContext): Field[] {
   const { labels, objects } = context.texts
   return pressureKeys
@@ -135,5 +142,6 @@ export const whyButton = (subject: string | number, name: string, { texts }: Usa
 
 const maxButtons = 4
 
+/** Removes duplicate buttons and keeps the first `maxButtons`. */
 export const firstButtons = (buttons: readonly Action[]): Action[] =>
   [...new Map(buttons.map((button) => [button.id, button])).values()].slice(0, maxButtons)

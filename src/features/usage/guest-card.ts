@@ -1,9 +1,10 @@
 /**
- * The answer of `top GUEST`, for the question "why is this guest slow?".
+ * Builds the reply to `top GUEST`, which answers "why is this guest slow?".
  *
- * It says what the guest or its node is short of, which neighbour on the same node uses most of that, and which backups
- * or migrations ran at the time. If nothing is short now, it names the worst minute of the last hour. A reader whose
- * role is limited to some pools of guests sees neither the node's figures nor other people's guests.
+ * The reply says which resource the guest or its node is short of, which other guest on that node uses the most of it,
+ * and which backups or migrations were running at the time. If there is no shortage now, it reports the worst minute of
+ * the last hour. A user whose role is limited to some pools sees neither the node's figures nor guests outside those
+ * pools.
  */
 import { describeStatus } from '../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
@@ -46,24 +47,29 @@ import {
 } from './findings.ts'
 import { findLatest, type GuestPast, type GuestUsage, type NodeUsage, type Usage } from './read-usage.ts'
 
-/** What is known of a running guest that has statistics. */
+/** What we know about a running guest that has statistics. */
 export interface GuestUsageFacts extends GuestUsage {
   history: UsageSample[]
   node: NodeUsage
+  /** The other running guests on the same node. */
   neighbours: GuestUsage[]
-  /** Those that the reader may see. Absent if they could not be read. */
+  /** The tasks that the user is allowed to see. Undefined if they couldn't be fetched. */
   tasks: Task[] | undefined
 }
 
-/** A paragraph of the card, with its next steps. */
+/** A paragraph of the reply, with the buttons that go with it. */
 interface Paragraph {
   sentences: string[]
   buttons: Action[]
 }
 
+/** The time that one sample of the last hour's history covers. */
 const sampleSeconds = 60
 
-/** @param usage of the guest's node */
+/**
+ * Combines a guest's current usage with its history and tasks.
+ * @param usage the usage of the guest's node only
+ */
 export function collectFacts(
   { vmid }: Guest,
   usage: Usage,
@@ -73,7 +79,7 @@ export function collectFacts(
   const guestUsage = usage.guests.find(({ guest }) => guest.vmid === vmid)
   if (!guestUsage) return 'no-statistics'
 
-  // Without an earlier reading of the counters, the guest's own history has its rates.
+  // If we have no earlier counter reading to compute rates from, take them from the guest's history.
   const latest = findLatest(history)
   const amounts = { ...guestUsage.amounts }
   if (guestUsage.periodSeconds === undefined) {
@@ -97,11 +103,13 @@ const addKnown = (a: number | undefined, b: number | undefined): number | undefi
 const createShowButton = ({ kind, vmid, name }: Guest, { texts }: UsageContext): Action =>
   commandButton(`${kind === 'qemu' ? 'vm' : 'ct'} show ${vmid}`, interpolate(texts.buttons.show, { name }))
 
-/** `why` is closed to a role that is limited to pools. */
+/**
+ * Returns a button for `why`, or for `vm show` or `ct show` if the user's role is limited to pools and can't use `why`.
+ */
 const createExplainButton = (guest: Guest, context: UsageContext): Action =>
   context.sees === 'everything' ? whyButton(guest.vmid, guest.name, context) : createShowButton(guest, context)
 
-/** For a guest that is stopped, paused or frozen, and for a template. */
+/** Builds the reply for a template, or for a guest that is stopped, paused or frozen. */
 export function describeIdleGuest(guest: Guest, context: UsageContext): Answer {
   const { texts, strings } = context
   const state = describeStatus(guest.status, strings)
@@ -114,6 +122,7 @@ export function describeIdleGuest(guest: Guest, context: UsageContext): Answer {
   }
 }
 
+/** Builds the reply for a guest that has no statistics. */
 export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, context: UsageContext): Answer {
   const { texts } = context
   const isNodeReporting = node?.statistics === 'current'
@@ -125,25 +134,32 @@ export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, 
   }
 }
 
+/** Builds the reply for a running guest that has statistics. */
 export function describeGuestUsage(facts: GuestUsageFacts, context: UsageContext): Answer {
   const { texts } = context
   const { guest, history } = facts
   const visibleNode = context.sees === 'everything' ? facts.node : undefined
   const findings = findGuestBottlenecks(facts, history, visibleNode)
   const hasShortage = findings.some((finding) => isShortage(finding, guest.kind))
-  const worst = hasShortage ? undefined : findWorstMinute(guest, history, visibleNode?.history ?? [])
+  const worstMinute = hasShortage ? undefined : findWorstMinute(guest, history, visibleNode?.history ?? [])
 
-  // The figures of waiting are those of the last recorded minute, so a task that has ended since still counts.
+  // The waiting figures cover the last recorded minute, so also include tasks that have finished since it began.
   const latestTime = findLatest(history)?.time ?? findLatest(facts.node.history)?.time ?? Number.MAX_SAFE_INTEGER
-  const current = { from: latestTime - sampleSeconds, to: Number.POSITIVE_INFINITY }
+  const currentPeriod = { from: latestTime - sampleSeconds, to: Number.POSITIVE_INFINITY }
 
   const parts = findings.map((finding) => explainFinding(finding, facts, context))
-  if (worst) {
-    const name = worst.of === 'node' ? guest.node : guest.name
-    parts.push({ sentences: [describeUsageFinding(worst, name, texts.past, context)], buttons: [] })
+  if (worstMinute) {
+    const name = worstMinute.of === 'node' ? guest.node : guest.name
+    parts.push({ sentences: [describeUsageFinding(worstMinute, name, texts.past, context)], buttons: [] })
   }
   if (parts.length === 0) parts.push({ sentences: [texts.calmGuest], buttons: [] })
-  parts.push(describeTasks(facts, worst ? { from: worst.time - sampleSeconds, to: worst.time } : current, context))
+  parts.push(
+    describeTasks(
+      facts,
+      worstMinute ? { from: worstMinute.time - sampleSeconds, to: worstMinute.time } : currentPeriod,
+      context,
+    ),
+  )
   if (!findLatest(history)) parts.push({ sentences: [interpolate(texts.noHistory, { name: guest.name })], buttons: [] })
 
   const buttons = [
@@ -153,7 +169,7 @@ export function describeGuestUsage(facts: GuestUsageFacts, context: UsageContext
   ]
   const paragraphs = parts.map(({ sentences }) => sentences.join(' ')).filter((paragraph) => paragraph !== '')
   return {
-    title: buildTitle(facts, findings[0], worst?.time, context),
+    title: buildTitle(facts, findings[0], worstMinute?.time, context),
     state: hasShortage ? 'warning' : 'info',
     text: paragraphs.join('\n'),
     fields: [...buildUsageFields(facts, context), ...buildWaitFields(facts, context), ...listNotes(facts, context)],
@@ -163,19 +179,20 @@ export function describeGuestUsage(facts: GuestUsageFacts, context: UsageContext
 
 function buildTitle(
   { guest, history }: GuestUsageFacts,
-  first: UsageFinding | undefined,
+  firstFinding: UsageFinding | undefined,
   worstTime: number | undefined,
   context: UsageContext,
 ): string {
   const { titles } = context.texts
   const subject = guestTitle(guest)
-  if (first?.of === 'node')
-    return titleFinding(first, interpolate(titles.itsNode, { guest: subject, node: guest.node }), context)
-  if (first) return titleFinding(first, subject, context)
+  if (firstFinding?.of === 'node')
+    return titleFinding(firstFinding, interpolate(titles.itsNode, { guest: subject, node: guest.node }), context)
+  if (firstFinding) return titleFinding(firstFinding, subject, context)
   if (worstTime === undefined) return interpolate(findLatest(history) ? titles.calm : titles.partlyKnown, { subject })
   return interpolate(titles.calmNow, { subject, time: timestampMarkup(worstTime * 1000, context, 'time') })
 }
 
+/** Describes a finding, followed by the busiest neighbour if other guests may be the cause, or else by advice. */
 function explainFinding(finding: UsageFinding, facts: GuestUsageFacts, context: UsageContext): Paragraph {
   const { texts } = context
   const { guest, node } = facts
@@ -192,6 +209,7 @@ function explainFinding(finding: UsageFinding, facts: GuestUsageFacts, context: 
   }
 
   const sentences = [sentence]
+  // Suggest twice as many cores, up to the number that the node has.
   const cores = Math.min(Math.ceil(guest.cpus * 2), node.node.cpus)
   if (resource === 'cpu' && cores > guest.cpus)
     sentences.push(interpolate(texts.moreCores, { vmid: guest.vmid, cores }))
@@ -199,6 +217,7 @@ function explainFinding(finding: UsageFinding, facts: GuestUsageFacts, context: 
   return { sentences, buttons: [] }
 }
 
+/** Says which other guest on the node uses the most of the scarce resource. */
 function describeNeighbours({ resource }: UsageFinding, facts: GuestUsageFacts, context: UsageContext): Paragraph {
   const { texts } = context
   const guest = facts.guest.name
@@ -208,7 +227,7 @@ function describeNeighbours({ resource }: UsageFinding, facts: GuestUsageFacts, 
   const neighbour = findBusiest(facts.neighbours, resource)
   if (neighbour === 'unknown') return { sentences: [texts.busiestUnknown], buttons: [] }
 
-  // Among the guests of some pools, the busiest need not be the busiest of the node.
+  // Only make claims about the whole node if the user can see all its guests.
   const seesAll = context.sees === 'everything'
   const isBusiestItself = findBusiest([facts, ...facts.neighbours], resource) === facts
   if (seesAll && isBusiestItself)
@@ -224,6 +243,7 @@ function describeNeighbours({ resource }: UsageFinding, facts: GuestUsageFacts, 
   return part
 }
 
+/** Returns the tasks that copied data on the guest's node during the period, such as backups and migrations. */
 function findTasks({ guest, neighbours, tasks = [] }: GuestUsageFacts, period: { from: number; to: number }): Task[] {
   const vmids = new Set([guest.vmid, ...neighbours.map((neighbour) => neighbour.guest.vmid)])
   return findCopyingTasks(tasks, { node: guest.node, vmids }, period)
@@ -264,7 +284,7 @@ function buildUsageFields({ guest, amounts }: GuestUsageFacts, context: UsageCon
   ]
 }
 
-/** The guest's own waiting, or before Proxmox VE 9 what its node shows. */
+/** Returns the guest's pressure fields. Before Proxmox VE 9 there are none, so we show its node's CPU and I/O wait. */
 function buildWaitFields({ history, node }: GuestUsageFacts, context: UsageContext): Field[] {
   const guestFields = pressureFields(findLatest(history), context)
   if (guestFields.length > 0 || context.sees === 'own-pools') return guestFields
@@ -277,6 +297,7 @@ function buildWaitFields({ history, node }: GuestUsageFacts, context: UsageConte
   ]
 }
 
+/** Returns the footnotes that explain how the figures were measured. */
 function listNotes({ guest, history, periodSeconds }: GuestUsageFacts, { texts, sees }: UsageContext): Field[] {
   const { labels, notes } = texts
   const latest = findLatest(history)

@@ -1,8 +1,9 @@
 /**
- * The answer of `top GUEST period:week`: a chart of what the guest has used, and its average and highest CPU and memory.
+ * Builds the reply to `top GUEST period:week`, which goes with a chart of the guest's past usage and gives its average
+ * and peak CPU and memory.
  *
- * Proxmox keeps only averages of the past, over longer steps for longer periods, and the steps differ between its
- * versions. So the card names the step that it finds in the history: a short peak disappears in a long one.
+ * Proxmox only keeps averages, over longer intervals for longer periods, and those intervals differ between versions. A
+ * short peak disappears in a long average, so the reply states the interval that we find in the data.
  */
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { keepPeriod } from '../../cluster/guests/usage-chart.ts'
@@ -15,7 +16,7 @@ import { formatSize } from '../../core/values/args.ts'
 import type { Guest, UsageSample } from '../../proxmox/port.ts'
 import { noteField, topButton, type UsageContext } from './describe-usage.ts'
 
-/** The last hour is on the card of `top GUEST` itself. */
+/** There is no `hour`, because plain `top GUEST` already shows the last hour. */
 export const periods = ['day', 'week', 'month', 'year'] as const
 export type Period = (typeof periods)[number]
 
@@ -53,6 +54,7 @@ export function describeHistory(
     ...summarize(resources.memory, listValues('mem'), (bytes) => formatSize(Math.round(bytes))),
     noteField(labels.measured, interpolate(texts.steps, steps)),
   ]
+  // Tolerate one empty sample, since the newest one may not have been filled in yet.
   const hasGap = measured.length < samples.length - 1
   return hasGap ? { title, text: texts.gaps, fields, actions } : { title, fields, actions }
 }
