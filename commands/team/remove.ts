@@ -1,7 +1,8 @@
 /**
- * Takes back what `team add` has given. It needs no approval, so that a stolen account can be shut out at once.
+ * The `team remove` command, which revokes what `team add` granted. It needs no approval, so that a stolen account can
+ * be locked out immediately.
  *
- * Roles from quorum.yaml cannot be removed in the chat, and the answer says if one remains. The last admin cannot be
+ * Roles from quorum.yaml can't be removed in the chat, and the reply says so if one remains. The last admin can't be
  * removed.
  */
 import { z } from 'zod'
@@ -85,6 +86,7 @@ export default defineCommand({
     const { person } = colleague
     const name = nameOfColleague(colleague)
     const grants = await grantsOfAccounts(person?.ids ?? [colleague.account], services)
+    // Only grants made in the chat have `setBy`.
     const fileGrants = grants.filter(({ setBy }) => setBy === undefined)
     const members = team.membersOf(person)
 

@@ -1,11 +1,11 @@
 /**
- * Ejects the disc from the CD-ROM drive of a VM, or inserts an ISO image. The VM may be running.
+ * The `vm cdrom` command, which inserts an ISO image into a VM's CD-ROM drive, or ejects the disc.
+ * workers/guests/vm-cdrom.ts makes the change, unless the drive's contents have changed since we showed them to the
+ * user.
  *
- * In Proxmox a drive is a key of the VM's configuration, such as `ide2: local:iso/debian.iso,media=cdrom`. A disc can
- * be changed at once, but a running VM gets a new drive only with its next start. A VM cannot start on a node that
- * lacks the storage of its disc, so the plan warns of such nodes.
- *
- * workers/guests/vm-cdrom.ts refuses if the drive no longer holds what the plan showed.
+ * In Proxmox, a drive is a key in the VM's configuration, such as `ide2: local:iso/debian.iso,media=cdrom`. A running
+ * VM sees a new disc immediately, but only gets a new drive at its next start. A VM can't start on a node that doesn't
+ * have its disc's storage, so we warn about such nodes.
  */
 
 import { z } from 'zod'
@@ -177,8 +177,10 @@ export default defineCommand({
     const values = { disc: newDisc, guest: guestTitle(guest) }
 
     const choice = chooseDrive(config, { name, vmid, disc: isEject ? 'eject' : args.disc }, args.drive)
-    const existing = typeof choice === 'object' ? choice : undefined
-    const hasDiscAlready = existing?.disc === newDisc && !isMissingFromBootOrder(config, existing.key, newDisc)
+    const existingDrive = typeof choice === 'object' ? choice : undefined
+    // Even if the disc is already inserted, there is still work to do if its drive is missing from the boot order.
+    const hasDiscAlready =
+      existingDrive?.disc === newDisc && !isMissingFromBootOrder(config, existingDrive.key, newDisc)
     if (choice === 'nothing-to-eject' || hasDiscAlready) {
       return answer(
         withTextForPrograms({ title: translate(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' }),
@@ -186,7 +188,7 @@ export default defineCommand({
     }
 
     refuseLocked(facts)
-    const drive = existing?.key ?? args.drive?.trim().toLowerCase() ?? findFreeCdromSlot(config)
+    const drive = existingDrive?.key ?? args.drive?.trim().toLowerCase() ?? findFreeCdromSlot(config)
     if (drive === undefined) throw userError('no-place', { name, vmid })
     const addsToBootOrder = isMissingFromBootOrder(config, drive, newDisc)
     const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
@@ -194,19 +196,19 @@ export default defineCommand({
     const isRunning = state.status !== 'stopped'
     const warnings: string[] = []
     if (isRunning && isEject) warnings.push(translate('inUse'))
-    if (isRunning && !existing) warnings.push(translate('afterStart'))
+    if (isRunning && !existingDrive) warnings.push(translate('afterStart'))
     if (iso) warnings.push(...(await warnOfUnreachableIso(context, facts, iso)))
 
     const describeDisc = (disc: string) => (disc === noDisc ? translate('empty') : disc)
-    const before = existing ? describeDisc(existing.disc) : translate('noDrive')
-    const clickToInsert = translate(existing ? 'clickInsert' : 'clickAdd', { drive, disc: newDisc })
+    const before = existingDrive ? describeDisc(existingDrive.disc) : translate('noDrive')
+    const clickToInsert = translate(existingDrive ? 'clickInsert' : 'clickAdd', { drive, disc: newDisc })
     const clicks = [
       translate('clickSelect', { vmid, name, node }),
       isEject ? translate('clickEject', { drive }) : clickToInsert,
     ]
     if (boot) clicks.push(translate('clickBoot', { drive }))
 
-    const job = vmCdrom.job({ vmid, name, drive, to: newDisc, was: existing?.disc, addsToBootOrder })
+    const job = vmCdrom.job({ vmid, name, drive, to: newDisc, was: existingDrive?.disc, addsToBootOrder })
     return planJob(job, {
       title: translate(isEject ? 'ejectTitle' : 'insertTitle', values),
       running: translate(isEject ? 'ejecting' : 'inserting', values),
@@ -228,7 +230,7 @@ export default defineCommand({
   },
 })
 
-/** Warns of nodes on which the VM could not start with this image inserted. */
+/** Returns warnings about the nodes on which the VM couldn't start with this image inserted. */
 async function warnOfUnreachableIso(
   { proxmox, translate, signal }: WithStrings<'onlyHere' | 'notAll', 'node' | 'nodes' | 'storage' | 'vmid'>,
   { guest, nodes }: GuestFacts,
@@ -236,6 +238,7 @@ async function warnOfUnreachableIso(
 ): Promise<string[]> {
   const startFacts = await readStartFacts(proxmox, [], signal)
   const nodeNames = nodes.map(({ name }) => name)
+  // Check a made-up configuration that contains only this disc.
   const blockers = findStartBlockers(guest, { ide2: `${volid},media=cdrom` }, startFacts, nodeNames)
 
   const wording = isLocalStorage(storage, startFacts) ? 'onlyHere' : 'notAll'
@@ -244,11 +247,21 @@ async function warnOfUnreachableIso(
   )
 }
 
-/** The VM, and the typed name of the image or `eject`. Refusals repeat these values in their hints. */
+/** The VM, and the image name that the user typed (or `eject`). Errors use these values in their suggested commands. */
 type DiscRequest = { name: string; vmid: number; disc: string }
 type DriveChoice = CdromDrive | 'new-drive' | 'nothing-to-eject'
 
-/** @throws UserError `no-drive`, `unknown-drive`, `which-drive` */
+/**
+ * Chooses the drive to change. In order of preference:
+ *
+ * 1. The drive that the user specified.
+ * 2. A new drive, if the VM has none.
+ * 3. The drive that already holds this image.
+ * 4. The only drive with a disc (to eject), or the only empty drive (to insert).
+ * 5. The VM's only drive.
+ * 6. The usual drive for this kind of image, if it is empty.
+ * @throws UserError `no-drive`, `unknown-drive` or `which-drive` if there is no suitable drive, or several
+ */
 function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: string | undefined): DriveChoice {
   const { name, vmid, disc } = request
   const isEject = disc === 'eject'
@@ -265,7 +278,7 @@ function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: stri
   if (isEject && candidates.length === 0) return 'nothing-to-eject'
   if (drives.length === 1) return drives[0]!
 
-  // A new Windows VM has ide0 for the drivers and ide2 for the installer.
+  // A new Windows VM uses ide0 for the drivers and ide2 for the installer.
   const usualKey = isDriversIso(`/${disc}`) ? 'ide0' : 'ide2'
   const usualDrive = candidates.find(({ key }) => key === usualKey)
   if (usualDrive && !isEject) return usualDrive

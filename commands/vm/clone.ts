@@ -1,9 +1,12 @@
 /**
- * Clones a template or VM. A template gets a linked clone where its storage allows it, a VM always a full one.
+ * The `vm clone` command, which clones a template, VM or container. workers/guests/vm-clone.ts does the cloning, and
+ * chooses a VMID if the user didn't specify one.
  *
- * A linked clone shares the template's disks and stores only its own changes, so it is created quickly but depends on
- * the template. A full clone copies the disks. Proxmox can put a clone on another node only if the source's disks are
- * on shared storage. workers/guests/vm-clone.ts chooses the VMID, if none is given, and clones.
+ * By default, a template gets a linked clone if its storage allows it. A linked clone shares the template's disks and
+ * only stores its own changes, so it is quick to create but depends on the template. Any other guest always gets a full
+ * clone, which copies the disks.
+ *
+ * Proxmox can only put a clone on another node if the source's disks are on shared storage.
  */
 
 import { z } from 'zod'
@@ -128,14 +131,17 @@ export default defineCommand({
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal, args.node)
     const { guest } = source
-    // Proxmox copies neither a container nor the state of a TPM while the guest runs.
+    // Proxmox can't copy a container or a TPM's state while the guest is running.
     if (guest.kind === 'lxc' || source.config.tpmstate0 !== undefined) refuseRunning(source)
 
-    const [closed, work] = await Promise.all([readClosedNodes(context, source.nodes), readCurrentWork(context)])
-    const placement = await placeClone(context, source, closed, work)
+    // "Closed" nodes are drained, in maintenance mode or not ready for HA. `work` says what other jobs are doing.
+    const [closedNodes, work] = await Promise.all([readClosedNodes(context, source.nodes), readCurrentWork(context)])
+    const placement = await placeClone(context, source, closedNodes, work)
     const wanted = { ...args, node: placement.nodes[0]! }
-    const { order, plan, shellLine } = await planClone(context, source, wanted, { closed, placement })
+    const { order, plan, shellLine } = await planClone(context, source, wanted, { closed: closedNodes, placement })
     if (source.state.status === 'running') plan.warnings.push(translate('live', { name: guest.name }))
+    // Warn about fixed IP addresses that the clone inherits, and about network interfaces that can't connect on its
+    // node.
     plan.fields.push(
       ...warnOfInheritedAddresses(parseFixedAddresses(source.config), services.strings[caller.language]),
       ...(await warnOfUnfitCards(context, order.node, parseConfig(source.config).nics)),
@@ -166,7 +172,10 @@ export default defineCommand({
   },
 })
 
-/** By default the node of the source, unless it is closed or other jobs need it, and another one can take the clone. */
+/**
+ * Chooses the node for the clone, which is the first of the returned `nodes`. Unless the user specified a node, we use
+ * the source's. We only pick another suitable node if the source's node is closed or other jobs need it.
+ */
 async function placeClone(
   context: CommonPlanContext<{ node?: string | undefined; storage?: string | undefined }>,
   source: GuestFacts,
@@ -186,12 +195,13 @@ async function placeClone(
     return (await chooseNode(proxmox, source, required, { given: undefined, eligible, cluster, closed, work }))
       .placement
 
-  const others = eligible.filter((other) => isUp(other) && isLargeEnough(other, required)).sort(byFreeMemory)
+  const alternatives = eligible.filter((other) => isUp(other) && isLargeEnough(other, required)).sort(byFreeMemory)
   const placement = placeGuest(
-    { nodes: listMostOpen([{ name: node }, ...others], closed), memoryBytes, prefers: 'usual' },
+    { nodes: listMostOpen([{ name: node }, ...alternatives], closed), memoryBytes, prefers: 'usual' },
     source,
     work,
   )
   const chosen = placement.nodes[0]!
+  // Fall back to the source's node if the chosen one doesn't have the guest's networks.
   return chosen === node || (await hasNetworks(chosen)) ? placement : { ...placement, nodes: [node] }
 }

@@ -1,8 +1,9 @@
 /**
- * A link to the console of a guest, as the web interface of Proxmox opens it: noVNC for a VM, xterm.js for a container.
+ * The `vm console` command, which replies with a link to a guest's console in the Proxmox web interface: noVNC for a
+ * VM, or xterm.js for a container.
  *
- * The link holds no ticket, so people need their own Proxmox account. Programs get the whole card of `vm show`, which
- * this command line has always answered with; people see only the links.
+ * The link contains no login ticket, so users need their own Proxmox account. The chat only shows the links. Scripts
+ * also get the full output of `vm show`, which this command has always returned.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -13,7 +14,10 @@ import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import show, { guestPageUrl, showGuest } from './show.ts'
 
-/** The query is that of `openVNCViewer` in pve-manager, and of `openXtermJsViewer` in proxmox-widget-toolkit. */
+/**
+ * Builds the console URL, with the same query parameters as `openVNCViewer` in pve-manager and `openXtermJsViewer` in
+ * proxmox-widget-toolkit.
+ */
 function consoleUrl(webUrl: string, { kind, vmid, name, node }: Guest): string {
   const viewer = kind === 'qemu' ? { console: 'kvm', novnc: '1', resize: 'scale' } : { console: 'lxc', xtermjs: '1' }
   return `${webUrl}/?${new URLSearchParams({ ...viewer, vmid: String(vmid), vmname: name, node })}`
@@ -66,6 +70,7 @@ export default defineCommand({
       ...context,
       translate: createTranslate(show.text[caller.language].strings),
     })
+    // There is no `guest` if its node isn't responding. The message then explains the problem.
     if (!guest) return answer(card)
     if (guest.template || services.isSimulated) {
       const text = translate(guest.template ? 'template' : 'simulated')

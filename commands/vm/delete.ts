@@ -1,9 +1,10 @@
 /**
- * Deletes a stopped guest and its disks. A template is refused if linked clones still need its disks.
+ * The `vm delete` command, which deletes a stopped guest and its disks. We reject a template if linked clones still
+ * need its disks.
  *
- * Proxmox deletes only the volumes that the guest owns. Volumes of other guests and paths of the node stay, so the plan
- * lists them apart. workers/guests/guest-delete.ts refuses if the guest runs or its configuration has changed since the
- * confirmation.
+ * Proxmox only deletes the volumes that the guest owns. Other guests' volumes and paths on the node are kept, so we
+ * list them separately. workers/guests/guest-delete.ts refuses to proceed if the guest is running, or if its
+ * configuration has changed since the confirmation.
  */
 
 import { z } from 'zod'
@@ -123,12 +124,13 @@ export default defineCommand({
     const { isProtected, disks, unusedDisks, hostPaths } = parseConfig(config)
     if (isProtected) throw userError('is-protected', { name, vmid, tool })
     refuseLocked(facts)
-    const unread = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
+    const unreadStorages = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
 
     const volumes = [...disks, ...unusedDisks]
     const ownerships = await requestEach(volumes, (volume) => readOwnership(context, guest, volume))
     const selectVolumes = (ownership: (typeof ownerships)[number]): VolumeDrive[] =>
       volumes.filter((_, i) => ownerships[i] === ownership)
+    // Throw if another guest uses a volume that may be deleted.
     const userWarnings = await checkOtherUsers(context, facts, [...selectVolumes('own'), ...selectVolumes('unknown')])
 
     return planJob(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
@@ -145,7 +147,7 @@ export default defineCommand({
         translate('forGood'),
         translate('settings'),
         ...userWarnings,
-        ...unread.map((storage) => translate('clonesUnknown', { storage })),
+        ...unreadStorages.map((storage) => translate('clonesUnknown', { storage })),
       ],
       explain: {
         shell: [`${tool} destroy ${vmid} --purge 1   # ${node}`],
@@ -156,7 +158,8 @@ export default defineCommand({
         ],
       },
       state: getConfirmedState(facts),
-      // A new note or snapshot may be a reason to keep the guest, so here every edit counts.
+      // Any edit to the configuration stops a scheduled deletion, because even a new note or snapshot may be a reason
+      // to keep the guest.
       essentials: { ...getConfirmedState(facts), digest: null, settings: { ...config, digest: null }, vmid },
     })
   },
@@ -165,8 +168,9 @@ export default defineCommand({
 const listDrives = (drives: readonly Drive[]): string => drives.map(describeDrive).join('\n')
 
 /**
- * Refuses if the name of a volume says that it is based on a disk of this template. Clones on thin LVM have no such names,
- * and need none: they keep their data without the template. Returns the storages that cannot be read.
+ * Throws if a volume's name shows that it is a linked clone of this template. Clones on thin LVM don't have such names,
+ * but they keep their data without the template anyway.
+ * @returns the storages that we couldn't read
  */
 async function refuseIfLinkedClones(
   proxmox: Pick<Proxmox, 'storageContents'>,
@@ -175,7 +179,8 @@ async function refuseIfLinkedClones(
 ): Promise<string[]> {
   const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))]
   const content = guest.kind === 'qemu' ? 'images' : 'rootdir'
-  // `local:100/base-100-disk-0.qcow2/120/vm-120-disk-0.qcow2`, or `zfs:base-100-disk-0/vm-120-disk-0`.
+  // Matches `local:100/base-100-disk-0.qcow2/120/vm-120-disk-0.qcow2` or `zfs:base-100-disk-0/vm-120-disk-0` for
+  // template 100, and captures the clone's VMID.
   const linkedClonePattern = new RegExp(`base(?:vol)?-${guest.vmid}-[^/]{1,99}/(?:\\d+/)?(?:vm|subvol)-(\\d+)-`)
 
   const unread: string[] = []

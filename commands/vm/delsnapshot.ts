@@ -1,3 +1,7 @@
+/**
+ * The `vm delsnapshot` command, named after `qm delsnapshot`. It deletes a snapshot of one guest, or of every guest in
+ * a selection such as `tag:lab`.
+ */
 import { z } from 'zod'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
@@ -17,7 +21,6 @@ import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotDelete from '../../workers/guests/snapshot-delete.ts'
 
-/** Deletes a snapshot of one guest or of many. The name is that of `qm delsnapshot`. */
 export default defineCommand({
   ...bulkCommandDefaults,
   aliases: { es: ['borrar-snapshot'] },
@@ -74,7 +77,7 @@ export default defineCommand({
     const facts = await readUnlockedGuest(context, typedGuest)
     const { guest } = facts
     const snapshots = await proxmox.snapshots(guest, { signal })
-    // This throws if the guest has no such snapshot.
+    // Throws if the guest has no such snapshot.
     findSnapshot(snapshots, args.name, guest.vmid)
 
     const job = snapshotDelete.job({ ...toGuestId(guest), ...options })

@@ -1,3 +1,4 @@
+/** Defines the name and help text of the `vm` command group. */
 import { defineGroup } from '../../src/core/command.ts'
 
 export default defineGroup({

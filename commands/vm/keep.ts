@@ -1,9 +1,9 @@
 /**
- * Sets or removes the expiry date of a guest or snapshot. A new or earlier date for a guest needs a confirmation.
+ * The `vm keep` command, which sets or removes the expiry date of a guest or snapshot, as in `vm keep web1 for:3d`.
  *
- * Proxmox has no expiry dates. Quorum stores one as a line in the description of the guest or snapshot, which
- * workers/guests/guest-keep.ts writes. An expired guest is shut down, not deleted. For an expired snapshot, Quorum asks
- * whether to delete it.
+ * Proxmox has no expiry dates, so workers/guests/guest-keep.ts stores the date as a line in the description of the
+ * guest or snapshot. An expired guest is shut down but not deleted. For an expired snapshot, Quorum asks whether to
+ * delete it.
  */
 import { z } from 'zod'
 import { lifetimeField, parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
@@ -83,7 +83,8 @@ export default defineCommand({
     const shell = ({ node, kind, vmid }: Guest) =>
       `pvesh set /nodes/${node}/${kind}/${vmid}${snapshotPath}/config --description TEXT`
 
-    // A guest is shut down when it expires.
+    // A guest is shut down when it expires, so a new or earlier date needs a confirmation. For a selection of several
+    // guests we don't compare the dates, and always ask.
     const setsGuestExpiry = snapshot === undefined && lifetime !== undefined
 
     const typedGuest = singleGuest(args)

@@ -1,4 +1,4 @@
-/** Presses one key of a VM's keyboard, and answers in private with a new picture of its screen. */
+/** The `vm key` command, which presses one key on a VM's keyboard and privately shows the user a new screenshot. */
 import { z } from 'zod'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { getConfirmedState, guestTitle, refuseLocked } from '../../src/cluster/guests/guest.ts'
@@ -104,7 +104,7 @@ export default defineCommand({
     const { guest, state } = facts
     const { vmid, node } = guest
 
-    // Proxmox accepts a key for a VM that does not execute.
+    // Proxmox accepts a key press even if the VM isn't executing, so check that ourselves.
     if (judgeGuest(state) === 'paused') throw userError('key-paused', { vmid })
     if (!isWorking(state)) {
       throw userError('key-lost', { vmid, status: describeStatus(state.status, services.strings[caller.language]) })
@@ -123,7 +123,8 @@ export default defineCommand({
     }
     if (key !== 'ctrl-alt-delete') return planAction(plan)
 
-    // It has the rules of `vm reboot`. Proxmox itself would send it during a backup.
+    // Ctrl-Alt-Delete may reboot the VM, so apply the same rules as `vm reboot`. Proxmox itself would send it even
+    // during a backup.
     refuseLocked(facts)
     return planAction({ ...plan, risk: 'endangers', warnings: [translate('reboots')], state: getConfirmedState(facts) })
   },

@@ -1,3 +1,7 @@
+/**
+ * The `vm list` command, which lists a cluster's VMs with their node and state, and counts them by state in the title.
+ * As `ct list`, it lists the containers instead. A single request returns all guests.
+ */
 import { z } from 'zod'
 import { guestMemoryCell, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { matchesFilters, refuseHiddenPool } from '../../src/cluster/guests/selection.ts'
@@ -18,8 +22,9 @@ import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 
 const maxRows = 500
-/** What `running:true` lists. */
-const switchedOn: readonly GuestCondition[] = ['works', 'paused', 'starting', 'busy', 'in-backup']
+/** The conditions that `running:true` matches. */
+const runningConditions: readonly GuestCondition[] = ['works', 'paused', 'starting', 'busy', 'in-backup']
+/** The categories by which the title counts guests, in the order shown. Each is also the key of its text. */
 const groupsInTitle = [
   'frozen',
   'broken',
@@ -34,7 +39,6 @@ const groupsInTitle = [
   'templates',
 ] as const
 
-/** All VMs of a cluster, or all containers as `ct list`, in one request. */
 export default defineCommand({
   also: ['ct'],
   aliases: { es: ['listar'] },
@@ -153,14 +157,16 @@ export default defineCommand({
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
     await refuseHiddenPool({ proxmox, signal }, guests, args.pool)
 
-    // Proxmox keeps the last known state of the guests of an offline node.
+    // Proxmox keeps reporting the last known state of an offline node's guests, so show those as unknown.
     const online = new Set(listUpNodes(nodes))
     const kind = path.startsWith('ct') ? 'lxc' : 'qemu'
     const listed = guests
       .map((guest) => (online.has(guest.node) ? guest : { ...guest, status: 'unknown' as const }))
       .filter((guest) => guest.kind === kind)
       .filter((guest) => matchesFilters(guest, { ...args, node }))
-      .filter((guest) => args.running !== true || (switchedOn.includes(judgeGuest(guest)) && !isSwitchedOff(guest)))
+      .filter(
+        (guest) => args.running !== true || (runningConditions.includes(judgeGuest(guest)) && !isSwitchedOff(guest)),
+      )
       .filter((guest) => args.running !== false || isSwitchedOff(guest))
       .filter((guest) => args.template === undefined || guest.template === args.template)
       .filter((guest) => args.ha === undefined || (!guest.template && isProtectedByHa(guest) === args.ha))
@@ -182,7 +188,7 @@ export default defineCommand({
         { line: 'vm create', label: translate('newVm') },
       )
     } else if (mayChange && args.ha === false && unmanaged.length > 0 && hasSecondNode(nodes)) {
-      // The list does not show which of them HA can take, so no guest gets a button of its own.
+      // The list doesn't show which guests are suitable for HA, so offer one general button rather than one per guest.
       card.actions = [formButton('ha add', translate('protectOne'))]
     }
 
@@ -192,7 +198,7 @@ export default defineCommand({
       return answer({ ...card, text })
     }
 
-    const groups = listed.map(findGroup)
+    const groups = listed.map(findTitleGroup)
     const counts = groupsInTitle
       .map((group) => ({ group, count: groups.filter((other) => other === group).length }))
       .filter(({ count }) => count > 0)
@@ -210,11 +216,13 @@ export default defineCommand({
   },
 })
 
-/** HA lists a guest that is `ignored` or `disabled`, but would not restart it. */
+/**
+ * Returns whether HA would restart the guest. It wouldn't for an `ignored` or `disabled` one, although it lists them.
+ */
 const isProtectedByHa = ({ haState }: Guest): boolean =>
   haState !== undefined && haState !== 'ignored' && haState !== 'disabled'
 
-function findGroup(guest: Guest): (typeof groupsInTitle)[number] {
+function findTitleGroup(guest: Guest): (typeof groupsInTitle)[number] {
   const { kind, template } = guest
   if (template) return 'templates'
 
@@ -233,7 +241,7 @@ function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {
     guest.name,
     guest.node,
     guestStateCell(guest, strings),
-    // Proxmox has no sizes yet for a guest that was created seconds ago.
+    // Proxmox doesn't report sizes yet for a guest that was created seconds ago.
     guest.cpus === 0 ? '' : String(guest.cpus),
     guestMemoryCell(guest),
     isSwitchedOff(guest) || guest.status === 'unknown' ? '' : formatDuration(guest.uptime),
@@ -243,7 +251,7 @@ function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {
 
 function haCell({ haState, status }: Guest, strings: Strings): Cell {
   if (haState === undefined) return { text: '' }
-  // HA lists a guest as started for minutes after its node has failed.
+  // HA keeps listing a guest as started for minutes after its node has failed, so the chat shows "unknown".
   if (haState === 'started' && status === 'unknown') return { text: haState, short: strings.common.unknown }
   return haTone(haState) === 'bad' ? { text: haState, tone: 'bad' } : { text: haState }
 }

@@ -1,12 +1,13 @@
 /**
- * Migrates a guest to another node. A running VM moves live; a running container is stopped and started again.
+ * The `vm migrate` command, which migrates a guest to another node. A running VM migrates live, while a running
+ * container is stopped and started again.
  *
- * The plan looks for everything that ties the guest to its node, such as a local disk, a passed-through device or a
- * bridge that the target lacks. It reports all these obstacles at once, each with its remedy.
+ * We first look for everything that ties the guest to its node, such as a local disk, a passed-through device or a
+ * bridge that is missing on the target. All obstacles are reported together, each with its remedy.
  *
- * A guest under high availability (HA) must be moved by HA, so its plan is left to `ha migrate`. Any other is migrated
- * by workers/guests/guest-migrate.ts. A "closed" node takes no guests: it is drained, in maintenance mode or not ready
- * for HA.
+ * A guest under HA must be moved by HA, so we delegate it to `ha migrate`. workers/guests/guest-migrate.ts migrates any
+ * other guest. In this file, a "closed" node is one that shouldn't receive guests because it is drained, in maintenance
+ * mode or not ready for HA.
  */
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
@@ -266,6 +267,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
+    // Start fetching the data that `readMigrationFacts` needs below.
     readPlacementAhead(proxmox, signal)
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, sid, nodes } = facts
@@ -281,6 +283,7 @@ export default defineCommand({
       (managed) => managed.sid === sid && managed.wanted !== 'ignored',
     )
 
+    // Choose the target node, taking into account what other jobs are doing.
     const choice: GuestPlacement = {
       name: guest.name,
       memoryBytes: running ? parseConfig(facts.config).memoryMiB * MiB : 0,
@@ -288,7 +291,8 @@ export default defineCommand({
         args.node === undefined
           ? listTargets(migrationFacts, facts, closed)
           : [findNode(nodes, args.node, cluster).name],
-      // HA would move the guest on from a node that its rules rank lower.
+      // Keep the best-ranked node for an HA guest, because HA would move it away again from a node that its rules rank
+      // lower.
       prefers: isMovedByHa ? 'usual' : 'emptiest',
     }
     const placement = placeGuest(choice, { nodes: candidates, guests: facts.guests }, await readCurrentWork(context))
@@ -305,14 +309,17 @@ export default defineCommand({
     const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
     const model = { ...modelGuest(guest, migrationFacts.snapshot), running }
     const obstacles = findObstacles(migrationFacts, model, node, copy)
-    // Local disks come last: the card has the button of the first obstacle, and copying helps only once the others are solved.
+    // Put local disks last. The error message gets the button of the first obstacle, and copying disks only helps once
+    // the others are solved.
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
-    // A template can be migrated, so `findObstacles` never gives that reason, and it has no text.
+    // Throw one error for all obstacles. Templates can be migrated, so `findObstacles` never returns `template` and we
+    // have no text for it.
     refuseAll(
       obstacles.flatMap(({ why, ...values }) => {
         if (why === 'template') return []
         const isLate =
-          why === 'unknown' && model.startBlockers.some((one) => one.isLate && one.values.key === values.key)
+          why === 'unknown' &&
+          model.startBlockers.some((blocker) => blocker.isLate && blocker.values.key === values.key)
         if (isLate) return userError('migrate-late', { ...values, vmid, node }).withCode('migrate-unknown')
         return userError(`migrate-${why}`, { ...values, vmid, node })
       }),
@@ -357,16 +364,19 @@ export default defineCommand({
   },
 })
 
-/** Proxmox cannot migrate a container live: it stops it and starts it on the target. */
+/** Returns the migration mode. Proxmox can't migrate a container live, so it stops it and starts it on the target. */
 function chooseMode({ guest, state }: GuestFacts): 'offline' | 'live' | 'restart' {
   if (state.status === 'stopped') return 'offline'
   return guest.kind === 'qemu' ? 'live' : 'restart'
 }
 
-/** Each target costs a prediction of the whole node's drain. */
+/** How many target nodes to consider. Each one costs a simulated drain of the whole node. */
 const maxTargets = 4
 
-/** The nodes that `node drain` would choose, best first. If none can take the guest, any other one, so that the plan can say why. */
+/**
+ * Returns the nodes that `node drain` would choose for this guest, best first. If none can accept it, returns some
+ * other online node, so that we can report the obstacles for that node.
+ */
 function listTargets(migrationFacts: MigrationFacts, { guest, sid, nodes }: GuestFacts, closed: ClosedNodes): string[] {
   const targets: string[] = []
   while (targets.length < maxTargets) {

@@ -1,9 +1,12 @@
+/**
+ * The `vm reboot` command, which shuts down a VM or container and starts it again on the same node. This also applies
+ * its pending configuration changes. `powerCommand` holds the logic shared by all power commands.
+ */
 import { powerCommand } from '../../src/cluster/guests/power-command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 
-/** Shuts down a VM or container and starts it again on the same node, which also applies pending changes. */
 export default powerCommand(guestPower, {
   action: 'reboot',
   bulk: guestBulk,

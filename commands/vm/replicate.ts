@@ -1,9 +1,10 @@
 /**
- * Runs a replication job of a guest now.
+ * The `vm replicate` command, which runs one of a guest's replication jobs now. Without a target, it picks the job with
+ * the oldest replica.
  *
  * Proxmox can copy a guest's local ZFS disks to another node on a schedule, so that the guest can start there with the
- * data of the last run. The API only makes such a job due and starts no task, so workers/guests/guest-replicate.ts
- * watches the job's state.
+ * data of the last run. The API only marks such a job as due and doesn't start a task, so
+ * workers/guests/guest-replicate.ts watches the job's state.
  */
 import { z } from 'zod'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'

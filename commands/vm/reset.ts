@@ -1,7 +1,10 @@
+/**
+ * The `vm reset` command, which resets a VM immediately, without asking its operating system to shut down.
+ * `powerCommand` holds the logic shared by all power commands.
+ */
 import { powerCommand } from '../../src/cluster/guests/power-command.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 
-/** Resets a VM at once. Its system is not asked to shut down. */
 export default powerCommand(guestPower, {
   action: 'reset',
   aliases: { es: ['resetear'] },

@@ -1,7 +1,7 @@
+/** The `vm resume` command, which resumes a paused VM. `powerCommand` holds the logic shared by all power commands. */
 import { powerCommand } from '../../src/cluster/guests/power-command.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 
-/** Resumes a paused VM. */
 export default powerCommand(guestPower, {
   action: 'resume',
   aliases: { es: ['reanudar'] },

@@ -1,9 +1,10 @@
 /**
- * Rolls a guest back to a snapshot. What it has written since is lost for good, so this needs an approval.
+ * The `vm rollback` command, which rolls a guest back to a snapshot. Everything that the guest has written since is
+ * permanently lost, so this needs an approval. workers/guests/snapshot-rollback.ts does the rollback.
  *
- * Proxmox reverts the configuration together with the disks, so the plan lists the settings that differ. A snapshot
- * that includes the memory resumes the VM by itself. After any other the guest is stopped, and from Proxmox VE 8 on it
- * is started again by default if it was running. workers/guests/snapshot-rollback.ts runs the rollback.
+ * Proxmox reverts the configuration along with the disks, so we list the settings that will change. If the snapshot
+ * includes the memory, the VM resumes automatically. Otherwise the guest ends up stopped, and on Proxmox VE 8 or later
+ * we by default start it again if it was running.
  */
 import { z } from 'zod'
 import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
@@ -16,7 +17,10 @@ import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 
-/** Keys that describe a snapshot, or that a rollback keeps or renews. */
+/**
+ * The configuration keys that we don't list as reverted, because they describe the snapshot itself, or because a
+ * rollback keeps or regenerates them.
+ */
 const ignoredKeys = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
 
 const Args = z.object({
@@ -114,7 +118,7 @@ export default defineCommand({
       (key) => !ignoredKeys.test(key) && config[key] !== snapshotConfig[key],
     )
 
-    // Proxmox VE 7.2 has no parameter `start`; the card offers a button then.
+    // Proxmox VE 7.2 has no `start` parameter. In that case the job's chat message offers a button instead.
     const canStart = !hasMemory && version.major >= 8
     const start = canStart && (args.start ?? state.status !== 'stopped')
     const stateAfterwards = start ? 'boots' : 'stays'

@@ -1,6 +1,8 @@
 /**
- * A picture of a VM's screen, for the person who asks. A screen can show anything, so others see it only if that person
- * presses Share, and then they see the very picture that was looked at.
+ * The `vm screen` command, which privately shows the user a screenshot of a VM.
+ *
+ * A screen can show anything, so others only see it if the user clicks "Share". That button runs this command again
+ * with `publish:ID`, which posts the exact picture that the user looked at instead of taking a new one.
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -28,7 +30,7 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest(), publish: arg.word().optional() }),
   positionals: ['guest'],
-  // Only the button Share knows the id of a picture, so a form does not ask for it.
+  // Only the Share button knows a picture's ID, so don't ask for it in the form.
   dependentArguments: () => ({ required: [], hidden: ['publish'] }),
   text: {
     en: {
@@ -91,6 +93,7 @@ export default defineCommand({
     }
 
     const guest = findGuest((await readResources(proxmox, signal)).guests, args.guest, cluster)
+    // Users can only share their own pictures, and only as a picture of the same guest.
     const picture = await services.screens.pictures.find(args.publish)
     if (picture?.owner !== caller.identity || picture.subject !== subjectOf(cluster, guest)) {
       throw userError('no-such-picture', { vmid: guest.vmid })

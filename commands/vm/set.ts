@@ -1,9 +1,9 @@
 /**
- * Changes the hardware and options of a guest.
+ * The `vm set` command, which changes a guest's hardware and options.
  *
- * Proxmox applies some changes to a running guest at once, and keeps the others pending until its next start.
- * workers/guests/guest-config.ts reports which is which. A confirmation is needed to lift the protection from deletion,
- * and for each warning of `collectWarnings`.
+ * Proxmox applies some changes to a running guest immediately, and keeps others pending until its next start.
+ * workers/guests/guest-config.ts makes the changes and reports which are which. We ask for a confirmation if the user
+ * turns off deletion protection, or if `collectWarnings` finds a risk.
  */
 
 import { z } from 'zod'
@@ -27,7 +27,7 @@ import { arg, MiB } from '../../src/core/values/args.ts'
 import { parseSize, writeSize } from '../../src/core/values/size.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 
-/** Where the web interface has a setting. Those that are missing here are under "Options". */
+/** Where to find each setting in the Proxmox web interface. Those that aren't listed are under "Options". */
 type Pages = Partial<Record<keyof Settings, string>>
 
 const vmPages: Pages = {
@@ -155,7 +155,7 @@ export default defineCommand({
       '(cambiar|poner) el orden de (arranque|inicio) (|de {guest})',
       ['que {guest} arranque primero', 'startup:1'],
     ],
-    // People say "2 more cores", and the arguments are totals.
+    // Convert a relative request such as "2 more cores" to a total, which is what the arguments expect.
     settle(said, { guests: [guest] }) {
       const values = { ...said }
       for (const name of ['cores', 'memory']) {
@@ -202,6 +202,7 @@ export default defineCommand({
       warnings,
       risk: needsConfirmation ? 'endangers' : undefined,
     })
+    // When renaming, warn if another guest already has the new name.
     if (plan.kind !== 'run' || args.name === undefined) return plan
 
     const guests = facts.guests.filter(({ vmid }) => vmid !== facts.guest.vmid)
