@@ -1,9 +1,12 @@
 /**
- * Splits a message that holds several commands into its lines: `/pve vm start web1 /pve ha add web1` has two.
+ * Splits a chat message that contains several pasted commands into separate command lines. For example,
+ * `/pve vm start web1 /pve ha add web1` contains two. In this file, a "line" is one command, and a "row" is the text
+ * between two line breaks.
  *
- * A block seldom arrives as it was copied. Slack and Discord take the first `/pve` for themselves, and an input of one
- * row turns line breaks into spaces. So a `/pve` in the middle of a row can begin a line too, unless it is in quotes, a
- * note or a sentence. In doubt it stays text, because a command that somebody only mentions must not run.
+ * A pasted block rarely arrives as it was copied. Slack and Discord strip the first `/pve`, and a single-row input
+ * field turns line breaks into spaces. So a `/pve` in the middle of a row can also start a command, unless it is inside
+ * quotes, a free-text argument or a sentence. When in doubt we treat it as text, because a command that the user only
+ * mentions must not run.
  *
  * Prose between the commands, such as "Then give it more cores:", is skipped and returned separately.
  */
@@ -15,43 +18,52 @@ import { unwrapLine, withoutInvisible } from './pasted.ts'
 import { maxLineLength, type Token, tokenize } from './tokenize.ts'
 import { isFreeText } from './typed-value.ts'
 
-/** A longer block is refused as a whole. */
+/** The maximum number of commands in a block. A longer block is rejected as a whole. */
 export const maxBlockLines = 10
 
+/** Matches a `/pve` that follows other text, possibly after an opening quote or a formatting character. */
 const laterPrefix = /\S\s+[\p{Cf}`*_"'“‘«]*\/pve\s/iu
+/** Matches a Markdown code fence, including a language name such as `sh`. */
 const fence = /```(?:[\w-]+(?=\r?\n| +[/#$]))?/g
 const quotation = /```[^`]*```|"[^"]*"|'[^']*'|[“”„][^“”]*[“”]|‘[^’]*’|«[^»]*»|`[^`]*`/.source
-/** A line in bold, or a word with the quotations that `tokenize` would find in it. */
+/** Matches one word, including any quoted parts as `tokenize` sees them, or a whole command in bold. */
 const wordPattern = new RegExp(`\\*+/pve [^*\\n]+\\*+|(?:(?<![^\\s:=])(?:${quotation})|\\S)+`, 'gi')
+/** Matches a whole command in bold, backticks or quotes, such as `"/pve vm start web1"`, and captures the command. */
 const wrappedLine = /^(?:\*+|[`"'“‘«])(\/pve\s[\s\S]*?)(?:\*+|[`"'”’»])[.,;]?$/i
-/** What stands between the lines of a list, a quotation or a shell script. */
+/**
+ * Matches the marks between the commands of a list, a block quote or a shell script, such as `-`, `1.`, `>` or `&&`.
+ */
 const separator = /^(?:>+|[-*+•◦–$;]|&&|\d{1,2}[.)])$/
 const commentMark = /^(?:#+|\/\/)$/
 const capitalized = /^[¿¡]?\p{Lu}/u
-/** Text that ends like a sentence or a heading, or that has several words and begins with a capital letter. */
+/** Matches text that ends like a sentence or heading, or that has three or more words and starts with a capital. */
 const sentence = /[.:!?][*_]*$|^[¿¡]?\p{Lu}\p{Ll}*,?(?: \S+){2}/u
 const wholeSentence = /^[¿¡]?\p{Lu}.*[.:!?]$/u
-/** `memory:2G`, `memory: 2G` or `--force`, but neither `Note: wait` nor a link. */
+/** Matches `memory:2G`, `memory: 2G` and `--force`, but not `Note: wait` or a URL. */
 const namedArgument = /^(?:(?:--|—|–)\p{L}|\p{Ll}[\p{L}\d_-]*[:=](?!\/\/)|[\p{L}\d_-]+[:=][^/*_])/u
-/** Words that lead to a command in a sentence, and that end no command. */
-const leadingWords = new Set(
+/** English and Spanish words that introduce a command in a sentence ("try /pve …") and never end a command. */
+const introducingWords = new Set(
   `and or then but not after before if when while than of about with to the does did do is was would will can cannot
    use try type ran like vs y o luego pero despues antes cuando que de con sobre el hace usa ejecuta`.split(/\s+/),
 )
 
 interface Word {
   text: string
+  /** The word's offset in the message. */
   start: number
   beginsRow: boolean
 }
 
 interface Block {
   lines: string[]
-  /** The prose between and after the lines. */
+  /** The prose that was found between and after the commands. */
   skipped: string[]
 }
 
-/** Returns the lines of a block, without bullets and comments. Any other message is returned as one line. */
+/**
+ * Returns the commands in a pasted block, without bullets and comments. A message that doesn't contain at least two
+ * commands is returned unchanged, as a single line.
+ */
 export function splitBlock(text: string, catalogue: Catalogue): Block {
   const whole: Block = { lines: [text], skipped: [] }
   if (text.length > maxLineLength || !laterPrefix.test(text)) return whole
@@ -61,13 +73,16 @@ export function splitBlock(text: string, catalogue: Catalogue): Block {
   return block.lines.length > 1 ? block : whole
 }
 
+/** Walks through a message word by word, sorting the words into commands, comments and prose. */
 class BlockReader {
   readonly #text: string
   readonly #catalogue: Catalogue
   readonly #words: readonly Word[]
+  /** Whether the message still has its line breaks. */
   readonly #hasRows: boolean
   readonly #lines: string[] = []
   readonly #skipped: string[] = []
+  /** The index of the current word in `#words`. */
   #position = 0
 
   constructor(text: string, catalogue: Catalogue) {
@@ -77,7 +92,7 @@ class BlockReader {
     this.#hasRows = this.#words.slice(1).some(({ beginsRow }) => beginsRow)
   }
 
-  /** Returns no line if the message is prose. */
+  /** Parses the whole message. Returns no lines if it turns out to be prose rather than a block of commands. */
   read(): Block {
     for (let word = this.#words[0]; word; word = this.#words[this.#position]) {
       const wrapped = wrappedLine.exec(word.text)?.[1]
@@ -92,6 +107,7 @@ class BlockReader {
         this.#skipProse()
       } else {
         const line = this.#takeLine()
+        // Only the first command may be missing its `/pve`, which the chat platform may have stripped.
         const hasLostPrefix = (): boolean => this.#lines.length === 0 && this.#resemblesCommand(readTokens(line))
         if (!isPrefix(word) && !hasLostPrefix()) return { lines: [], skipped: [] }
         this.#lines.push(line)
@@ -100,7 +116,10 @@ class BlockReader {
     return { lines: this.#lines, skipped: this.#skipped }
   }
 
-  /** Whether prose begins here, after a line that has ended. A command that only lacks its `/pve` is no prose. */
+  /**
+   * Returns whether prose starts at the current word, after a finished command. A command that is only missing its
+   * `/pve` doesn't count as prose.
+   */
   #isProseAfterLine(): boolean {
     if (this.#lines.length === 0 || isPrefix(this.#words[this.#position])) return false
 
@@ -115,8 +134,11 @@ class BlockReader {
   }
 
   /**
-   * Returns the text that would be skipped from this word on: the rest of its row, if only marks are before it. Without
-   * rows, it is a sentence that begins with a capital letter and ends right before the next command.
+   * Returns the prose that would start at `position` and the index of the first word after it, or `undefined` if prose
+   * can't start there.
+   *
+   * If the message has line breaks, the prose is the rest of the row, and only list marks may precede it. Otherwise it
+   * must be a whole sentence that runs up to the next command, the next comment or the end of the message.
    */
   #findProse(position: number): { text: string; end: number } | undefined {
     const words = this.#words
@@ -131,12 +153,13 @@ class BlockReader {
     return beginsRow ? { text, end } : undefined
   }
 
+  /** Returns whether `text` is a command without its `/pve`, rather than a sentence that starts like one. */
   #isBareCommand(text: string): boolean {
     const found = this.#catalogue.findExact(readTokens(text.replace(/^\d{1,2}[.)]\s/, '')))
-    return found !== undefined && !sentence.test(text) && !listFaults(found).includes('left-over')
+    return found !== undefined && !sentence.test(text) && !listSyntaxErrors(found).includes('left-over')
   }
 
-  /** Whether prose begins at this word, as opposed to further arguments of the line that began at `start`. */
+  /** Returns whether prose starts at the current word, rather than more arguments of the command at offset `start`. */
   #isProseInsideLine(start: number): boolean {
     const word = this.#words[this.#position]!
     const mayBegin = this.#hasRows ? word.beginsRow : capitalized.test(word.text)
@@ -145,36 +168,43 @@ class BlockReader {
 
     const line = this.#text.slice(start, word.start).trimEnd()
     const found = this.#catalogue.findExact(readTokens(line))
-    // A mistyped command still ends with its row, so that the refusal is about that command alone.
+    // End a mistyped command with its row too, so that the error message is only about that command.
     if (!found) return this.#hasRows && sentence.test(prose.text) && this.#resemblesCommand(readTokens(line))
-    if (/[,:\\]$/.test(line) || takesNote(found)) return false
+    // The command continues after a trailing comma, colon or backslash, or if it ends in free text.
+    if (/[,:\\]$/.test(line) || endsInFreeText(found)) return false
 
-    const addsFault = (more: string): boolean => {
+    const addsSyntaxError = (more: string): boolean => {
       const longer = this.#catalogue.findExact(readTokens(`${line} ${more}`))
-      return longer === undefined || listFaults(longer).length > listFaults(found).length
+      return longer === undefined || listSyntaxErrors(longer).length > listSyntaxErrors(found).length
     }
-    if (this.#hasRows) return sentence.test(prose.text) || addsFault(prose.text)
-    // Inside a row, a capitalized word may also be a value, as `Pre2` is in `vm snapshot web1 Pre2 Then stop it:`.
-    return !listFaults(found).includes('left-over') && addsFault(word.text)
+    if (this.#hasRows) return sentence.test(prose.text) || addsSyntaxError(prose.text)
+    // Within a row, a capitalized word may also be a value, like `Pre2` in `vm snapshot web1 Pre2 Then stop it:`.
+    return !listSyntaxErrors(found).includes('left-over') && addsSyntaxError(word.text)
   }
 
-  /** Somebody has typed `/pve` and pasted the block behind it. */
+  /** Returns whether the current word is an extra `/pve` that the user typed before pasting the block. */
   #isDoubledPrefix(): boolean {
     return isPrefix(this.#words[this.#position]) && this.#isBoundary(this.#position + 1)
   }
 
-  /** Without rows, a comment ends at the next command that it neither disables (`# /pve …`) nor mentions. */
+  /**
+   * Skips a comment, which ends with its row. If the message has no line breaks, the comment ends at the next `/pve`,
+   * unless that command is commented out (`# /pve …`) or only mentioned (`# then run /pve …`).
+   */
   #skipComment(): void {
     for (this.#position += 1; this.#position < this.#words.length; this.#position += 1) {
       const word = this.#words[this.#position]!
       const before = this.#words[this.#position - 1]!
-      const isMentioned = commentMark.test(before.text) || before.text === 'run' || leadsOn(before.text)
+      const isMentioned = commentMark.test(before.text) || before.text === 'run' || isIntroducingWord(before.text)
       if (this.#hasRows ? word.beginsRow : isPrefix(word) && !isMentioned) return
     }
   }
 
+  /** Consumes and returns the command that starts at the current word. */
   #takeLine(): string {
     const { start } = this.#words[this.#position]!
+    // Once a `/pve` or comment mark turns out to be part of this command's text, we stop looking for the command's end
+    // until this point.
     let textUntil: 'end-of-row' | 'end-of-message' | undefined
 
     for (this.#position += 1; this.#position < this.#words.length; this.#position += 1) {
@@ -188,7 +218,8 @@ class BlockReader {
         continue
       }
 
-      // As in "incident note I have tried:", with the commands below it.
+      // A trailing colon makes the remaining rows part of this command, as in "incident note I have tried:" followed by
+      // a list of commands.
       const announcesRows = word.beginsRow && line.endsWith(':')
       if (announcesRows) textUntil = 'end-of-message'
       else if (word.beginsRow || this.#endsInsideRow(line)) return line
@@ -197,24 +228,32 @@ class BlockReader {
     return this.#text.slice(start).trimEnd()
   }
 
-  /** Whether a comment or another line seems to begin at this word, perhaps behind a few marks, as in `> 1. /pve`. */
+  /**
+   * Returns whether a comment or another command seems to start at `position`, possibly after up to three list marks,
+   * as in `> 1. /pve`.
+   */
   #isBoundary(position: number): boolean {
     const words = this.#words.slice(position, position + 4)
     const word = words.find(({ text }) => !separator.test(text))
     if (!word) return false
 
-    // The `2.` of `cores: 2.` at the end of a row numbers nothing.
+    // Ignore marks at the end of the previous row. For example, the `2.` in `cores: 2.` is not a list number.
     const { beginsRow } = words[0]!
     if (!beginsRow && words.slice(0, words.indexOf(word) + 1).some((each) => each.beginsRow)) return false
     return isPrefix(word) || isComment(word) || (beginsRow && wrappedLine.test(word.text))
   }
 
+  /**
+   * Returns whether the command `line` is finished, so that a `/pve` or comment mark after it in the same row starts
+   * something new.
+   */
   #endsInsideRow(line: string): boolean {
     const tokens = readTokens(line)
     const last = tokens.at(-1)
-    if (!last || (!last.endsQuoted && (leadsOn(last.text) || last.text.endsWith(':')))) return false
+    if (!last || (!last.endsQuoted && (isIntroducingWord(last.text) || last.text.endsWith(':')))) return false
 
     const isFirst = this.#lines.length === 0
+    // A single row that ends with `?` is a question that only mentions the commands.
     if (isFirst && !this.#hasRows && this.#text.trimEnd().endsWith('?')) return false
 
     const found = this.#catalogue.findExact(tokens)
@@ -222,15 +261,18 @@ class BlockReader {
     return !isFirst || this.#resemblesCommand(tokens)
   }
 
+  /** Returns whether the tokens start with a command, a command group such as `vm`, or a command with one typo. */
   #resemblesCommand(tokens: readonly Token[]): boolean {
     if (this.#catalogue.findExact(tokens)) return true
 
     const words = tokens.map(({ text }) => normalizeWord(text))
-    if (words.length === 0 || words.some(leadsOn)) return false
+    if (words.length === 0 || words.some(isIntroducingWord)) return false
     if (this.#catalogue.groupNamed(words[0]!)) return true
 
     const names = [words[0]!, words.slice(0, 2).join(' ')]
-    return [...this.#catalogue.spellings.keys()].some((spelling) => names.some((name) => isOneSlipFrom(name, spelling)))
+    return [...this.#catalogue.spellings.keys()].some((spelling) =>
+      names.some((name) => isWithinOneTypo(name, spelling)),
+    )
   }
 }
 
@@ -245,15 +287,15 @@ function listWords(text: string): Word[] {
 
 const isPrefix = (word: Word | undefined): boolean => word?.text.toLowerCase() === '/pve'
 const isComment = ({ text, beginsRow }: Word): boolean => commentMark.test(text) || (beginsRow && text.startsWith('#'))
-const leadsOn = (word: string): boolean => leadingWords.has(normalizeWord(word))
+const isIntroducingWord = (word: string): boolean => introducingWords.has(normalizeWord(word))
 
-function isOneSlipFrom(typed: string, spelling: string): boolean {
-  // One slip leaves one of the ends as it was, which is cheaper to see than the distance.
+function isWithinOneTypo(typed: string, spelling: string): boolean {
+  // A single typo leaves the first or last character intact, which is cheaper to check than the edit distance.
   const sharesEnd = typed[0] === spelling[0] || typed.at(-1) === spelling.at(-1)
   return sharesEnd && Math.abs(typed.length - spelling.length) <= 1 && editDistance(typed, spelling) <= 1
 }
 
-/** The tokens behind `/pve`, or none if a quote is left open. */
+/** Returns the tokens after `/pve`, or an empty list if the line can't be tokenized because of an unclosed quote. */
 function readTokens(line: string): Token[] {
   try {
     return tokenize(unwrapLine(line).replace(/^\//, ''))
@@ -262,14 +304,15 @@ function readTokens(line: string): Token[] {
   }
 }
 
-const listFaults = ({ entry, rest }: Found): string[] =>
+/** Returns the codes of the syntax errors in a command's arguments, such as `left-over` for surplus words. */
+const listSyntaxErrors = ({ entry, rest }: Found): string[] =>
   readArguments(rest, entry.command).faults.map(({ code }) => code)
 
-/** Whether the line ends in a note without quotes, which may go on in the next row. */
-const takesNote = ({ entry, rest }: Found): boolean =>
+/** Returns whether the command ends in an unquoted free-text argument, which may continue in the next row. */
+const endsInFreeText = ({ entry, rest }: Found): boolean =>
   isFreeText(entry.command.positionals?.at(-1) ?? '') && !rest.at(-1)?.endsQuoted
 
-/** Whether the next word would be part of a note, of a sentence, or of `help /pve vm stop`. */
+/** Returns whether the next word would be part of a free-text argument, a sentence, or `help /pve vm stop`. */
 function continuesAsText({ entry, rest }: Found): boolean {
   if (entry.path === 'help') return rest.length === 0
 

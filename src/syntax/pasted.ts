@@ -1,10 +1,13 @@
 /**
- * Removes what chat clients, word processors and sentences add to a command: code marks, bold, quotes, bullets,
- * invisible characters, and dashes in place of hyphens. For example, `> **vm start web1**` becomes `vm start web1`.
+ * Removes what chat clients, word processors and surrounding sentences add to a pasted command: backticks, bold,
+ * quotes, bullets, invisible characters, and dashes in place of hyphens. For example, `> **vm start web1**` becomes
+ * `vm start web1`.
  */
 
+/** Matches leading whitespace, invisible characters (`\p{Cf}`), `/pve`, or a bullet or block quote mark. */
 const prefix = /^(?:[\s\p{Cf}]+|\/pve(?=\s|$)|[>•-](?=\s))/iu
 const codeBlock = /^```(?:(?:sh|bash|shell|text|console)\n)?([\s\S]+)```$/
+/** Patterns for a command that is wrapped in a code block, formatting marks or quotes. Each captures the inside. */
 const wrappers: readonly RegExp[] = [
   codeBlock,
   ...['``', '**', '__', '""', "''", '“”', '‘’', '«»'].map(
@@ -12,7 +15,7 @@ const wrappers: readonly RegExp[] = [
   ),
 ]
 
-/** A line without `/pve` before it, and without the code marks, bold or quotes around all of it. */
+/** Strips a leading `/pve` or bullet, and any backticks, bold or quotes around the whole line, however nested. */
 export function unwrapLine(line: string): string {
   let rest = line
   for (;;) {
@@ -22,24 +25,24 @@ export function unwrapLine(line: string): string {
   }
 }
 
-/** `unwrapLine` for a line that may also be a slash command of Discord, such as `/vm start`. */
+/** Like `unwrapLine`, but also strips the slash of a Discord command such as `/vm start`. */
 export const toBareLine = (line: string): string => unwrapLine(line).replace(/^\/(?=\S)/, '')
 
 function withoutWrapper(text: string): string {
   const inside = wrappers.map((wrapper) => wrapper.exec(text)?.[1]).find(Boolean)
   if (inside === undefined) return text
-  // In `"vm" start "web1"` the first mark is closed early, so it does not wrap the line.
+  // In `"vm" start "web1"`, the first quote is closed early, so the outer quotes don't wrap the whole line.
   const closesEarly = /^[\w/ ]+["'`”’»*]\s/.test(inside)
   return closesEarly ? text : inside
 }
 
 export const withoutInvisible = (text: string): string => text.replace(/\p{Cf}/gu, '')
 
-/** A name with the hyphens that autocorrection has turned into dashes, and without bold. */
+/** Cleans up a name: removes invisible characters and bold, and turns autocorrected dashes back into hyphens. */
 export const cleanName = (text: string): string =>
   withoutInvisible(text)
     .replace(/\p{Dash}/gu, '-')
     .replace(/^(\*{1,2})(\w[^*]*)\1$/, '$2')
 
-/** Without the comma or full stop of the sentence around it. */
+/** Removes one trailing `.`, `,`, `;` or `!` left by the surrounding sentence. A run such as `...` is kept. */
 export const withoutPunctuation = (text: string): string => text.replace(/(?<=[^.,;!])[.,;!]$/, '')

@@ -1,10 +1,12 @@
 /**
- * Adds what a person has typed to the lines that a refusal suggests.
+ * Merges the arguments that a user typed into the commands that an error message suggests.
  *
- * A hint is a fixed text that names only its correction, such as `ha add {guest} anyway:true`. After
- * `ha add dmz group:web` it must read `ha add 105 group:web anyway:true`, or the guest would end up outside its group.
- * The printed hint, `error.commands` and the buttons (labels/fix-buttons.ts) are all made from the result, so they
- * agree. hint-rules.ts has the exceptions.
+ * An error's hint is a fixed text that only mentions the correction, such as `ha add {guest} anyway:true`. If the user
+ * typed `ha add dmz group:web`, the hint must read `ha add 105 group:web anyway:true`, or following it would leave the
+ * guest outside its group.
+ *
+ * The printed hint, `error.commands` and the buttons (labels/fix-buttons.ts) are all built from the result, so they
+ * always agree. hint-rules.ts lists the errors that need special treatment.
  */
 import { UserError } from '../core/errors.ts'
 import type { MessageError } from '../core/message.ts'
@@ -18,15 +20,18 @@ import { argumentFaults, type GivenArguments, listMissingArguments, readArgument
 import { toBareLine } from './pasted.ts'
 import { quoteArg, writeLine } from './write-line.ts'
 
-/** The command and the arguments of the line that was refused. */
+/** The command that was rejected, and the arguments that the user typed for it. */
 export interface RefusedLine {
   entry: Entry
   given: GivenArguments
-  /** The line was scheduled and its job has run, so its `at:` is over. */
+  /** Set if the command was scheduled and its job has already run, so its `at:` time is in the past. */
   isPastDue?: boolean
 }
 
-/** Returns the line of an order with the values that its form has added. */
+/**
+ * Parses a user's request into a `RefusedLine`, including any values entered in the command's form. Returns `undefined`
+ * if the command doesn't exist.
+ */
 export function toRefusedLine(
   { path, values, line }: Pick<Order, 'path' | 'values' | 'line'>,
   catalogue: Catalogue,
@@ -39,19 +44,20 @@ export function toRefusedLine(
   return { entry, given: { ...given, values } }
 }
 
-/** A line of a hint that can become a button. */
+/** A command suggested by a hint, which can be shown as a button. */
 export interface Suggestion {
   entry: Entry
-  /** The line as the hint's text has it. */
+  /** The command line as it appears in the original hint. */
   written: string
-  /** The line with the typed arguments. */
+  /** The command line with the user's arguments merged in. */
   line: string
-  /** The arguments of `line` that have real values, beginning with those of the hint. */
+  /** The arguments of `line` that have real values rather than placeholders. The hint's arguments come first. */
   values: Arguments
-  /** The names of the typed arguments that `line` omits. Empty unless `line` is a correction of the refused line. */
+  /** The names of the typed arguments that `line` drops. Empty unless `line` corrects the rejected command. */
   removed: readonly string[]
-  /** Whether it can be sent as it is. If not, a person has to fill in a placeholder or correct a value. */
+  /** Whether `line` can be sent as is. If not, the user has to fill in a placeholder or correct a value. */
   isComplete: boolean
+  /** What the button opens before running the command. */
   opens: NonNullable<HintRule['opens']> | 'nothing'
 }
 
@@ -60,18 +66,22 @@ export interface RepairedHint {
   suggestions: Suggestion[]
 }
 
-/** Texts by the name of their argument, including `cluster`, `at` and `explain`. */
+/** Argument values as text, by argument name. Includes `cluster`, `at` and `explain`. */
 type Arguments = Readonly<Record<string, string>>
 
+/** What we know about the rejected command, and the rule for its error code. */
 interface Refusal {
   entry: Entry
   typed: Arguments
   rule: HintRule
-  /** The typed arguments that no correction may repeat, such as those that the error finds fault with. */
+  /** The typed arguments that a correction must not carry over, such as those that caused the error. */
   invalid: readonly string[]
 }
 
-/** Returns the error with its repaired `hint` and its `commands`, and the lines that can become buttons. */
+/**
+ * Merges the user's arguments into the error's `hint` and fills in its `commands`. Also returns the suggested commands
+ * that can become buttons.
+ */
 export function repairHint(error: MessageError, refused: RefusedLine | undefined, catalogue: Catalogue): RepairedHint {
   const refusal = refused && {
     entry: refused.entry,
@@ -81,8 +91,11 @@ export function repairHint(error: MessageError, refused: RefusedLine | undefined
   }
   const suggest = (written: string): Suggestion | undefined => suggestLine(written, refusal, catalogue)
 
-  const whole = error.hint.includes('`') ? undefined : suggest(error.hint)
-  const { hint, found } = whole ? { hint: whole.line, found: [whole] } : repairText(error.hint, suggest, catalogue)
+  // A hint is either just a command line, or a text that mentions commands.
+  const wholeHintSuggestion = error.hint.includes('`') ? undefined : suggest(error.hint)
+  const { hint, found } = wholeHintSuggestion
+    ? { hint: wholeHintSuggestion.line, found: [wholeHintSuggestion] }
+    : repairText(error.hint, suggest, catalogue)
 
   const unique = [...new Map(found.map((suggestion) => [suggestion.line, suggestion])).values()]
   const suggestions = unique.filter(({ isComplete, opens }) => isComplete || opens === 'form')
@@ -92,7 +105,10 @@ export function repairHint(error: MessageError, refused: RefusedLine | undefined
 export const listCompleteLines = (suggestions: readonly Suggestion[]): string[] =>
   suggestions.filter(({ isComplete }) => isComplete).map(({ line }) => line)
 
-/** Repairs the lines in code marks and in sentences. If there are code marks, only their lines are returned. */
+/**
+ * Rewrites the commands in a hint's text, both in backticks and in plain sentences. If the text has any backticks,
+ * `found` only contains the commands inside them.
+ */
 function repairText(
   text: string,
   suggest: (written: string) => Suggestion | undefined,
@@ -108,33 +124,36 @@ function repairText(
   }
   const repairProse = (prose: string): string => {
     let repaired = prose
+    // Work backwards so that the offsets stay valid. Only rewrite a command that fills its clause after a colon
+    // (`isSetOff`).
     for (const { line, start, isSetOff } of findLinesInProse(prose, 'hint', catalogue).reverse()) {
       const suggestion = isSetOff ? suggest(line) : undefined
       if (!suggestion) continue
 
       inProse.unshift(suggestion)
       if (suggestion.line === line) continue
-      // A typed value may have spaces or commas, so only code marks show where the line ends.
+      // Add backticks to show where the command ends, because a typed value may contain spaces or commas.
       repaired = `${repaired.slice(0, start)}\`${suggestion.line}\`${repaired.slice(start + line.length)}`
     }
     return repaired
   }
 
+  // Splitting on a capture group leaves the prose at the even indexes and the code at the odd ones.
   const parts = text.split(/`([^`\n]+)`/)
   const hint = parts.map((part, index) => (index % 2 === 0 ? repairProse(part) : repairCode(part))).join('')
   return { hint, found: parts.length > 1 ? inCode : inProse }
 }
 
-/** Returns nothing for a text that is no command line, such as a shell line. */
+/** Builds the suggestion for one command in a hint. Returns `undefined` for other text, such as a shell command. */
 function suggestLine(written: string, refusal: Refusal | undefined, catalogue: Catalogue): Suggestion | undefined {
   const found = findCommand(written, catalogue)
-  const hinted = found && readHinted(found)
+  const hinted = found && parseHintedArguments(found)
   if (!hinted) return undefined
 
   const { entry } = found
-  const isCorrection = refusal !== undefined && corrects(entry, hinted.values, refusal)
+  const isCorrection = refusal !== undefined && replacesRejectedCommand(entry, hinted.values, refusal)
   const merged = isCorrection ? mergeArguments(entry, hinted.values, refusal) : { ...hinted.values }
-  // A pasted line would otherwise act in the default cluster of the channel.
+  // Keep the typed `cluster:`, or the suggested command would run in the channel's default cluster.
   const cluster = entry.command.cluster === false ? undefined : refusal?.typed.cluster
   if (cluster !== undefined) merged.cluster ??= cluster
 
@@ -143,9 +162,9 @@ function suggestLine(written: string, refusal: Refusal | undefined, catalogue: C
   const prefix = prefixPattern.exec(written)?.[0] ?? ''
   const line = isAsWritten ? written : prefix + writeArguments(entry, shown)
 
-  // A typed name in capitals only looks like a placeholder.
-  const isOpen = (name: string): boolean => hasPlaceholder(shown[name]!) && shown[name] !== refusal?.typed[name]
-  const filled = omit(shown, Object.keys(shown).filter(isOpen))
+  // A name that the user typed in capitals looks like a placeholder, but is a real value.
+  const isUnfilled = (name: string): boolean => hasPlaceholder(shown[name]!) && shown[name] !== refusal?.typed[name]
+  const filled = omit(shown, Object.keys(shown).filter(isUnfilled))
   const isComplete = hasSameArguments(filled, shown) && isAccepted(line, catalogue)
 
   const removed = isCorrection ? listRemoved(merged, refusal) : []
@@ -167,52 +186,60 @@ function findCommand(line: string, catalogue: Catalogue): Found | undefined {
   }
 }
 
-/** Reads the arguments of a hint's line. Returns nothing if the command does not take them. */
-function readHinted({ entry, rest }: Found): { values: Arguments; repeatsArgument: boolean } | undefined {
+/** Parses the arguments of a suggested command. Returns `undefined` if the command doesn't accept them. */
+function parseHintedArguments({ entry, rest }: Found): { values: Arguments; repeatsArgument: boolean } | undefined {
   const { given, faults } = readArguments(rest, entry.command)
   if (faults.length === 0) return { values: toArguments(given), repeatsArgument: false }
   if (faults.some(({ code }) => code !== 'twice')) return undefined
 
-  // In `{line} wipe:true`, the typed line may have `wipe:false` already. The correction at its end wins.
+  // An argument can appear twice: in `{line} wipe:true`, the typed line may already contain `wipe:false`. The
+  // correction at the end wins.
   const correction = readArguments(rest.slice(-1), entry.command).given
   return { values: { ...toArguments(given), ...toArguments(correction) }, repeatsArgument: true }
 }
 
-/** Returns whether a suggested line takes the place of the refused one. Other lines prepare it, or show something. */
-function corrects({ file, command }: Entry, hinted: Arguments, { entry, rule }: Refusal): boolean {
+/**
+ * Returns whether a suggested command replaces the rejected one, and so should inherit its arguments. Other suggestions
+ * are a preparatory step or only display something.
+ */
+function replacesRejectedCommand({ file, command }: Entry, hinted: Arguments, { entry, rule }: Refusal): boolean {
   if (file !== entry.file) return file === rule.replacement
   if (rule.isEarlierStep) return false
   if (rule.removes) return true
-  // In `access grant … may:power`, the dots stand for the typed arguments.
+  // In `access grant … may:power`, the ellipsis already stands for the typed arguments.
   if (Object.values(hinted).includes('…')) return false
 
-  // `node network pve1` and `oncall rotation` list what there is, whereas `ceph setup` makes a change.
+  // Without certain arguments, some commands only list things (`node network pve1`, `oncall rotation`), whereas
+  // `ceph setup` makes a change even without arguments.
   if (command.readsWithout !== undefined) return command.readsWithout in hinted
   return Object.keys(hinted).length > 0 || command.risk === 'endangers' || command.risk === 'destroys'
 }
 
-/** Returns the typed arguments in their order, with the changes and additions of the hint. */
+/** Returns the typed arguments in their original order, with the hint's changes and additions applied. */
 function mergeArguments({ command }: Entry, hinted: Arguments, refusal: Refusal): Record<string, string> {
   const { typed, rule, invalid } = refusal
   const known = [...Object.keys(command.args.shape), 'cluster', 'explain', ...(readsAt(command) ? ['at'] : [])]
   const unwanted = [...(rule.removes ?? []), ...invalid].filter((name) => !(name in hinted))
 
-  // In a line with several guests, the hint names the one at fault, which must not replace the first.
+  // If the user listed several guests, the hint's `guest` is the one that caused the error. It must not replace the
+  // first guest in the list.
   const kept = pick(typed, [...(rule.keeps ?? []), ...('guests' in typed ? ['guest'] : [])])
   const merged = { ...omit(pick(typed, known), unwanted), ...hinted, ...kept }
 
-  // The hint may have chosen one of several arguments that exclude each other, such as `image:` for `template:`.
+  // Drop typed arguments that conflict with the hint's choice, such as `template:` if the hint has `image:`.
   const listExcluded = (values: Arguments): readonly string[] => command.dependentArguments?.(values).hidden ?? []
   const hasConflict = listExcluded(merged).some((name) => name in merged)
   return hasConflict ? omit(merged, listExcluded(hinted)) : merged
 }
 
+/** Returns the names of the typed arguments that are missing from `merged`. */
 function listRemoved(merged: Arguments, { typed }: Refusal): string[] {
-  // A replacement may have a value under another name: `template:` of `vm create` is `source:` of `vm clone`.
+  // A value that reappears under another name wasn't removed: `template:` in `vm create` is `source:` in `vm clone`.
   const newValues = Object.values(omit(merged, Object.keys(typed)))
   return Object.keys(typed).filter((name) => !(name in merged) && !newValues.includes(typed[name]!))
 }
 
+/** Decides whether a suggestion's button opens a form, asks for confirmation, or does neither. */
 function chooseOpens(
   {
     entry,
@@ -224,12 +251,13 @@ function chooseOpens(
 ): Suggestion['opens'] {
   if (!isComplete) return isCorrection ? 'form' : 'nothing'
   if (entry.command.risk === 'reads') return 'nothing'
-  // After `ha group create`, `ha add 105 anyway:true` looks like the same request, but it leaves out the group.
+  // Ask before overriding a warning with different arguments. After `ha group create`, for example,
+  // `ha add 105 anyway:true` looks like the original request but leaves out the group.
   if (refusal && !isCorrection && 'anyway' in values) return 'confirmation'
   return refusal?.rule.opens ?? 'nothing'
 }
 
-/** Replaces each value that looks like a secret by a placeholder, because cards and their buttons are stored. */
+/** Replaces values that look like secrets with a placeholder, because chat messages and their buttons are stored. */
 function hideSecrets(values: Arguments): Arguments {
   const hide = (name: string, value: string): string => {
     const pair = `${name}:${quoteArg(value)}`
@@ -260,12 +288,15 @@ const omit = (values: Arguments, names: readonly string[]): Record<string, strin
 const hasSameArguments = (a: Arguments, b: Arguments): boolean =>
   Object.keys({ ...a, ...b }).every((name) => a[name] === b[name])
 
-/** Matches a place that the reader must fill: `ADDRESS`, `to:NODE`, `NAME.iso`, `{name}`, `…`. */
+/** Matches a placeholder that the user must fill in: `ADDRESS`, `to:NODE`, `NAME.iso`, `{name}` or `…`. */
 const placeholderPattern = /…|\{\w+\}|(?:^|[\s:=/])(?:[A-ZÁÉÍÓÚÑ]{2,}\d?(?=$|[\s:=/,])|(?:NAME|NOMBRE)\.)/u
 
 const hasPlaceholder = (text: string): boolean => placeholderPattern.test(text)
 
-/** Returns whether a line is a command with arguments that it takes. If some are missing, it opens its form. */
+/**
+ * Returns whether `line` is a command with valid arguments. Missing arguments are fine, because the command then opens
+ * its form.
+ */
 function isAccepted(line: string, catalogue: Catalogue): boolean {
   const found = findCommand(line, catalogue)
   if (!found) return false
@@ -278,6 +309,6 @@ function isAccepted(line: string, catalogue: Catalogue): boolean {
   return opensForm || argumentFaults(given, command).length === 0
 }
 
-/** Returns whether a line can be sent as it is. */
+/** Returns whether a command line can be sent as is, with no placeholder left to fill in. */
 export const isComplete = (line: string, catalogue: Catalogue): boolean =>
   !hasPlaceholder(line) && isAccepted(line, catalogue)

@@ -1,8 +1,9 @@
 /**
- * Translates a command line for a Spanish reader: `vm set web memory:8G` becomes `vm cambiar web memoria:8G`.
+ * Translates a command line for Spanish-speaking users: `vm set web memory:8G` becomes `vm cambiar web memoria:8G`. To
+ * "spell" a command means to write it in the user's language.
  *
- * People copy such lines, so a translation must not change the meaning. Each result is parsed again and compared with
- * the original. If they differ, only the command's name is translated, or nothing at all.
+ * Users copy and run these lines, so a translation must not change the meaning. We parse each result again and compare
+ * it with the original. If they differ, we only translate the command's name, or nothing at all.
  */
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -15,7 +16,7 @@ import { readArguments } from './parse.ts'
 import { spellKey, spellOption, spellValue } from './spanish-arguments.ts'
 import { locateTokens, type Token, tokenize } from './tokenize.ts'
 
-/** Spanish speakers say `vm` and `ct`, although these groups have Spanish aliases too. */
+/** Command groups that stay in English. They have Spanish aliases, but Spanish speakers say `vm` and `ct`. */
 const untranslatedGroups = ['vm', 'ct']
 
 export function spellGroup(group: string, language: Language, catalogue: Catalogue): string {
@@ -23,7 +24,7 @@ export function spellGroup(group: string, language: Language, catalogue: Catalog
   return catalogue.groups.get(group)?.aliases?.[language]?.[0] ?? group
 }
 
-/** The words of a command as a reader of this language types them: `ha grupo crear`. */
+/** Returns a command's full name in the given language, such as `ha grupo crear` for `ha group create`. */
 export function spellPath({ path, group, command }: Entry, language: Language, catalogue: Catalogue): string {
   if (language === 'en') return path
   const words = path.split(' ')
@@ -35,8 +36,8 @@ export function spellPath({ path, group, command }: Entry, language: Language, c
 }
 
 /**
- * Writes a line as a reader of this language would type it. Names, free text, quotes and a leading `/pve` stay.
- * A text that is no command is returned as it is.
+ * Translates a command line into the given language. Names, free text, quotes and a leading `/pve` are preserved. Text
+ * that isn't a command is returned unchanged.
  */
 export function spellLine(line: string, language: Language, catalogue: Catalogue): string {
   if (language === 'en') return line
@@ -57,14 +58,16 @@ function spellCommand(line: string, language: Language, catalogue: Catalogue): s
 
   const { entry, rest } = found
   const path = spellPath(entry, language, catalogue)
+  // Take the raw text after the command's name, so that its quotes and spacing are preserved.
   const typedArguments = line.slice(located[located.length - rest.length - 1]!.end)
   if (entry.path === 'help') return path + spellHelpTopic(typedArguments, language, catalogue)
 
   const spelled = path + spellArguments(typedArguments, entry, language)
-  if (isSameOrder(spelled, found, catalogue)) return spelled
-  return isSameOrder(path + typedArguments, found, catalogue) ? path + typedArguments : line
+  if (hasSameMeaning(spelled, found, catalogue)) return spelled
+  return hasSameMeaning(path + typedArguments, found, catalogue) ? path + typedArguments : line
 }
 
+/** Translates the arguments of `help`: a command or command group, optionally followed by `all`. */
 function spellHelpTopic(typedArguments: string, language: Language, catalogue: Catalogue): string {
   const [, topic = '', all] = /^\s*(.*?)\s*(\ball)?$/s.exec(typedArguments)!
   const spell = catalogue.groups.has(topic) ? spellGroup : spellCommand
@@ -80,6 +83,7 @@ function spellArguments(text: string, { command }: Entry, language: Language): s
   )
 
   let spelled = text
+  // Replace from right to left so that the remaining offsets stay valid.
   for (const { token, start, end } of located.toReversed()) {
     const use = uses.get(token)
     if (use) spelled = spelled.slice(0, start) + spellWord(text.slice(start, end), use, language) + spelled.slice(end)
@@ -89,18 +93,24 @@ function spellArguments(text: string, { command }: Entry, language: Language): s
 
 function spellWord(word: string, { argument, hasKey }: TokenUse, language: Language): string {
   if (!hasKey) return spellValue(argument, word, language)
+  // Split a word such as `memory:8G` or `--memory=8G`. Autocorrect may have turned `--` into a single dash.
   const [, dashes, separator, value] = /^(--|—|–|)[^:=]*([:=]?)(.*)$/s.exec(word)!
   return `${dashes}${spellKey(argument.name, language)}${separator}${spellValue(argument, value!, language)}`
 }
 
-function isSameOrder(line: string, original: { entry: Entry; rest: readonly Token[] }, catalogue: Catalogue): boolean {
+/** Returns whether `line` parses to the same command and arguments as `original`. */
+function hasSameMeaning(
+  line: string,
+  original: { entry: Entry; rest: readonly Token[] },
+  catalogue: Catalogue,
+): boolean {
   const found = catalogue.findExact(tokenize(line))
   if (found?.entry !== original.entry) return false
   const { command } = found.entry
   return serializeArguments(found.rest, command) === serializeArguments(original.rest, command)
 }
 
-/** Values are compared after their conversion, since `sí` and `true` are the same. */
+/** Serializes arguments for comparison. Values are parsed first, so that `sí` and `true` compare equal. */
 function serializeArguments(tokens: readonly Token[], command: Command): string {
   const { given, faults } = readArguments(tokens, command)
   const values = Object.entries(given.values).map(([name, value]) => [

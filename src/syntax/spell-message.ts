@@ -1,9 +1,9 @@
 /**
- * Translates the commands that a Spanish message mentions, such as `vm start web1` in a hint or on a button.
+ * Translates the commands mentioned in a Spanish chat message, such as `vm start web1` in a hint or on a button.
  *
- * Messages are written and stored with English commands, so that each text names a command in one way only. This last
- * pass finds commands and argument keys in code marks and in plain sentences. It must leave alone whatever only looks
- * like them: shell lines, YAML, volume ids, and records of what somebody has typed.
+ * Messages are written and stored with English commands, so that every text refers to a command in the same way. This
+ * final pass finds commands and argument keys, both in backticks and in plain sentences, and translates ("spells")
+ * them. It must leave lookalikes alone: shell commands, YAML, volume IDs, and records of what a user typed.
  */
 import type { Language } from '../core/language.ts'
 import type { Abridged, Action, Field, Message, MessageError } from '../core/message.ts'
@@ -14,16 +14,24 @@ import { findLinesInProse, type ProseKind } from './lines-in-prose.ts'
 import { spellKey, spellValue } from './spanish-arguments.ts'
 import { spellLine } from './spell-line.ts'
 
-/** Code, quoted input and YAML. Splitting at this leaves the prose at the even indexes. */
+/** Matches code, «quoted input» and inline YAML. Splitting on it leaves the prose at the even indexes. */
 const quotedPattern = /(```[\s\S]*?```|`[^`\n]+`|«[^»\n]*»|\{ [^\n]*\})/
-/** `wipe:true` in a sentence. A volume such as `backup:iso/a.iso` or `backup:vm-100-disk-0` is no argument. */
+/**
+ * Matches an argument such as `wipe:true` in a sentence, but not a volume ID such as `backup:iso/a.iso` or
+ * `backup:vm-100-disk-0`.
+ */
 const pairPattern =
   /(?<=^|[\s(])([a-z]+\d?):(?!(?:iso|vztmpl|backup|import|snippets|\d+)\/|(?:vm|base|subvol)-\d)([^\s.,;)]+)/g
-/** A key without a value follows one of these words: `Omite disk:`, `con image: o template:`. */
+/** Matches a key without a value after certain Spanish words, as in `Omite disk:` or `con image: o template:`. */
 const keyPattern = /(?<=(?:\b(?:agrega|omite|con|sin|ni|o|y|en|pero|para|lleva)|:,|;) )[a-z]+\d?(?=:(?:[\s.,]|$))/gi
-/** A refusal lists all faults of a line under the code of the first, so each of these can be followed by the others. */
+/**
+ * The codes of syntax errors. An error lists all problems in a command under the code of the first, so the text for any
+ * of these codes can include the others.
+ */
 const syntaxCodes = ['unknown-argument', 'unknown-argument-near', 'left-over', 'twice', 'no-value']
+/** The errors whose text can start with a command name. */
 const codesWithCommand = [...syntaxCodes, 'not-allowed', 'no-roles']
+/** The errors whose text can start with an argument key. */
 const codesWithKey = ['unknown-vmids', 'template-in-vmids', 'bad-path', 'storage-of-kind', 'two-storages']
 const placeholders: Readonly<Record<string, string>> = {
   NAME: 'NOMBRE',
@@ -33,7 +41,8 @@ const placeholders: Readonly<Record<string, string>> = {
 }
 
 /**
- * Titles, logs, action ids and error codes stay as they are, and so does a whole English message.
+ * Returns the message with its commands translated. Titles, logs, action IDs and error codes are left alone, and an
+ * English message is returned unchanged.
  */
 export function spellMessage(message: Message, language: Language, catalogue: Catalogue): Message {
   return language === 'en' ? message : new Speller(language, catalogue).spellMessage(message)
@@ -61,6 +70,7 @@ class Speller {
     return spelled
   }
 
+  /** Translates the short version of a message. `title` and `state` are only added to form a valid `Message`. */
   #spellAbridged({ title, state, abridged }: Message): Abridged {
     const { title: _title, state: _state, ...spelled } = this.spellMessage({ title, state, ...abridged })
     return spelled
@@ -70,12 +80,15 @@ class Speller {
     return isShellLine(field.value) ? field : { ...field, value: this.#spellText(field.value) }
   }
 
-  /** Programs find a row by its first cell, such as the name of a check. */
+  /** Translates a table row except for its first cell (such as a check's name), which scripts use to find the row. */
   #spellRow(row: readonly string[]): string[] {
     return row.map((cell, index) => (index === 0 ? cell : this.#spellCell(cell)))
   }
 
-  /** A cell that is a line and nothing else is a record of what somebody typed, as in the audit trail. */
+  /**
+   * Translates a table cell, unless it starts with a command group such as `vm`. Such a cell is a record of what a user
+   * typed, as in the audit trail.
+   */
   #spellCell(cell: string): string {
     const isRecord = this.#catalogue.groups.has(cell.replace(/^\/(?:pve )?/, '').split(' ')[0]!)
     return isRecord ? cell : this.#spellText(cell)
@@ -101,7 +114,10 @@ class Speller {
     return commands.includes(hint) ? this.#spellLine(hint) : undefined
   }
 
-  /** A bare word looks like prose, so only the refusal's code tells that a line begins with a command or a key. */
+  /**
+   * Translates an error's text. A bare command name or key at the start of a line looks like prose, so we rely on the
+   * error code to recognize it.
+   */
   #spellSentence(says: string, code: string): string {
     const spelled = this.#spellText(says)
     if (codesWithCommand.includes(code)) return spelled.replace(/^[a-z]+(?= )/gm, (word) => this.#spellWord(word))
@@ -109,7 +125,10 @@ class Speller {
     return spelled
   }
 
-  /** Spells a command of one word. A longer one is Spanish already, and its first word could be taken for a shortcut. */
+  /**
+   * Translates a one-word command. A longer command has already been translated, and its first word could be mistaken
+   * for a shortcut.
+   */
   #spellWord(word: string): string {
     return this.#catalogue.get(word)?.path === word ? this.#spellLine(word) : word
   }
@@ -119,6 +138,7 @@ class Speller {
   }
 
   #spellText(text: string, kind: ProseKind = 'text'): string {
+    // In a text about a YAML file or a blueprint (`plano`), a `key:` is a YAML key and must stay in English.
     const isAboutYaml = /\.yaml|\bplano\b/.test(text)
     return text
       .split(quotedPattern)
@@ -126,6 +146,7 @@ class Speller {
       .join('')
   }
 
+  /** Translates a command, `key:` or `key:value` in backticks. Other quoted text is returned unchanged. */
   #spellCode(quoted: string, { isAboutYaml }: { isAboutYaml: boolean }): string {
     const code = /^`([^`]+)`$/.exec(quoted)?.[1]
     if (code === undefined) return quoted
@@ -136,7 +157,7 @@ class Speller {
     if (key !== undefined && !isAboutYaml) return `\`${spellKey(key, this.#language)}:\``
 
     const isPair = /^[a-z]+\d?:\S+$/.test(code)
-    return `\`${isPair ? this.#spellKeys(code) : this.#spellOffered(code)}\``
+    return `\`${isPair ? this.#spellKeys(code) : this.#spellSuggestion(code)}\``
   }
 
   #spellProse(prose: string, kind: ProseKind): string {
@@ -146,7 +167,7 @@ class Speller {
       let spelled = ''
       let from = 0
       for (const { line, start } of findLinesInProse(row, kind, this.#catalogue)) {
-        spelled += this.#spellKeys(row.slice(from, start)) + this.#spellOffered(line)
+        spelled += this.#spellKeys(row.slice(from, start)) + this.#spellSuggestion(line)
         from = start + line.length
       }
       return spelled + this.#spellKeys(row.slice(from))
@@ -162,7 +183,7 @@ class Speller {
       .replace(keyPattern, (key) => spellKey(key, this.#language))
   }
 
-  /** Spells `key:value`, if some command has this key. */
+  /** Translates `key:value`. Returns `undefined` if no command has this key. */
   #spellPair(name: string, value: string): string | undefined {
     const schemas = this.#catalogue.entries.flatMap(({ command }) => findArg(command.args, name) ?? [])
     const option = value === 'yes' ? 'true' : value
@@ -170,8 +191,9 @@ class Speller {
     return schema && `${spellKey(name, this.#language)}:${spellValue({ name, schema }, option, this.#language)}`
   }
 
-  #spellOffered(line: string): string {
-    // This command stays English, because it is offered to people who do not read Spanish.
+  /** Translates a suggested command, including placeholders such as `NODE`. */
+  #spellSuggestion(line: string): string {
+    // Keep this command in English, because it is meant for users who can't read Spanish.
     if (line.endsWith('language en')) return line
 
     const spelled = this.#spellLine(line)

@@ -1,20 +1,20 @@
 /**
- * Splits a command line into tokens: `vm set web1 tags:"a b"` has four, and the last is `tags:a b`.
+ * Splits a command line into tokens. For example, `vm set web1 tags:"a b"` has four, and the last is `tags:a b`.
  *
- * Lines come from chat clients and phones, which replace straight quotes by the curly ones of the user's language, so
- * all of these count. There are no escapes.
+ * Chat clients and phones replace straight quotes with the curly quotes of the user's language, so we accept all of
+ * those as quotes. There are no escape sequences.
  */
 import { UserError } from '../core/errors.ts'
 
 export interface Token {
   text: string
-  /** It was in quotes from its first character: never read as `key:value`. */
+  /** Whether the token starts with a quote. Such a token is never parsed as `key:value`. */
   quoted: boolean
-  /** Its last character was in quotes, so it is no punctuation of the line. */
+  /** Whether the token ends with a closing quote, in which case trailing punctuation belongs to the value. */
   endsQuoted: boolean
 }
 
-/** For each opening quote the characters that can close it. */
+/** The characters that can close each opening quote. */
 const closingQuotes: Record<string, string> = {
   '"': '"',
   "'": "'",
@@ -26,17 +26,17 @@ const closingQuotes: Record<string, string> = {
   '`': '`',
 }
 
-/** Longest line that is read; longer ones are refused before anything looks at them. */
+/** The maximum length of a command line. Longer lines are rejected before they are parsed. */
 export const maxLineLength = 4000
 
-/** @throws UserError `too-long` */
+/** Throws the `UserError` `too-long` if the line exceeds `maxLineLength`. */
 export function refuseLongLine(line: string): void {
   if (line.length > maxLineLength) throw new UserError('too-long', { length: line.length, most: maxLineLength })
 }
 
 /**
- * Splits a line as a shell would: spaces separate, quotes keep them (also the curly ones that chat clients make), a
- * quote in the middle of a word is a plain character unless it follows `:` or `=`.
+ * Splits a line much like a shell does: whitespace separates tokens, except inside quotes. A quote in the middle of a
+ * word is an ordinary character, unless it follows `:` or `=`.
  * @throws UserError `open-quote`, `too-long`
  */
 export function tokenize(line: string): Token[] {
@@ -44,22 +44,24 @@ export function tokenize(line: string): Token[] {
   return locateTokens(line.normalize('NFC')).map(({ token }) => token)
 }
 
-/** A token and its place: `line.slice(start, end)` is the token as it was typed, with its quotes. */
+/** A token and its position. `line.slice(start, end)` is the token as it was typed, including its quotes. */
 interface LocatedToken {
   token: Token
   start: number
   end: number
 }
 
-/** `tokenize` for a line in Unicode's composed form, with the place of each token. */
+/** Like `tokenize`, but also returns each token's position. The line must already be normalized to NFC. */
 export function locateTokens(line: string): LocatedToken[] {
   const tokens: LocatedToken[] = []
+  // Iterate over code points, and use `offsets` to map their indexes back to UTF-16 string offsets.
   const characters = [...line]
   const offsets = [0]
   for (const character of characters) offsets.push(offsets.at(-1)! + character.length)
 
   let i = 0
   while (i < characters.length) {
+    // Skip whitespace and invisible formatting characters between tokens.
     if (/[\s\p{Cf}]/u.test(characters[i]!)) {
       i += 1
       continue
@@ -72,15 +74,15 @@ export function locateTokens(line: string): LocatedToken[] {
 
     while (i < characters.length && !/\s/u.test(characters[i]!)) {
       const mayOpenQuote = text === '' || /[:=]$/.test(text)
-      const close = mayOpenQuote ? closingQuotes[characters[i]!] : undefined
-      endsQuoted = close !== undefined
-      if (close === undefined) {
+      const closers = mayOpenQuote ? closingQuotes[characters[i]!] : undefined
+      endsQuoted = closers !== undefined
+      if (closers === undefined) {
         text += characters[i]
         i += 1
         continue
       }
 
-      const end = characters.findIndex((character, j) => j > i && close.includes(character))
+      const end = characters.findIndex((character, j) => j > i && closers.includes(character))
       if (end < 0) throw new UserError('open-quote', { quote: characters[i]! })
       text += characters.slice(i + 1, end).join('')
       i = end + 1

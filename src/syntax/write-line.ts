@@ -1,6 +1,9 @@
+/**
+ * Formats a command and its arguments as a command line that users can copy and run, such as `vm set web1 memory:8G`.
+ */
 import type { Entry } from './catalogue.ts'
 
-/** The exact line for a command and its arguments, as short as the parser allows. */
+/** Returns the command line for these arguments, leaving out keys and quotes where the parser allows it. */
 export function writeLine({ path, command }: Entry, values: Readonly<Record<string, string>>): string {
   const words = [path]
   const named = { ...values }
@@ -8,21 +11,27 @@ export function writeLine({ path, command }: Entry, values: Readonly<Record<stri
   for (const name of command.positionals ?? []) {
     const value = named[name]
     if (value === undefined) {
-      // The parser skips a missing argument only if it can tell by the look of the next value.
+      // The parser only skips a missing positional argument if it can tell from the next value's format. In other
+      // cases, the remaining arguments need their keys.
       if (name === 'incident' || (name === 'disk' && 'size' in named)) continue
       break
     }
 
-    const isFreeText =
+    // The last positional argument needs no quotes around its spaces, unless part of it could be parsed as a quote, a
+    // `key:value` or a `--flag`.
+    const canOmitQuotes =
       name === command.positionals?.at(-1) && /^[^"'`“”‘’«»:=]*$/.test(value) && !/(?:^| )[-–—]/.test(value)
-    words.push(isFreeText ? value : quoteArg(value))
+    words.push(canOmitQuotes ? value : quoteArg(value))
     delete named[name]
   }
 
   return [...words, ...Object.entries(named).map(([name, value]) => `${name}:${quoteArg(value)}`)].join(' ')
 }
 
-/** A line is shown as code, which a backtick would end. */
+/**
+ * Quotes a value if it contains whitespace or quotes. Backticks become apostrophes, because command lines are displayed
+ * as inline code, which a backtick would end.
+ */
 export function quoteArg(value: string): string {
   const shown = value.replaceAll('`', "'")
   return /[\s"'“”‘’«»]/.test(shown) ? `"${shown.replaceAll('"', "'")}"` : shown

@@ -1,13 +1,17 @@
 /**
- * Names what each command does, for the title of its form and for its buttons. Slack allows a title 24 characters.
+ * Gives each command a short English and Spanish title, for its form and its buttons. Slack limits a form's title to 24
+ * characters.
  *
- * A button puts its first value in place of the words in brackets: "Start [a guest]" becomes "Start web1".
+ * On a button, the command's first argument replaces the words in brackets: "Start [a guest]" becomes "Start web1".
  */
 import type { Language } from '../../core/language.ts'
 import type { Entry } from '../catalogue.ts'
 import { readWording, type Wordings } from './wording.ts'
 
-/** A command that the table lacks is named by its summary. */
+/**
+ * Returns a command's title, or its summary if it isn't in the table. `subject` replaces the words in brackets, or is
+ * appended if there are none.
+ */
 export function titleAct({ path, file, command }: Entry, language: Language, subject?: string): string {
   const title =
     readWording(titles, path, language) ?? readWording(titles, file, language) ?? command.text[language].summary

@@ -1,8 +1,9 @@
 /**
- * Labels a button in words: `vm shutdown web1 force:true` reads "Shut down web1, force".
+ * Turns a command line into a readable button label: `vm shutdown web1 force:true` becomes "Shut down web1, force".
  *
- * Many buttons are made from a line alone, such as those from the hint of a refusal. They are stored with that line as their label,
- * and get their words on the way to the chat. Every value of the line is named, so that a button hides nothing that it does.
+ * Many buttons are created from just a command line, such as those suggested by an error's hint. They are stored with
+ * that line as their label, and get a readable label on the way to the chat. The label mentions every argument, so that
+ * a button never hides anything that it does.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
@@ -15,18 +16,19 @@ import { titleAct } from './act-titles.ts'
 import { labelField } from './field-labels.ts'
 import { labelOption } from './option-labels.ts'
 
+/** Returns the message with a readable label on every button whose label is just its command line. */
 export function withWordedButtons(message: Message, language: Language, catalogue: Catalogue): Message {
-  const word = (action: Action): Action =>
+  const relabel = (action: Action): Action =>
     action.label === action.line ? { ...action, label: labelLine(action.line, language, catalogue) } : action
 
   const { actions, abridged } = message
-  const worded = { ...message }
-  if (actions) worded.actions = actions.map(word)
-  if (abridged?.actions) worded.abridged = { ...abridged, actions: abridged.actions.map(word) }
-  return worded
+  const relabeled = { ...message }
+  if (actions) relabeled.actions = actions.map(relabel)
+  if (abridged?.actions) relabeled.abridged = { ...abridged, actions: abridged.actions.map(relabel) }
+  return relabeled
 }
 
-/** A line that is no command stays as it is. */
+/** Returns the button label for a command line. Text that isn't a command is returned unchanged. */
 export function labelLine(line: string, language: Language, catalogue: Catalogue): string {
   try {
     const found = catalogue.findExact(tokenize(line))
@@ -39,14 +41,15 @@ export function labelLine(line: string, language: Language, catalogue: Catalogue
 
 function labelCommand({ entry, rest }: Found, language: Language, catalogue: Catalogue): string {
   const { values, at, cluster, explain } = readArguments(rest, entry.command).given
+  // Label `help vm start` as "Help: Start a guest".
   const helpTopic = catalogue.get(values.command ?? '')
   if (helpTopic) return titleAct(entry, language, titleAct(helpTopic, language))
 
   const [first = ''] = entry.command.positionals ?? []
   const { [first]: subject, ...others } = values
   const parts = [
-    titleAct(entry, language, subject && wordValue(entry, first, subject, language)),
-    ...Object.entries(others).map(([name, value]) => toLowerInitial(wordArgument(entry, name, value, language))),
+    titleAct(entry, language, subject && formatValue(entry, first, subject, language)),
+    ...Object.entries(others).map(([name, value]) => toLowerInitial(formatArgument(entry, name, value, language))),
   ]
   if (at !== undefined) parts.push(at)
   if (cluster !== undefined) parts.push(cluster)
@@ -54,19 +57,20 @@ function labelCommand({ entry, rest }: Found, language: Language, catalogue: Cat
   return parts.join(', ')
 }
 
-function wordArgument(entry: Entry, name: string, value: string, language: Language): string {
+/** Formats an argument as "Label: value", or as just the label if it is a flag that is set. */
+function formatArgument(entry: Entry, name: string, value: string, language: Language): string {
   const label = labelField(entry, name, language)
   const { data } = findArg(entry.command.args, name)!.safeParse(value)
-  return data === true ? label : `${label}: ${wordValue(entry, name, value, language)}`
+  return data === true ? label : `${label}: ${formatValue(entry, name, value, language)}`
 }
 
-function wordValue(entry: Entry, name: string, value: string, language: Language): string {
+function formatValue(entry: Entry, name: string, value: string, language: Language): string {
   const schema = findArg(entry.command.args, name)!
   const option = String(schema.safeParse(value).data)
   const isOption = describeArg(schema).options?.includes(option)
   return isOption ? labelOption(entry, option, language) : spellValue({ name, schema }, value, language)
 }
 
-/** An abbreviation such as "VLAN" keeps its capitals. */
+/** Lowercases the first letter, unless the text starts with an abbreviation such as "VLAN". */
 export const toLowerInitial = (text: string): string =>
   text.replace(/^\p{Lu}(?=\p{Ll})/u, (letter) => letter.toLowerCase())

@@ -1,8 +1,8 @@
 /**
- * Writes the hint of a form's field: the rule of its value, and its default.
+ * Builds the hint for a form field, which describes the allowed values and the default.
  *
- * The rule is the argument's description from the help, without what the label says already. Where that description explains how
- * to type a line, which a form does not need, the table has another. wording.ts explains its keys.
+ * The hint is normally the argument's description from the help, minus whatever the field's label already says. Some
+ * descriptions explain command-line syntax, which is irrelevant in a form, so the `hints` table overrides them.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { type ArgFacts, describeArg, findArg } from '../../core/values/args.ts'
@@ -12,7 +12,7 @@ import { labelField } from './field-labels.ts'
 import { labelOption } from './option-labels.ts'
 import { capitalize, findWording, readWording, type Wordings } from './wording.ts'
 
-/** Discord shows no longer hint. */
+/** The maximum length of a hint, in characters. Discord can't show a longer one. */
 export const maxHintLength = 100
 
 const texts = defineTexts({
@@ -20,6 +20,7 @@ const texts = defineTexts({
   es: { default: 'Por defecto: {value}', range: 'De {min} a {max}', length: 'Hasta {longest} caracteres' },
 })
 
+/** Returns the hint for the form field of the argument `name`. It is empty if there is nothing to say. */
 export function hintField(entry: Entry, name: string, language: Language): string {
   const schema = findArg(entry.command.args, name)!
   const facts = describeArg(schema)
@@ -29,23 +30,28 @@ export function hintField(entry: Entry, name: string, language: Language): strin
 
   const value = facts.options ? labelOption(entry, String(schema.parse(undefined)), language) : facts.default
   const withDefault = [rule, interpolate(texts[language].default, { value })].filter(Boolean).join('. ')
-  // The field is filled with its default, so a long rule can do without it.
+  // Leave out the default if the hint would get too long. The field is prefilled with it anyway.
   return withDefault.length <= maxHintLength ? withDefault : rule
 }
 
-/** "Bridge, such as vmbr0" becomes "Such as vmbr0", and "The node" becomes empty. */
+/**
+ * Adapts an argument's help text for a form, dropping its opening words if they repeat the label. For example, "Bridge,
+ * such as vmbr0" becomes "Such as vmbr0", and "The node" becomes empty.
+ */
 function rewordDescription(entry: Entry, name: string, language: Language): string {
   const { args, text } = entry.command
-  const worded = (text[language].args[name] ?? '')
+  const plainText = (text[language].args[name] ?? '')
     .replaceAll('`', '')
     .replace(/\b(true|yes|false): /g, (_, word) => `${labelOption(entry, String(word !== 'false'), language)}: `)
-  const description = spellDescription({ name, schema: findArg(args, name)! }, worded, language)
+  const description = spellDescription({ name, schema: findArg(args, name)! }, plainText, language)
 
+  // Split at the first punctuation mark that is followed by a space, ignoring a leading article.
   const [, opening = '', rest = ''] = /^(?:(?:The|El|La) )?(.*?)(?:[.,:;] (.*))?$/.exec(description) ?? []
   const repeatsLabel = opening.toLowerCase() === labelField(entry, name, language).toLowerCase()
   return repeatsLabel ? capitalize(rest) : description
 }
 
+/** Returns a generic hint based on the argument's type, for an argument that has no description left to show. */
 function describeKind({ kind, min, max, longest }: ArgFacts, language: Language): string {
   if (min !== undefined && max !== undefined) return interpolate(texts[language].range, { min, max })
   if (kind === 'text') return interpolate(texts[language].length, { longest })
@@ -59,6 +65,10 @@ const rulesByKind: Wordings = {
   size: ['Such as 512M or 4G', 'Como 512M o 4G'],
 }
 
+/**
+ * Hints that override the help text. The key `state` applies to that argument in all commands, while `ceph:disks` only
+ * applies to commands that start with `ceph`. The longest match wins.
+ */
 const hints: Wordings = {
   agent: ['Whether the QEMU guest agent is installed in the VM', 'Si la VM tiene instalado el agente de QEMU'],
   balloon: ['Such as 1G, or off', 'Como 1G, o desactivado'],
