@@ -1,20 +1,23 @@
 /**
- * Turns the validated contents of quorum.yaml into the `Config` that the rest of Quorum uses.
+ * Converts the validated contents of quorum.yaml into the `Config` that the rest of Quorum uses.
  *
- * The file is written for people and the `Config` for code. For example, `audit.keep: 400d` becomes `keepMs`, and a
- * cluster's single `token` becomes its tokens for reading and for acting. For the lab, which runs on a simulated
- * cluster, real clusters, power devices and pagers are removed, so that an experiment cannot reach them.
+ * The file's format is meant to be easy to write, while `Config` is meant to be easy to use in code. For example,
+ * `audit.keep: 400d` becomes `keepMs`, and a cluster's single `token` becomes separate `read` and `act` tokens.
+ *
+ * For the lab, which runs Quorum against a simulated cluster, we remove real clusters, power devices and pagers so that
+ * an experiment can't reach them.
  */
 import { isLoopback } from './address.ts'
 import { classSizes, type FileContents } from './schema.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
 
 interface ConfigSource {
-  /** Absolute path of the configuration file; absent if none was read. */
+  /** The absolute path of the configuration file, or `undefined` if none was read. */
   file: string | undefined
   role: ProcessRole
-  /** `PORT`, with which some hosts say where a program must listen. */
+  /** The `PORT` environment variable, which some hosting platforms use to tell a program where to listen. */
   port: number | undefined
+  /** The `QUORUM_WEB_HOST` environment variable, which replaces the web chat's loopback address in a container. */
   webHost: string | undefined
 }
 
@@ -23,8 +26,8 @@ const dayMs = 24 * 3600_000
 type Section<Name extends keyof FileContents> = FileContents[Name]
 
 /**
- * The configuration as the rest of Quorum uses it: every duration in milliseconds, every default in place. Secrets that this
- * process does not use are absent (secret-places.ts). The keys are explained in examples/quorum.yaml.
+ * The configuration as the rest of Quorum sees it, with durations in milliseconds and defaults applied. Secrets that
+ * this process doesn't use are omitted (see secret-places.ts). The keys are documented in examples/quorum.yaml.
  */
 export type Config = ReturnType<typeof normalize>
 
@@ -45,7 +48,7 @@ function normalize(
     chat: withWebHost(sections.chat, webHost),
     clusters: sections.clusters.map((cluster) => normalizeCluster(cluster, role)),
     hosts: sections.hosts.map((host) => ({ ...host, tls: host.tls ?? {} })),
-    /** How many OTHER people must approve. */
+    /** How many users other than the requester must approve a change. */
     approvals: { ...approvalCounts, ...normalizeSolo(solo) },
     oncall: { ...sections.oncall, policy: normalizePolicy(sections.oncall) },
     heartbeat: heartbeat && { url: heartbeat.url, intervalMs: heartbeat.every },
@@ -56,21 +59,27 @@ function normalize(
   }
 }
 
-/** A chat without sign-in stays on the loopback address, because everybody who reaches it can speak as an admin. */
+/**
+ * Makes the web chat listen on `host` instead of a loopback address. A chat without sign-in stays on loopback, because
+ * anyone who can reach it can act as an admin.
+ */
 function withWebHost(chat: Section<'chat'>, host: string | undefined): Section<'chat'> {
   const { web } = chat
   if (host === undefined || web?.signIn !== 'link' || !isLoopback(web.listen.host)) return chat
   return { ...chat, web: { ...web, listen: { ...web.listen, host } } }
 }
 
-/** Somebody whom nobody could approve confirms twice, `soloMs` apart, or types the name of the target. */
+/**
+ * Converts `approvals.solo`, which applies when nobody else can approve a request. The requester then either confirms
+ * twice, `soloMs` apart, or types the target's name.
+ */
 const normalizeSolo = (solo: Section<'approvals'>['solo']): { soloMs: number | undefined; isSoloByName?: true } =>
   solo === 'name' ? { soloMs: undefined, isSoloByName: true } : { soloMs: solo }
 
 function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRole) {
   const { name, endpoints, token, tokens, tls = {}, root, poll } = cluster
   const mayAct = findSecretUse(role, ['clusters', name, 'tokens', 'act']) !== 'never'
-  // Managing access needs a token of its own, so `token` is not used for it.
+  // Managing Proxmox users and permissions requires a dedicated `access` token, so `token` isn't used for that.
   const tokensFromSingle = { read: token, act: mayAct ? token : undefined, access: undefined }
   return { name, endpoints, tokens: tokens ?? tokensFromSingle, tls, root, pollMs: poll, ...normalizePower(cluster) }
 }
@@ -78,7 +87,7 @@ function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRol
 export interface UpsConfig {
   address: { host: string; port: number }
   name: string
-  /** Without it, Quorum only tells of battery and mains. */
+  /** When and how to shut down the cluster during a power cut. If omitted, Quorum only reports power changes. */
   shutdown?: { runtimeLeftMs: number; countdownMs: number; forceAfterMs: number; stableForMs: number } | undefined
 }
 
@@ -99,29 +108,39 @@ function normalizePower({ ups, runsQuorumOn }: Section<'clusters'>[number]): Clu
   return { ups: { address: ups.address, name: ups.name, shutdown }, runsQuorumOn }
 }
 
-type Steps = { afterMs: number; notify: ('channel' | 'person' | 'pager' | 'next')[] }[]
+/** An escalation policy: whom to notify about an incident, and after how long. */
+type EscalationSteps = { afterMs: number; notify: ('channel' | 'person' | 'pager' | 'next')[] }[]
 
-/** By default, critical events notify everybody at once, and all others the channel. */
+/**
+ * Returns the escalation steps for each severity. By default, a critical event immediately notifies the channel, the
+ * user on call and the pager (where configured), while other events only notify the channel.
+ */
 function normalizePolicy({
   policy,
   rotation,
   pager,
-}: Section<'oncall'>): Record<'critical' | 'warning' | 'info', Steps> {
-  const toSteps = (configuredSteps: typeof policy.critical, notify: Steps[number]['notify']): Steps =>
+}: Section<'oncall'>): Record<'critical' | 'warning' | 'info', EscalationSteps> {
+  const toSteps = (
+    configuredSteps: typeof policy.critical,
+    notify: EscalationSteps[number]['notify'],
+  ): EscalationSteps =>
     configuredSteps?.map(({ after, notify }) => ({ afterMs: after, notify })) ?? [{ afterMs: 0, notify }]
 
-  const everybody: Steps[number]['notify'][number][] = ['channel']
-  if (rotation) everybody.push('person')
-  if (pager) everybody.push('pager')
+  const allRecipients: EscalationSteps[number]['notify'][number][] = ['channel']
+  if (rotation) allRecipients.push('person')
+  if (pager) allRecipients.push('pager')
 
   return {
-    critical: toSteps(policy.critical, everybody),
+    critical: toSteps(policy.critical, allRecipients),
     warning: toSteps(policy.warning, ['channel']),
     info: toSteps(policy.info, ['channel']),
   }
 }
 
-/** The lab uses the chats, people and rules of a file, but reaches no real machine and alerts nobody. */
+/**
+ * Returns the configuration for the lab. It keeps the file's chats, users and rules, but can't reach a real machine or
+ * alert anyone.
+ */
 function withoutRealWorld(config: Config): Config {
   const { slack, discord, web } = config.chat
   return {

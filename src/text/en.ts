@@ -1,3 +1,9 @@
+/**
+ * The English texts that are shared by several commands. Texts that only one command uses are in that command's file.
+ * Placeholders such as `{cluster}` are filled in when a text is shown.
+ *
+ * This table also defines the type of the `strings` service, so the compiler checks es.ts against it.
+ */
 import { accessErrorsEn } from '../cluster/access/texts.ts'
 import { backupErrorsEn, backupsEn } from '../cluster/backups/texts.ts'
 import { cephSetupEn, cephSetupErrorsEn } from '../cluster/ceph/setup/texts.ts'
@@ -16,7 +22,6 @@ import { schedulesEn } from '../features/schedules/texts.ts'
 import { atErrorsEn } from '../syntax/at-texts.ts'
 import { errorsEn } from './errors-en.ts'
 
-/** Texts that several commands share. A command's own texts are in its file. */
 export const en = {
   language: 'en',
   states: {
@@ -44,7 +49,7 @@ export const en = {
     'form.cancel': 'Cancel',
   },
   roles: { viewer: 'viewer', operator: 'operator', admin: 'admin' },
-  /** Columns and fields that several commands show. */
+  /** Table columns and field labels used by several commands. */
   labels: {
     cpuShare: '{percent} % of {cores}',
     cpuLoad: '{percent} % of {cores} cores',
@@ -73,10 +78,10 @@ export const en = {
     unknown: 'unknown',
     template: 'template',
   },
-  /** Results of the checks of `doctor`. */
+  /** The possible results of a `doctor` check. */
   verdicts: { pass: 'pass', warn: 'warning', fail: 'FAIL', unknown: 'unknown' },
   nodeStates: { online: 'online', offline: 'offline', unknown: 'unknown' },
-  /** Types of Proxmox tasks. Those of guests are without their `qm` or `vz`. */
+  /** Descriptions of Proxmox task types. The keys of guest tasks omit the `qm` or `vz` prefix. */
   taskTypes: {
     start: 'Start {subject}',
     stop: 'Stop {subject}',
@@ -121,7 +126,7 @@ export const en = {
     failed: 'failed',
     cancelled: 'cancelled',
   },
-  /** What an argument of each kind takes. */
+  /** Describes the values that each kind of argument accepts. */
   kinds: {
     text: 'some text',
     name: 'a name of letters, digits and hyphens (a DNS name, at most {max} characters)',
@@ -279,7 +284,7 @@ export const en = {
     held: 'Compared with heads saved outside of Redis: {heads}.',
     unheld:
       'There was no head saved outside of Redis to compare with, so missing entries at the end cannot be detected.',
-    /** By code; `{from}` and `{to}` are numbers of entries. */
+    /** Problems found when verifying the audit trail, by code. `{from}` and `{to}` are entry numbers. */
     faults: {
       'other-key':
         'No entry from {from} to {to} was signed with the key of this installation: somebody else wrote the whole trail, or QUORUM_KEY has changed.',

@@ -1,4 +1,8 @@
-/** Errors that several commands share: what happened, and the next step. Those of one subject are in its folder. */
+/**
+ * The English error messages that are shared by several commands, by error code. `says` tells the user what happened,
+ * and `hint` suggests the next step, often a command to run. Errors that belong to one topic, such as HA or storage,
+ * are in that topic's folder.
+ */
 export const errorsEn = {
   empty: { says: 'The message is empty.', hint: 'help' },
   'too-long': { says: 'The message has {length} characters; the limit is {most}.', hint: 'Send a shorter message.' },

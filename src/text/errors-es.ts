@@ -1,3 +1,7 @@
+/**
+ * The Spanish translation of errors-en.ts. An entry that is a plain string only translates `says` and keeps the English
+ * entry's hint, which is typically just a command.
+ */
 import { translateErrors } from '../core/translate.ts'
 import { errorsEn } from './errors-en.ts'
 

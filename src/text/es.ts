@@ -1,3 +1,6 @@
+/**
+ * The Spanish translation of the shared texts in en.ts. The compiler checks that it has the same keys and placeholders.
+ */
 import { accessErrorsEs } from '../cluster/access/texts.ts'
 import { backupErrorsEs, backupsEs } from '../cluster/backups/texts.ts'
 import { cephSetupErrorsEs, cephSetupEs } from '../cluster/ceph/setup/texts.ts'

@@ -1,9 +1,15 @@
-/** The label of each argument in a form: a few words, without a rule or an example. wording.ts explains the keys. */
+/**
+ * The English and Spanish label of each command argument, for forms and buttons. A label is just a few words; rules and
+ * examples belong in field-hints.ts.
+ *
+ * The key `what` applies to that argument in all commands, while `impact:what` overrides it for commands that start
+ * with `impact`.
+ */
 import type { Language } from '../../core/language.ts'
 import type { Entry } from '../catalogue.ts'
 import { findWording, type Wordings } from './wording.ts'
 
-/** An argument that the table lacks is labelled with its name. */
+/** Returns the label of a command's argument, or the argument's name if it isn't in the table. */
 export const labelField = ({ file }: Entry, name: string, language: Language): string =>
   findWording(labels, file, name, language) ?? name
 

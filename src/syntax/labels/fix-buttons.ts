@@ -1,8 +1,9 @@
 /**
- * Builds the buttons of a refusal or a failed job from the lines of its hint (repair-hint.ts).
+ * Builds the buttons shown under a rejected command or a failed job. Each button offers one of the commands that the
+ * error's hint suggests, after repair-hint.ts has merged in the user's arguments.
  *
- * A button runs at once only if its label says all that it does. So the label names the typed arguments that are left
- * out, and a line with a placeholder opens the form.
+ * A button only runs its command immediately if its label says everything that it does. So the label lists any typed
+ * arguments that the suggestion drops, and a command with a placeholder opens its form instead.
  */
 import { defineTexts, getLanguage, interpolate, type Language } from '../../core/language.ts'
 import { type Action, commandButton, formButton, proposalButton } from '../../core/message.ts'
@@ -21,43 +22,49 @@ const texts = defineTexts({
 const maxButtons = 3
 
 interface Context {
+  /** The command that was rejected, if known. */
   refused: RefusedLine | undefined
   strings: Strings
+  /** The command's or worker's own error texts, which take precedence over the shared ones. */
   own: OwnErrors
   catalogue: Catalogue
 }
 
+/** Returns a button for each of the first `maxButtons` suggested commands. */
 export function fixButtons({ error, suggestions }: RepairedHint, context: Context): Action[] {
   const { button } = findErrorText(context.strings, context.own, error.code)
   const firstInHint = /`([^`\n]+)`/.exec(error.hint)?.[1]
 
   return suggestions.slice(0, maxButtons).map((suggestion, index) => {
-    // The text's own label belongs to the hint's first line, which is missing here if the reader may not run it.
-    const hasOwnLabel = index === 0 && (firstInHint ?? suggestion.line) === suggestion.line
-    return createButton(suggestion, hasOwnLabel ? button : undefined, context)
+    // An error text can define a custom label for the first command in its hint. That command is missing from
+    // `suggestions` if the user isn't allowed to run it.
+    const usesCustomLabel = index === 0 && (firstInHint ?? suggestion.line) === suggestion.line
+    return createButton(suggestion, usesCustomLabel ? button : undefined, context)
   })
 }
 
-function createButton(suggestion: Suggestion, ownLabel: string | undefined, context: Context): Action {
+function createButton(suggestion: Suggestion, customLabel: string | undefined, context: Context): Action {
   const { entry, written, values, removed, opens } = suggestion
   const language = getLanguage(context.strings)
   if (opens === 'form') return formButton(writeArguments(entry, values), texts[language].edit)
 
   const line = withoutPrefix(suggestion.line)
-  const label = ownLabel ?? labelSuggestion(suggestion, language, context)
-  // Another command can differ in more than the arguments that it lacks, so the person checks its plan.
+  const label = customLabel ?? labelSuggestion(suggestion, language, context)
+  // A different command can differ in more than the dropped arguments, so show its plan and ask the user to confirm.
   const isOtherCommand = entry.file !== context.refused?.entry.file
-  const isUnannounced = isOtherCommand && removed.length > 0 && ownLabel === undefined
-  if (opens === 'confirmation' || isUnannounced) return proposalButton(line, label)
+  const mayHideChanges = isOtherCommand && removed.length > 0 && customLabel === undefined
+  if (opens === 'confirmation' || mayHideChanges) return proposalButton(line, label)
 
-  // Programs press a button by its id, so the id does not depend on the added arguments.
+  // Base the button's ID on the original hint, without the merged arguments, because scripts press buttons by ID.
   return { ...commandButton(withoutPrefix(written), label), line }
 }
 
-/** Names the correction before the typed arguments, because chats cut off a long label. */
+/**
+ * Returns a suggestion's label. The correction comes before the typed arguments, because chats truncate long labels.
+ */
 function labelSuggestion(suggestion: Suggestion, language: Language, { refused, catalogue }: Context): string {
   const { entry, written, line, values, removed } = suggestion
-  // A label that equals its line is put into words on the way to the chat.
+  // Use the command line itself as the label. buttons.ts makes such labels readable on the way to the chat.
   if (line === written && removed.length === 0) return withoutPrefix(line)
 
   const act = labelLine(writeArguments(entry, values), language, catalogue)

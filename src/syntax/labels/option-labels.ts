@@ -1,4 +1,9 @@
-/** Words the choices of an argument: `power` reads "Power cut". wording.ts explains the keys. */
+/**
+ * Formats an argument's options for forms and buttons. For example, `power` is shown as "Power cut".
+ *
+ * The key `storage` would apply to that option in all commands, while `drill:storage` only applies to commands that
+ * start with `drill`.
+ */
 import type { Language } from '../../core/language.ts'
 import type { Entry } from '../catalogue.ts'
 import { spellOption } from '../spanish-arguments.ts'
@@ -6,8 +11,12 @@ import { capitalize, findWording, type Wordings } from './wording.ts'
 
 const units: Readonly<Record<string, string>> = { m: 'min', h: 'h', d: 'd' }
 
-/** Most options are words already, and only get a capital and spaces. */
+/**
+ * Returns an option's label. Most options aren't in the table, and are just translated and capitalized, with spaces for
+ * hyphens.
+ */
 export function labelOption({ file }: Entry, option: string, language: Language): string {
+  // Format a duration such as `30m` as "30 min".
   const [, count, unit] = /^(\d+)([mhd])$/.exec(option) ?? []
   if (unit !== undefined) return `${count} ${units[unit]}`
 
