@@ -1,10 +1,13 @@
 /**
- * One guest: its state, addresses, backups, configuration and load, with buttons for what it can do now.
+ * The `vm show` command, which shows one guest's state, addresses, backups, configuration and load, with buttons for
+ * the actions that are currently possible. `vm console` builds on the same message.
  *
- * Only the guest's state and configuration are essential. Addresses, backups, snapshots, pending changes and the chart
- * are read in parallel with a short timeout, so a slow storage or guest agent delays the card only briefly. If the
- * guest's node is offline, people see the answer of `why`, unless their role is limited to pools. Programs also
- * get the error.
+ * Only the guest's state and configuration are essential. We fetch the addresses, backups, snapshots, pending changes
+ * and usage chart in parallel with a short timeout, so that a slow storage or guest agent only delays the reply
+ * briefly.
+ *
+ * If the guest's node is offline, we show the output of the `why` command instead, unless the user's role is limited to
+ * pools. Scripts also get the error.
  */
 
 import { z } from 'zod'
@@ -138,16 +141,17 @@ export default defineCommand({
   plan: async (context) => (context.args.notes ? planNotes(context) : answer((await showGuest(context)).card)),
 })
 
-/** The card, and its guest if that guest's node answers. */
+/** Builds the message for a guest. Also returns the guest itself, unless its node isn't responding. */
 export async function showGuest(context: Context): Promise<{ card: Answer; guest?: Guest }> {
   const { args, proxmox, cluster, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
   const backups = bestEffort(readBackupsEarly(context), '`readGuest` fails in the same way')
-  let stored: GuestFacts
+  let facts: GuestFacts
   try {
-    stored = await readGuest(proxmox, args.guest, cluster, signal)
+    facts = await readGuest(proxmox, args.guest, cluster, signal)
   } catch (error) {
-    // `why` needs no answer of the guest's node. It may name other guests, so it is not for roles that are limited to pools.
+    // Fall back to `why`, which works without the guest's node. Its output may mention other guests, so don't show it
+    // to users whose role is limited to pools.
     const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
     if (!isNodeOffline || caller.pools !== undefined) throw error
 
@@ -156,40 +160,45 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     return { card: { ...card, error: forPrograms(toMessageError(strings, {}, error)) } }
   }
   const [details, muteFields, signals] = await Promise.all([
-    readDetails(context, stored, backups),
-    readMuteFields(context, sidOf(stored.guest)),
+    readDetails(context, facts, backups),
+    readMuteFields(context, sidOf(facts.guest)),
     services.signals?.read(cluster),
   ])
 
-  const { guest } = stored
-  const current = { ...stored, config: withoutPending(stored.config, details.pending) }
-  const answers = describeAnswers(signals, toCurrentGuest(stored), caller)
-  const isSilent = answers.some(({ tone = 'good' }) => tone !== 'good')
+  const { guest } = facts
+  const current = { ...facts, config: withoutPending(facts.config, details.pending) }
+  // Add the monitoring result, if any, that says whether the guest responds.
+  const responseFields = describeAnswers(signals, toCurrentGuest(facts), caller)
+  const isUnresponsive = responseFields.some(({ tone = 'good' }) => tone !== 'good')
   const fields = [
     ...describeState(context, current, details),
-    ...answers,
+    ...responseFields,
     ...muteFields,
     ...describeConfig(context, current).map(asDetail),
   ]
-  if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))
+  if (isWorking(toCurrentGuest(facts))) fields.push(...buildLoadFields(guest, translate, strings))
 
   const card: Answer = {
-    title: buildTitle(context, stored),
+    title: buildTitle(context, facts),
     fields: [...fields, describeFormerType(guest.kind, caller.language)],
   }
-  if (isTroubled(toCurrentGuest(stored)) || isSilent) card.state = 'warning'
+  if (isTroubled(toCurrentGuest(facts)) || isUnresponsive) card.state = 'warning'
   if (details.chart)
     card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
-  card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
-  if (isSilent && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
-  card.actions.push(...listNotesButton(guest.vmid, stored.config, caller))
+  card.actions = listActions(facts).map((action) => guestButton(action, guest.vmid, strings))
+  if (isUnresponsive && guest.kind === 'qemu') card.actions.unshift(guestButton('vm screen', guest.vmid, strings))
+  card.actions.push(...listNotesButton(guest.vmid, facts.config, caller))
 
-  const minorNames = [translate('lastBackup'), ...(isSilent ? [] : answers.map(({ name }) => name))]
+  // The chat gets a more compact version of the fields than scripts do.
+  const minorNames = [translate('lastBackup'), ...(isUnresponsive ? [] : responseFields.map(({ name }) => name))]
   card.abridged = { fields: fitToPhone(withoutRepeats(fields, strings), minorNames) }
   return { card, guest }
 }
 
-/** Minor fields become details. Short details come together, so that they share lines. */
+/**
+ * Compacts the fields for a phone screen. It demotes the minor fields to details, and moves long details to the end so
+ * that the short ones can share lines.
+ */
 function fitToPhone(fields: readonly Field[], minorNames: readonly string[]): Field[] {
   const isLongDetail = ({ weight, value }: Field): boolean => weight === 'detail' && value.length > maxShortDetailLength
   return fields
@@ -197,7 +206,10 @@ function fitToPhone(fields: readonly Field[], minorNames: readonly string[]): Fi
     .sort((a, b) => Number(isLongDetail(a)) - Number(isLongDetail(b)))
 }
 
-/** The title names the node, and a bar of usage ends with the size of the CPU or memory. */
+/**
+ * Drops the fields that repeat something: the node, which is in the title, and the CPU or memory size if a usage bar
+ * already shows it.
+ */
 function withoutRepeats(fields: readonly Field[], { labels }: Strings): Field[] {
   const bars = fields.filter(({ percent }) => percent !== undefined)
   const isInBar = ({ name, value }: Field): boolean =>
@@ -205,13 +217,19 @@ function withoutRepeats(fields: readonly Field[], { labels }: Strings): Field[] 
   return fields.filter((field) => field.name !== labels.node && !isInBar(field))
 }
 
+/**
+ * Combines the guest's entry in the cluster's list with its live status, and whether any of its disks is unreachable.
+ */
 const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({
   ...guest,
   status: state.status,
   isStorageUnavailable: findUnreachableDisks({ storages }, guest.node, parseConfig(config).disks).length > 0,
 })
 
-/** The backups take two answers in a row, so they do not wait for the guest's configuration. */
+/**
+ * Reads the guest's backups. That takes two requests in a row, so we start it without waiting for the guest's
+ * configuration.
+ */
 async function readBackupsEarly({ args, proxmox, services, cluster, signal: planSignal }: Context) {
   const resources = await readResources(proxmox, planSignal)
   const { vmid } = findGuest(resources.guests, args.guest, cluster)
@@ -222,7 +240,7 @@ async function readBackupsEarly({ args, proxmox, services, cluster, signal: plan
 
 type Details = Awaited<ReturnType<typeof readDetails>>
 
-/** Reads the optional parts of the card. Each part is undefined if it cannot be read in time. */
+/** Reads the optional parts of the message. A part that can't be read in time is `undefined` or marked as unknown. */
 async function readDetails(
   { proxmox, services, cluster, caller }: Context,
   facts: GuestFacts,
@@ -258,7 +276,10 @@ async function readDetails(
   return { addresses, backups, testFields, snapshots, pending, chart }
 }
 
-/** Proxmox lists the configuration as it will be after the next reboot. */
+/**
+ * Returns the configuration that is in effect now. Proxmox reports it as it will be after the next reboot, so we undo
+ * the pending changes.
+ */
 function withoutPending(config: GuestConfig, pending: readonly PendingChange[] = []): GuestConfig {
   const current = { ...config }
   for (const { key, now } of pending) {
@@ -268,6 +289,7 @@ function withoutPending(config: GuestConfig, pending: readonly PendingChange[] =
   return current
 }
 
+/** Returns the commands to offer as buttons. A locked guest gets none, except that a hibernated one can be started. */
 function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
   const { guest, config, state } = facts
   if (config.lock !== undefined) return config.lock === 'suspended' ? ['vm start'] : []
@@ -282,8 +304,8 @@ function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
 }
 
 /**
- * Opens Proxmox's web interface with the guest selected, where people sign in with their own account. The bare console page
- * has no sign-in form.
+ * Returns the URL of the Proxmox web interface with the guest selected. Users can sign in there with their own account,
+ * whereas the bare console page has no sign-in form.
  */
 export const guestPageUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
@@ -330,13 +352,15 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
   return fields
 }
 
-/** The simulator has the API of Proxmox but none of its pages, so a link would lead nowhere. */
+/**
+ * Builds the console link. The simulator implements the Proxmox API but not its web pages, so there is no link there.
+ */
 function describeConsole({ proxmox, translate, services }: Context, guest: GuestRef): Field {
   if (services.isSimulated) return { name: translate('console'), value: translate('noConsole') }
   return { name: translate('console'), value: translate('open'), url: guestPageUrl(proxmox.webUrl, guest) }
 }
 
-/** Builds the fields for the address and the login. The configured address stands in if the guest reports none. */
+/** Builds the address and login fields. If the guest reports no address, the chat shows the configured one instead. */
 function describeAccess(context: Context, facts: GuestFacts, details: Details): Field[] {
   const { services, caller } = context
   const reported = details.addresses?.isKnown ? details.addresses.value : []
@@ -370,8 +394,11 @@ function describeHa({ guest, state }: GuestFacts, translate: Translate): Field {
   return { name: 'HA', value: guest.haState ?? '…', tone: haTone(guest.haState ?? 'queued') }
 }
 
-/** From the cluster's list. The guest's own status call measures CPU since the previous call, and first answers 0. */
-function loadFields(guest: Guest, translate: Translate, strings: Strings): Field[] {
+/**
+ * Builds the CPU and memory usage fields from the cluster's resource list. We don't use the guest's own status
+ * endpoint, because it measures CPU since the previous call and returns 0 the first time.
+ */
+function buildLoadFields(guest: Guest, translate: Translate, strings: Strings): Field[] {
   const load = describeLoad(guest)
   if (load === 'unknown') {
     return (['cpuUsage', 'memoryUsage'] as const).map((key) => ({

@@ -1,10 +1,10 @@
 /**
- * Takes a snapshot of one guest or of many.
+ * The `vm snapshot` command, which takes a snapshot of one guest, or of every guest in a selection such as `tag:lab`.
+ * workers/guests/snapshot-create.ts takes it, and for a selection guest-bulk.ts runs that worker for each guest.
  *
- * Proxmox can take a snapshot only if the storage and format of every disk support it. For a single guest the plan asks
- * Proxmox first, and explains a refusal. Only a running VM can include its memory. `keep:7d` sets an expiry date, at
- * which Quorum asks whether to delete the snapshot. workers/guests/snapshot-create.ts takes it; for a selection,
- * guest-bulk.ts runs that worker for each guest.
+ * Proxmox can only take a snapshot if the storage and format of every disk support it. For a single guest we check that
+ * first, and explain the reason if not. Only a running VM can include its memory. `keep:7d` sets an expiry date, when
+ * Quorum asks whether to delete the snapshot.
  */
 
 import { z } from 'zod'
@@ -78,7 +78,7 @@ const text = defineTexts({
 
 type Context = PlanContext<unknown, typeof text.en>
 
-/** Such as `snap-20261224-183005`, in the person's time zone. */
+/** Returns a default name such as `snap-20261224-183005`, using the user's time zone. */
 function suggestName(atMs: number, tz: string): string {
   const time = new Date(toWallClock(atMs, tz)).toISOString().slice(0, 19)
   return `snap-${time.replace(/[-:]/g, '').replace('T', '-')}`
@@ -165,6 +165,8 @@ async function refuseImpossibleSnapshot(
     readGuestSnapshot(proxmox, guest, snapshot),
   ])
   if (existing) {
+    // In a pasted block of commands, an existing snapshot may count as success, but not if it is missing the requested
+    // memory.
     const differsIn = withMemory && !existing.hasMemory ? ['memory'] : []
     const found = { differsIn, isOldCopy: true, madeAtMs: existing.takenAt * 1000 }
     throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid }).withMetGoal(found)

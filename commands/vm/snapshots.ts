@@ -1,4 +1,7 @@
-/** Lists the snapshots of one guest, newest first, or those of all guests with their age, oldest first. */
+/**
+ * The `vm snapshots` command, which lists one guest's snapshots, newest first. Without a guest, it lists the snapshots
+ * of all guests with their age, oldest first.
+ */
 import { z } from 'zod'
 import { parseExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
@@ -131,6 +134,7 @@ async function listForGuest(context: Context, typedGuest: string): Promise<Answe
         formatTime(takenAt, context),
         hasMemory ? strings.common.yes : strings.common.no,
         formatTime(parseExpiry(description), context),
+        // Remove Quorum's expiry line from the description, since the expiry has its own column.
         redact(withExpiry(description, undefined).slice(0, 255)),
       ]),
     },
@@ -179,7 +183,7 @@ async function listForAllGuests(context: Context): Promise<Answer> {
   return card
 }
 
-/** Returns one sentence for each reason why guests were not read. */
+/** Explains why some guests' snapshots couldn't be read, with one sentence per reason. */
 function describeUnreadGuests({ unread, skippedCount }: AllSnapshots, { translate, caller }: Context): string[] {
   const reasons = unread.map(({ reason }) => describeReason(reason, caller.language))
   const sentences = [...new Set(reasons)].map((reason) => {
@@ -191,7 +195,10 @@ function describeUnreadGuests({ unread, skippedCount }: AllSnapshots, { translat
   return sentences
 }
 
-/** A node writes the time of a snapshot, so ages are measured with the cluster's clock if that can be read. */
+/**
+ * Returns the current time on the cluster's clock, or on ours if that can't be read. Snapshot times come from the
+ * nodes, so ages should be measured with their clock.
+ */
 async function readNowSeconds({ proxmox, signal }: Context): Promise<number> {
   const clock = await observe(proxmox.nodeTime('localhost', { signal }))
   return clock.isKnown ? clock.value : Date.now() / 1000

@@ -1,8 +1,11 @@
+/**
+ * The `vm stop` command, which stops a VM or container immediately, without asking its operating system to shut down.
+ * `powerCommand` holds the logic shared by all power commands.
+ */
 import { powerCommand } from '../../src/cluster/guests/power-command.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
 
-/** Stops a VM or container at once. Its system is not asked to shut down. */
 export default powerCommand(guestPower, {
   action: 'stop',
   bulk: guestBulk,

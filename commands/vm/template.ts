@@ -1,8 +1,9 @@
 /**
- * Converts a stopped guest to a template.
+ * The `vm template` command, which converts a stopped guest to a template. workers/guests/guest-template.ts does the
+ * conversion.
  *
- * A template can be cloned but not started, and Proxmox cannot convert it back. It cannot have snapshots or be managed
- * by high availability (HA), so the plan refuses both. workers/guests/guest-template.ts converts it.
+ * A template can be cloned but not started, and Proxmox can't convert it back. It also can't have snapshots or be under
+ * HA, so we reject a guest in either case.
  */
 import { z } from 'zod'
 import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'

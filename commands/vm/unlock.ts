@@ -1,10 +1,12 @@
 /**
- * Removes the lock that an interrupted task has left on a VM. Proxmox allows that only to root@pam, and has no API to
- * unlock a container.
+ * The `vm unlock` command, which removes the lock that an interrupted task has left on a VM.
  *
- * During a backup, snapshot or migration, Proxmox writes a `lock` into the guest's configuration and refuses other
- * changes. If the task dies, the lock stays. Removing it under a task that still runs is unsafe, so the plan looks for
- * one on the guest's node and in the cluster's task list. workers/guests/guest-unset.ts logs in as root and removes it.
+ * During a backup, snapshot or migration, Proxmox writes a `lock` into the guest's configuration and rejects other
+ * changes. If the task dies, the lock remains. Removing it while the task is still running is unsafe, so we first look
+ * for such a task on the guest's node and in the cluster's task list.
+ *
+ * Only root@pam may remove a lock, so workers/guests/guest-unset.ts logs in as root. Proxmox has no API to unlock a
+ * container.
  */
 import { z } from 'zod'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
@@ -20,7 +22,7 @@ export default defineCommand({
   aliases: { es: ['desbloquear'] },
   role: 'admin',
   risk: 'endangers',
-  // Behind any other job, its refusal says at once which task needs the lock.
+  // Don't queue behind other jobs. It is more useful to fail immediately and say which task holds the lock.
   waitsOnlyFor: ['vm unlock'],
   workers: [guestUnset],
   args: z.object({ guest: arg.guest() }),

@@ -1,8 +1,8 @@
 /**
- * Removes a PCI, USB or serial device of the node from a guest.
+ * The `vm device remove` command, which removes a passed-through PCI, USB or serial device from a guest.
  *
- * Proxmox lets only root@pam remove a device that is named directly. A mapped one needs `Mapping.Use`, which Quorum's
- * role lacks. So workers/guests/guest-unset.ts logs in as root for both.
+ * Only root@pam may remove a device that is passed through directly. Removing a mapped device needs the `Mapping.Use`
+ * privilege, which Quorum's role doesn't have. So workers/guests/guest-unset.ts logs in as root in both cases.
  */
 import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'

@@ -1,9 +1,10 @@
 /**
- * Adds an empty disk to a VM, on the bus of its boot disk, or a mount point to a container.
+ * The `vm disk add` command, which adds an empty disk to a VM, on the same bus as its boot disk, or a mount point to a
+ * container. workers/guests/guest-config.ts sends the change.
  *
- * Proxmox creates the volume when a drive is set to `STORAGE:SIZE`, such as `scsi1: local-lvm:50`. On file storage it
- * would be raw, which allows no snapshots, so the plan asks for qcow2. A disk that keeps high availability (HA) from
- * starting the guest on other nodes needs a confirmation. workers/guests/guest-config.ts sends the change.
+ * Proxmox creates the volume when a drive is set to `STORAGE:SIZE`, such as `scsi1: local-lvm:50`. On a file storage it
+ * would default to the raw format, which doesn't support snapshots, so we request qcow2. If the disk would stop HA from
+ * starting the guest on other nodes, we ask for a confirmation.
  */
 import { z } from 'zod'
 import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
@@ -91,6 +92,7 @@ export default defineCommand({
     const { version } = await proxmox.capabilities({ signal })
     if (kind === 'qemu' && prefersQcow2(key, storage.type, version)) options.format = 'qcow2'
 
+    // The empty key is the leading value without a name, such as `local-lvm:50`.
     const value = printOptions({ '': `${storage.storage}:${sizeGiB}`, ...options })
     const after = [storage.storage, formatSize(sizeGiB * GiB), options.mp].filter(Boolean).join(', ')
     const { warnings = [], risk } = await readFailoverRisk(context, facts, { key, value })

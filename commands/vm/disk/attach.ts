@@ -1,9 +1,9 @@
 /**
- * Attaches an unused disk again: to a VM as a drive, to a container as a mount point.
+ * The `vm disk attach` command, which reattaches an unused disk, as a drive for a VM or as a mount point for a
+ * container. workers/guests/guest-config.ts sends the change.
  *
- * Proxmox keeps a detached volume in the guest's configuration under a key such as `unused0`. Assigning the volume to a
- * drive removes that key. The earlier options of the drive are not stored anywhere, so they are lost.
- * workers/guests/guest-config.ts sends the change.
+ * Proxmox keeps a detached volume in the guest's configuration under a key such as `unused0`, and removes that key when
+ * the volume is assigned to a drive. The drive's previous options aren't stored anywhere, so they are lost.
  */
 import { z } from 'zod'
 import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
@@ -87,11 +87,14 @@ export default defineCommand({
   },
 })
 
-/** Detaching removes a disk from the boot order. A VM that is left with no disk to boot from gets this one. */
+/**
+ * Returns the change that puts this disk first in the boot order, if the VM has no other disk to boot from. This is
+ * needed because detaching a disk also removes it from the boot order.
+ */
 function bootChanges({ guest, config }: GuestFacts, key: string, label: string): ConfigChange[] {
   const { bootOrder, disks, hostPaths } = parseConfig(config)
   const attached = [...disks.filter(({ kind }) => kind === 'disk'), ...hostPaths]
-  // Without an order, Proxmox tries the disks by itself.
+  // If no boot order is set, Proxmox tries the disks automatically.
   const hasBootDisk = attached.some((disk) => bootOrder.length === 0 || bootOrder.includes(disk.key))
   if (guest.kind === 'lxc' || hasBootDisk) return []
   const order = [key, ...bootOrder]

@@ -1,9 +1,10 @@
 /**
- * Deletes an unused disk with its data. An attached one has to be detached first.
+ * The `vm disk delete` command, which deletes an unused disk and its data. An attached disk has to be detached first.
+ * workers/guests/disk-delete.ts deletes it.
  *
  * Proxmox lists a detached volume under a key such as `unused0`, and destroys the volume when that key is deleted. It
- * does not check whether another guest uses the volume, so the plan reads the configurations of all guests whose nodes
- * are online. workers/guests/disk-delete.ts deletes it.
+ * doesn't check whether another guest uses the volume. If that is possible, we check the configurations of all guests
+ * on online nodes ourselves.
  */
 
 import { z } from 'zod'

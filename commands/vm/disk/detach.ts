@@ -1,9 +1,10 @@
 /**
- * Detaches a disk. Proxmox keeps a volume of the guest as an unused disk; anything else only leaves the configuration.
+ * The `vm disk detach` command, which detaches a disk and keeps its data. workers/guests/guest-config.ts sends the
+ * change.
  *
- * For example, the volume of `scsi1` becomes `unused0`, which `vm disk attach` can attach again. A path of the node,
- * such as a bind mount, can be removed with an API token but added only by root@pam, so the plan shows the line for
- * that. workers/guests/guest-config.ts sends the change.
+ * If the guest owns the volume, Proxmox keeps it as an unused disk. For example, `scsi1` becomes `unused0`, which
+ * `vm disk attach` can attach again. Anything else is just removed from the configuration. An API token can remove a
+ * path on the node, such as a bind mount, but only root@pam can add it back, so we show the shell command for that.
  */
 import { z } from 'zod'
 import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'

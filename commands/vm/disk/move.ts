@@ -1,9 +1,10 @@
 /**
- * Moves a disk to another storage or converts its format: that of a VM also while it runs.
+ * The `vm disk move` command, which moves a disk to another storage or converts its format. workers/guests/disk-move.ts
+ * does the move.
  *
- * Proxmox copies the volume, and deletes the old one when the guest uses the copy. So the plan refuses a volume that a
- * snapshot still needs or that belongs to another guest. Volumes of containers, TPM state and cloud-init drives move
- * only while the guest is stopped. workers/guests/disk-move.ts runs the move.
+ * Proxmox copies the volume, switches the guest to the copy, and deletes the old volume. We therefore reject a volume
+ * that a snapshot still needs or that belongs to another guest. A VM's disks can move while it runs, but container
+ * volumes, TPM state and cloud-init drives only move while the guest is stopped.
  */
 
 import { z } from 'zod'
@@ -139,6 +140,7 @@ export default defineCommand({
     const mustBeStopped = kind === 'lxc' || drive.kind === 'tpm' || isCloudInit
     if (mustBeStopped) refuseRunning(facts)
 
+    // Check whether HA could still start the guest on other nodes once the disk is on the new storage.
     const movedValue = printOptions({ '': storage + volid.slice(oldStorage.length), ...drive.options })
     const { warnings = [], risk } = await readFailoverRisk(context, facts, { key: disk, value: movedValue })
 
@@ -163,7 +165,10 @@ export default defineCommand({
   },
 })
 
-/** A move deletes the old volume, so it must not be named after another guest that exists, even one that the token cannot see. */
+/**
+ * Throws if the volume is named after another existing guest, even one that our API token can't see. Moving it would
+ * delete that guest's volume.
+ */
 async function refuseForeignDisk(
   { proxmox, signal, userError }: Context,
   { guest }: GuestFacts,
@@ -175,9 +180,9 @@ async function refuseForeignDisk(
 }
 
 /**
- * The format to ask for, if any. By itself Proxmox keeps a disk raw on a file storage, where it then has no snapshots, and
- * ignores a format that the storage lacks.
- * @throws UserError `no-qcow2`
+ * Returns the format to request, or `undefined` to leave the choice to Proxmox. We default to qcow2 on a file storage,
+ * where Proxmox would keep a disk raw and so without snapshots.
+ * @throws UserError `no-qcow2` if the storage doesn't support the requested qcow2, which Proxmox would silently ignore
  */
 async function chooseFormat(
   { proxmox, signal, userError }: Context,

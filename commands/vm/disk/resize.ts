@@ -1,9 +1,9 @@
 /**
- * Grows a disk. It never shrinks one.
+ * The `vm disk resize` command, which grows a disk. It never shrinks one.
  *
- * An increase such as `+10G` is turned into an absolute size here, and workers/guests/disk-resize.ts gets only that
- * size. Planning the same line again would add another 10G, so such a plan is marked `isCumulative` and its job cannot
- * be retried.
+ * We convert an increase such as `+10G` to an absolute size here, and workers/guests/disk-resize.ts only receives that
+ * size. Planning the same command again would add another 10G, so we mark such a plan as `isCumulative`, which prevents
+ * its job from being retried.
  */
 import { z } from 'zod'
 import { findStorageOnNode, refuseUnfitStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
@@ -104,6 +104,7 @@ export default defineCommand({
     const bytes = Math.ceil(typedBytes / MiB) * MiB
     if (bytes <= oldBytes) {
       const refusal = userError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
+      // In a pasted block of commands, a disk that already has exactly this size counts as success.
       throw bytes === oldBytes ? refusal.withMetGoal() : refusal
     }
 

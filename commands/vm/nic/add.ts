@@ -1,3 +1,7 @@
+/**
+ * The `vm nic add` command, which adds a network card to a guest. A VM gets a VirtIO card, and a container's card uses
+ * DHCP by default.
+ */
 import { z } from 'zod'
 import { checkChangedAddresses } from '../../../src/cluster/guests/address-check.ts'
 import { freeSlot, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
@@ -9,7 +13,6 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
-/** Adds a network card: VirtIO for a VM, with DHCP by default for a container. */
 export default defineCommand({
   ...guestCommandDefaults,
   aliases: { es: ['agregar'] },
@@ -50,6 +53,7 @@ export default defineCommand({
     await requireBridge(proxmox, facts.guest.node, { ...args, bridge: args.bridge ?? defaultBridge })
     const changes = nicChanges(facts, freeSlot(facts, 'net'), args, services.strings[caller.language])
     const plan = await planConfigChanges(context, facts, guestConfig, { changes })
+    // Check whether another guest already has the new IP address.
     return checkChangedAddresses(context, plan, facts, changes)
   },
 })

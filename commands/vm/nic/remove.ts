@@ -1,3 +1,4 @@
+/** The `vm nic remove` command, which removes a network card from a guest, with a warning if it is the only one. */
 import { z } from 'zod'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
@@ -7,7 +8,6 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
-/** Removes a network card. */
 export default defineCommand({
   ...guestCommandDefaults,
   aliases: { es: ['quitar'] },

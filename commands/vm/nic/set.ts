@@ -1,3 +1,7 @@
+/**
+ * The `vm nic set` command, which changes a guest's network card. For a running guest we ask for a confirmation,
+ * because the change may make it unreachable.
+ */
 import { z } from 'zod'
 import { checkChangedAddresses } from '../../../src/cluster/guests/address-check.ts'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
@@ -10,7 +14,6 @@ import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
-/** Changes a network card. For a running guest this needs a confirmation, because it can become unreachable. */
 export default defineCommand({
   ...guestCommandDefaults,
   aliases: { es: ['cambiar'] },
@@ -81,6 +84,7 @@ export default defineCommand({
       warnings: mayLoseConnection ? [translate('interrupts')] : [],
       risk: mayLoseConnection ? 'endangers' : undefined,
     })
+    // Check whether another guest already has the new IP address.
     return checkChangedAddresses(context, plan, facts, changes)
   },
 })

@@ -1,8 +1,8 @@
 /**
  * Lists and reads the blueprints in the configured folder. A blueprint is a YAML or JSON file that describes a cluster.
  *
- * Names come from chat messages. They are only compared with the folder's listing and never used as a path, so a
- * message cannot read any other file. quorum.yaml is left out, in case it is in the same folder.
+ * Blueprint names come from chat messages. We only compare them with the folder's listing and never use them as a path,
+ * so a message can't read any other file. quorum.yaml is excluded, in case it is in the same folder.
  */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,12 +11,16 @@ import { readTextFile } from '../../config/text-file.ts'
 import { parseBlueprint, refuseFile, writeBlueprint } from './blueprint.ts'
 import type { Blueprints } from './schema.ts'
 
+/** The folder with the example blueprints, which the simulated lab uses unless another folder is configured. */
 export const labBlueprints = fileURLToPath(new URL('../../../../examples/', import.meta.url))
 
 const maxBytes = 256 * 1024
-const extension = /\.(?:ya?ml|json)$/i
+const extensionPattern = /\.(?:ya?ml|json)$/i
 
-/** A name matches in any case, with or without its extension. */
+/**
+ * Creates the service that reads blueprints from `folder`, which is `undefined` if none is configured. Names are
+ * case-insensitive and may omit the extension.
+ */
 export function openBlueprints(folder: string | undefined): Blueprints {
   const list = async (): Promise<string[] | undefined> => {
     if (folder === undefined) return undefined
@@ -24,14 +28,14 @@ export function openBlueprints(folder: string | undefined): Blueprints {
       if (error.code === 'ENOENT') return []
       throw error
     })
-    return files.filter((file) => extension.test(file) && file.toLowerCase() !== 'quorum.yaml').sort()
+    return files.filter((file) => extensionPattern.test(file) && file.toLowerCase() !== 'quorum.yaml').sort()
   }
   return {
     list,
     async read(name) {
       const wanted = name.toLowerCase()
       const isWanted = (file: string) =>
-        file.toLowerCase() === wanted || file.replace(extension, '').toLowerCase() === wanted
+        file.toLowerCase() === wanted || file.replace(extensionPattern, '').toLowerCase() === wanted
       const files = await list()
       const file = files?.find(isWanted)
       if (folder === undefined || file === undefined) return undefined

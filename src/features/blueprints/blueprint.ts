@@ -1,10 +1,13 @@
 /**
- * Reads and writes blueprints: YAML files that describe a cluster with its storages, guests, HA and drills.
+ * Parses and serializes blueprints, which are YAML files that describe a cluster with its storages, guests, HA settings
+ * and failure drills.
  *
- * People write them by hand, so each fault has its line, its column and a code, which is later shown in the reader's
- * language. A file is checked in three stages: YAML syntax, the schema, and references between its values. All faults
- * of the first stage that fails are returned together. For example, the key `memroy` gives the fault `unknown-key`,
- * which suggests `memory`.
+ * Users write them by hand, so we report each problem (a "fault") with its line, its column and a code that is later
+ * translated into the user's language. For example, the key `memroy` produces the fault `unknown-key`, which suggests
+ * `memory`.
+ *
+ * A file is checked in three stages: YAML syntax, the schema, and references between its values. We return all faults
+ * of the first stage that fails.
  */
 import { stringify } from 'yaml'
 import type { z } from 'zod'
@@ -21,6 +24,7 @@ import {
   type PlainFaultCode,
 } from './schema.ts'
 
+/** Maps the YAML parser's errors to fault codes. Any other error is reported as `syntax`. */
 const faultCodes: Partial<Record<SyntaxCause, PlainFaultCode>> = {
   DUPLICATE_KEY: 'duplicate-key',
   MULTIPLE_DOCS: 'second-document',
@@ -38,11 +42,12 @@ const faultCodes: Partial<Record<SyntaxCause, PlainFaultCode>> = {
   encoding: 'encoding',
 }
 
+/** Builds the result for a problem with the file as a whole, such as being empty. It is reported at line 1. */
 export const refuseFile = (code: PlainFaultCode): { faults: BlueprintFault[] } => ({
   faults: [{ line: 1, column: 1, path: '', code }],
 })
 
-/** Reads a blueprint, or lists all its faults. It contains no secrets, so `${…}` is plain text. */
+/** Parses and validates a blueprint, or returns its faults. Blueprints contain no secrets, so `${…}` isn't expanded. */
 export function parseBlueprint(text: string): { blueprint: Blueprint } | { faults: BlueprintFault[] } {
   const { source, faults: syntaxFaults } = readYaml(text)
   if (!source || syntaxFaults.length > 0) return { faults: syntaxFaults }
@@ -58,7 +63,7 @@ export function parseBlueprint(text: string): { blueprint: Blueprint } | { fault
   return { blueprint: parsed.data }
 }
 
-/** Reads YAML that is not empty. Its faults have codes, so that they can be shown in the reader's language. */
+/** Parses YAML, and returns any syntax errors as faults with translatable codes. An empty document is also a fault. */
 export function readYaml(text: string): { source?: Source | undefined; faults: BlueprintFault[] } {
   const { source, faults: syntaxFaults } = readSource(text)
   const faults = syntaxFaults.map(({ line, column, path, cause }) => {
@@ -73,11 +78,11 @@ export const byPosition = (a: BlueprintFault, b: BlueprintFault): number => a.li
 
 const locate = (path: Path, source: Source) => ({ ...source.at(path), path: pathText(path) })
 
-/** Turns one of zod's issues into faults with a code, which can be shown in the reader's language. */
+/** Converts a Zod issue to faults with translatable codes. */
 export function translateIssue(issue: z.core.$ZodIssue, source: Source): BlueprintFault[] {
   const path = issue.path as Path
   if (issue.code === 'unrecognized_keys') {
-    // The schema puts the keys that it knows into the message of this issue.
+    // Our schema puts the valid keys in this issue's message, separated by spaces.
     const knownKeys = issue.message.split(' ')
     return issue.keys.map((key) => describeUnknownKey(key, path, knownKeys, source))
   }
@@ -90,6 +95,7 @@ export function translateIssue(issue: z.core.$ZodIssue, source: Source): Bluepri
   return [{ ...position, code: expectsList ? 'list' : 'map' }]
 }
 
+/** Builds the fault for an unknown key. It suggests the closest valid key, or lists them all if none is close. */
 function describeUnknownKey(key: string, parent: Path, knownKeys: string[], source: Source): BlueprintFault {
   const path = [...parent, key]
   const [closestKey] = closestMatches(key, knownKeys, 1)
@@ -101,7 +107,7 @@ function describeUnknownKey(key: string, parent: Path, knownKeys: string[], sour
   }
 }
 
-/** The YAML of a blueprint, without empty sections. */
+/** Serializes a blueprint to YAML, omitting empty sections. */
 export function writeBlueprint({ cluster, storage, downloads, guests, ha, validate }: Blueprint): string {
   const hasHa = Object.keys(ha.prefer).length > 0 || ha.guests.length > 0
   const writtenGuests = guests.map((guest) => ({ ...guest, disk: `${guest.disk.storage}:${guest.disk.size}` }))

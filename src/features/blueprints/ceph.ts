@@ -1,10 +1,11 @@
 /**
- * Plans the storages with `type: ceph` of a blueprint (a YAML file that describes a cluster). Each is a job of
- * `ceph setup`.
+ * Plans the storages with `type: ceph` in a blueprint (a YAML file that describes a cluster). Each one that doesn't
+ * exist yet becomes a step that runs the `ceph setup` job.
  *
- * That job turns disks of the nodes into OSDs (Ceph's storage daemons), so people should confirm which disks it takes.
- * On an existing cluster they are read and listed. If earlier steps are still to join hosts, Quorum's API tokens cannot
- * read those hosts yet. The plan then confirms `any-empty` with a warning, and leaves the check to the job.
+ * That job turns the nodes' disks into OSDs (Ceph's storage daemons), so the user should confirm which disks it will
+ * use. If all nodes are already in the cluster, we read and list those disks. If earlier steps of the blueprint still
+ * have to join hosts, our API tokens can't read those hosts yet. We then show a warning, confirm `any-empty` instead of
+ * a list of disks, and leave the check to the job.
  */
 import { setupCommand } from '../../cluster/ceph/setup/arguments.ts'
 import { findRisks, findShortages, listDisks, osdsAfter } from '../../cluster/ceph/setup/assess.ts'
@@ -46,7 +47,7 @@ interface Context {
 interface CheckedSetup {
   confirmedDisks: ChosenDisk[] | 'any-empty'
   confirmedRelease?: string
-  /** The members of the cluster on which root will act. */
+  /** The current cluster members on which the job will act as root. */
   rootNodes: string[]
   warnings: string[]
 }
@@ -56,12 +57,14 @@ export const cephSteps = (context: Context): Promise<ApplyStep[]> =>
     context.blueprint.storage.filter(({ type }) => type === 'ceph').map((wanted) => planCephStorage(wanted, context)),
   )
 
+/** Plans the step for one storage. If a check fails, it returns an `impossible` step instead of throwing. */
 async function planCephStorage(
   { id, network, release, nodes = [], disks = [] }: Blueprint['storage'][number],
   context: Context,
 ): Promise<ApplyStep> {
   const title: StepTitle = { kind: 'storage', values: { id, type: 'ceph' } }
   const existing = context.current.storages.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
+  // If the storage already exists, the step is done, provided that it is this cluster's own Ceph.
   if (existing) return compareSettings(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
 
   const request = { storage: id, network, release, nodes, disks, mayWipe: false }
@@ -71,7 +74,7 @@ async function planCephStorage(
       ? await checkBeforeJoins(request, context)
       : await checkOnCluster(request, context)
 
-    // A job that joins hosts runs on a root worker in any case.
+    // A job that joins hosts always runs on a worker process with root access.
     const { services, cluster, signal } = context
     const hasRoot = isJoining || (await services.hasRootWorker(cluster))
     if (hasRoot) await requireRootAccess(services, cluster, rootNodes, signal)
@@ -90,21 +93,26 @@ async function planCephStorage(
   }
 }
 
+/** Returns the nodes that the cluster will have once the blueprint's hosts have joined. */
 function listPlannedNodes({ blueprint: { cluster }, current }: Context): { name: string }[] {
   const joining = cluster ? [cluster.first, ...cluster.join] : []
   const members = current.status.members.map(({ name }) => name)
   return [...new Set([...members, ...joining])].map((name) => ({ name }))
 }
 
-/** The tokens cannot read the disks of a host before it has joined, so the job checks them. */
+/**
+ * Runs the checks that are possible while hosts still have to join. Our API tokens can't read the disks of those hosts
+ * yet, so the job checks them later.
+ */
 async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context: Context): Promise<CheckedSetup> {
   const { proxmox, current, language, signal } = context
   const planned = listPlannedNodes(context)
-  const named = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
-  const count = named.size || planned.length
+  const requestedNodes = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
+  const count = requestedNodes.size || planned.length
   if (count < copyCount) throw new UserError('ceph-few-nodes', { count })
 
-  const isUsed = (name: string): boolean => named.size === 0 || [...named].some((node) => node.name === name)
+  const isUsed = (name: string): boolean =>
+    requestedNodes.size === 0 || [...requestedNodes].some((node) => node.name === name)
   const members = current.status.members.filter(({ name, online }) => online && isUsed(name)).map(({ name }) => name)
   if (release !== undefined) await requestEach(members, (node) => requireOffered(proxmox, node, release, { signal }))
 
@@ -114,6 +122,7 @@ async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context
   return { confirmedDisks: 'any-empty', rootNodes: members, warnings: [warning, ...repositoryWarnings] }
 }
 
+/** Runs the same checks as `ceph setup` and chooses the disks, for when all nodes are already in the cluster. */
 async function checkOnCluster(
   request: SetupRequest,
   { proxmox, cluster, language, texts, signal }: Context,
