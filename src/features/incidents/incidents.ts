@@ -1,8 +1,12 @@
 /**
  * The data model of incidents, and the interface through which the rest of Quorum reads and changes them.
  *
- * An incident holds problems, such as `node pve1`; the affected guests, which ran before it; and a timeline of events,
- * actions and notifications, which appears as the thread of its card in each channel.
+ * An incident collects everything about one failure. When pve1 fails, for example, its incident holds the problem
+ * `node pve1`, the guests that were running there, and a timeline of events, user actions and notifications. In each
+ * chat channel, the incident appears as a message that we keep up to date (its card), with the timeline as its thread.
+ *
+ * Times are ISO 8601 strings unless their name gives a unit. Some are on Proxmox's clock and some on ours, and the two
+ * may differ.
  */
 import type { StartBlocker } from '../../cluster/guests/start-blockers.ts'
 import type { PredictedRecovery } from '../../cluster/ha/prediction/recovery.ts'
@@ -16,226 +20,262 @@ import type { GuestFault } from './faults/guest-fault.ts'
 import type { PushProblem, PushService } from './oncall/push/push.ts'
 import type { PowerCut } from './power-cut.ts'
 
-/** An event as incidents store it. `kind` may be one that this version does not know. */
+/** An event as it is stored in an incident. `kind` is a plain string, because this version may not know it. */
 export type IncidentEvent = Omit<ClusterEvent, 'kind' | 'seenAt'> & { kind: string }
 
-/** Something that was done to the incident, as its timeline shows it. */
+/** A timeline record of something that was done to the incident. */
 export interface Act {
-  /** `recovered`: all problems are over. `expired`: nobody renewed the acknowledgement. `offer`: a handover. */
+  /**
+   * `recovered` means that all problems are over, `expired` that nobody renewed the acknowledgement, and `offer` that a
+   * user offered the incident to a colleague.
+   */
   kind: 'ack' | 'note' | 'resolve' | 'expired' | 'recovered' | 'offer'
-  /** The person who did it, unless it happened automatically. */
+  /** The user who did it. Omitted if it happened automatically. */
   by?: Identity | undefined
-  /** The person from whom an acknowledgement took the incident over. */
+  /** For an acknowledgement, the user from whom it took over the incident. */
   from?: Identity | undefined
   /** The name of the colleague to whom the incident was offered. */
   to?: string | undefined
-  /** Set if an acknowledgement has ended a handover. */
+  /** For an acknowledgement that ended a handover, how it did so. */
   handover?: IncidentHandover['outcome']
-  /** The note, or the reason for resolving. */
+  /** The text of the note, or the reason for resolving. */
   text?: string | undefined
-  /** ISO 8601: when an acknowledgement ends. */
+  /** For an acknowledgement, when it expires. */
   until?: string | undefined
-  /** Id of the click or command, so that it is applied only once. */
+  /** The ID of the click or command, which ensures that it is only applied once. */
   once?: string | undefined
 }
 
-/** `taken`: by a third person. `withdrawn`: the sender took the incident back, or made another offer. */
+/**
+ * How a handover ended. `taken` means that a third user took the incident, and `withdrawn` that the sender took it back
+ * or made another offer.
+ */
 export type HandoverOutcome = 'accepted' | 'taken' | 'withdrawn' | 'resolved'
 
-/** One person's offer of the incident to a colleague; see handover.ts. */
+/** One user's offer to pass the incident to a colleague. See handover.ts. */
 export interface IncidentHandover {
-  /** The id of the page that delivers the offer. */
+  /** The ID of the page that delivers the offer. */
   page: string
   from: Identity
-  /** The colleague's name, and the accounts that can accept. */
+  /** The colleague's name. */
   to: string
+  /** The accounts that may accept the offer. */
   accounts: readonly Identity[]
-  /** ISO 8601, our clock. */
+  /** When the offer was made, on our clock. */
   at: string
   outcome?: Exclude<HandoverOutcome, 'resolved'> | undefined
 }
 
-/** Somebody was notified outside of the incident's card, or could not be. */
+/** A successful or failed attempt to notify someone by other means than the incident's card. */
 export interface Notification {
   how: 'person' | 'pager' | PushService
-  /** Name of the person. */
+  /** The recipient's name. */
   to: string
   result: 'delivered' | 'failed'
   detail?: string
-  /** Why a push server has not accepted it. */
+  /** Why a push server didn't accept the notification. */
   problem?: PushProblem | undefined
-  /** Id of the notification, so that it is recorded only once. */
+  /** The notification's ID, which ensures that it is only recorded once. */
   once: string
 }
 
 export interface TimelineEntry {
-  /** 1, 2, 3… in this incident. */
+  /** The entry's sequence number within the incident, starting at 1. */
   seq: number
-  /** ISO 8601. Events carry the time of Proxmox's clock, all other entries that of ours. */
+  /** For an event, the time on Proxmox's clock. For all other entries, the time on ours. */
   at: string
-  /** Its line in the thread: its own `seq`, or that of the first of many similar events that share a line. */
+  /**
+   * Identifies the thread message that shows this entry. It is the entry's own `seq`, unless many similar events share
+   * one message, in which case it is the `seq` of the first.
+   */
   line: number
-  /** How many entries share the line so far. Set only if the line is shared. */
+  /** How many entries share that message so far. Only set if it is shared. */
   crowd?: number
   event?: IncidentEvent
   act?: Act
   told?: Notification
-  /** Its place in the incident's `verdicts`. */
+  /** If the entry reports a verdict, its index in the incident's `verdicts`. */
   verdictIndex?: number
 }
 
-/** Why a node was away. `backAtSeconds`: the return that it explains, on Proxmox's clock. */
+/** Our conclusion about why a node was down. `backAtSeconds` is when it came back, on Proxmox's clock. */
 export type IncidentVerdict = LogVerdict & { backAtSeconds: number }
 
-/** `hung`: its start failed and left a process. `silent`: its probe fails. `unlisted`: it has left the list, and no task has deleted it. */
+/**
+ * Why a guest counts as down although it isn't stopped:
+ *
+ * - `hung`: its start failed and left a process behind.
+ * - `silent`: its network probe fails.
+ * - `unlisted`: it has disappeared from the guest list, but no task has deleted it.
+ * - `state`: Proxmox reports a `status` in which it doesn't work, such as `paused`.
+ */
 export type Trouble = { kind: 'hung' | 'silent' | 'unlisted' } | { kind: 'state'; status: string }
 
-/** What is known of an HA guest's recovery from a node. It no longer applies once the guest is on another one. */
+/** What we know about an HA guest's recovery from `node`. It no longer applies once the guest is on another node. */
 export interface Failover {
   node: string
-  /** What keeps it from starting elsewhere, if that was read before the node failed. */
+  /** What prevents the guest from starting elsewhere, if we read that before the node failed. */
   startBlockers?: readonly StartBlocker[] | undefined
-  /** Not set if the node is online, or if HA's state and rules could not be read. */
+  /** What we predict HA will do. Not set if the node is online, or if HA's state and rules couldn't be read. */
   recovery?: PredictedRecovery | undefined
 }
 
-/** A guest that ran before the incident, and its state now. */
+/** A guest that was running before the incident, and its current state. */
 export interface AffectedGuest {
-  /** As HA names it: `vm:100`. */
+  /** The guest's HA service ID, such as `vm:100`. */
   guest: string
   name?: string | undefined
-  /** Proxmox's HA state as last seen (`started`, `error`…). A guest outside of HA has none, and nothing restarts it elsewhere. */
+  /**
+   * The last HA state that we saw, such as `started` or `error`. Not set if HA doesn't manage the guest, in which case
+   * nothing restarts it on another node.
+   */
   haState?: string | undefined
-  /** `down`: stopped, or its state is unknown. `off`: stopped on request, or deleted. */
+  /** `down` means stopped or in an unknown state. `off` means stopped on request, or deleted. */
   state: 'down' | 'running' | 'off'
-  /** ISO 8601, Proxmox's clock: when it last went down. Not set if that was when the incident began, or never. */
+  /** When it last went down, on Proxmox's clock. Not set if that was at the start of the incident, or never. */
   downSince?: string | undefined
   failover?: Failover | undefined
-  /** Only in incidents that 0.5.0 or an earlier release opened: HA cannot start it on another node. */
+  /** Whether HA can't start the guest on another node. Only set in incidents from Quorum 0.5.0 or earlier. */
   isTied?: boolean | undefined
-  /** Proxmox's clock: the end of the task that created it, if that was still listed when it joined the incident. */
+  /**
+   * When the task that created the guest ended, on Proxmox's clock. Only set if that task was still listed when the
+   * guest joined the incident.
+   */
   createdAtMs?: number | undefined
-  /** It no longer exists. A guest that has its VMID now is another one. */
+  /** Set if the guest no longer exists. Any guest that now has its VMID is a different one. */
   isDeleted?: true | undefined
-  /** Why it counts as down although it is neither stopped nor on a node that does not answer. */
+  /** Why the guest counts as down although it is neither stopped nor on an unresponsive node. */
   trouble?: Trouble | undefined
-  /** What its guest agent or probe has shown since its process started. */
+  /** What its guest agent or network probe has shown since its process started. */
   signal?: GuestSignal | undefined
-  /** `runs`: its process is seen on a node that is cut off. `ended`: it was, until `downSince`. */
+  /**
+   * For a guest on a node that is cut off from the cluster. `runs` means that we can see its process there, and `ended`
+   * that we could until `downSince`.
+   */
   cutOff?: 'runs' | 'ended' | undefined
-  /** ISO 8601: when that node was lost. */
+  /** When the cluster lost that node. */
   cutOffSince?: string | undefined
-  /** Its node answers and shows it as stopped. */
+  /** Set if its node responds and shows it as stopped. */
   isSeenStopped?: true | undefined
-  /** It has stayed stopped for so long that Proxmox will not start it at boot any more. */
+  /**
+   * Set if it has stayed stopped for so long that Proxmox is no longer going to start it as part of the node's boot.
+   */
   stopped?: true | undefined
-  /** Where it ran when the incident began, and where it was last seen. */
+  /** The node where it was running when the incident began. */
   from?: string | undefined
+  /** The node where it was last seen. */
   node?: string | undefined
-  /** The sum of its downtimes that have ended. */
+  /** The total of its downtimes, not counting one that is still going on. */
   downSeconds?: number | undefined
 }
 
-/** A node that does not answer may be off, or running without a network. */
+/** Whether a node responds. One that doesn't may be off, or running without a network. */
 export interface NodeReach {
   name: string
   answers: boolean
 }
 
-/** The nodes during an outage of the whole cluster. */
+/** The state of the nodes during an outage of the whole cluster. */
 interface Outage {
   nodes: readonly NodeReach[]
-  /** Nodes answer that do not see each other. */
+  /** Whether there are responding nodes that can't see each other. */
   isSplit: boolean
-  /** Nodes that are about to reset themselves (self-fencing). */
+  /** The nodes that are about to reset themselves (self-fencing). */
   resetting: readonly string[]
 }
 
-/** Something that is wrong until an event, or the state of the cluster, shows that it is over. */
+/** Something that is wrong, until an event or the state of the cluster shows that it is over. */
 export interface Problem {
-  /** `node pve1`, `guest vm:100`, `quorum`. */
+  /** Identifies the problem, such as `node pve1`, `guest vm:100` or `quorum`. */
   key: string
   kind: string
   at: string
   node?: string | undefined
-  /** No event ends it, so a person must resolve the incident. */
+  /** Set if no event ends the problem, so that a user has to resolve the incident. */
   byHand?: true | undefined
   /** Set if a guest died or froze. */
   fault?: GuestFault | undefined
-  /** Of a lost storage. Incidents of earlier releases lack it. */
+  /** For a lost storage, what depends on it. Missing in incidents from earlier releases. */
   dependents?: StorageDependents | undefined
-  /** ISO 8601: when it ended. The problem is active until this is set. */
+  /** When the problem ended. It is active until this is set. */
   over?: string
 }
 
 /**
- * One or more related problems in a cluster, from the first event until they are over; see "The life of an incident" in
- * docs/develop/architecture.md. Stored as JSON for half a year, so fields keep their names.
+ * One or more related problems in a cluster, from the first event until they are over. See "The life of an incident" in
+ * docs/develop/architecture.md.
+ *
+ * Incidents are stored as JSON for half a year, so don't rename their fields.
  */
 export interface Incident {
-  /** `i-4f2a9c`: derived from the cluster and the first event. */
+  /** An ID such as `i-4f2a9c`, derived from the cluster and the first event. */
   id: string
   cluster: string
-  /** `node pve1`, `quorum`, `storage nas`… At most one incident per subject is open. */
+  /** What the incident is about, such as `node pve1` or `storage nas`. At most one incident per subject is open. */
   subject: string
-  /** Kind of the first event. */
+  /** The kind of the first event. */
   kind: string
   /** Set if the subject is a node. */
   node?: string | undefined
-  /** The highest so far. */
+  /** The highest severity so far. */
   severity: Severity
   state: 'open' | 'acknowledged' | 'resolved'
-  /** A card that collects events which need no action (severity `info`). It counts as resolved, alerts nobody and is not listed. */
+  /**
+   * Set if this isn't a real incident, but a card that collects events which need no action (severity `info`). A notice
+   * counts as resolved, alerts nobody and isn't listed.
+   */
   isNotice?: true | undefined
-  /** The maintenance window that explains it, so that nobody is alerted. Remains after the end. */
+  /**
+   * The maintenance window that explains the incident, so that nobody is alerted. Kept after the incident has ended.
+   */
   announced?: { id: string; until: string; why?: string | undefined } | undefined
-  /** Raised by every change. A change to an older version is refused. */
+  /** Incremented by every change. The store rejects a change that is based on an older version. */
   version: number
-  /** How often people had to be alerted: at the beginning, and for each reason in `alerts.ts`. */
+  /** How many times the incident has alerted users: when it opened, and again whenever alerts.ts decided to. */
   alerts: number
-  /** ISO 8601, our clock: when `alerts` was last raised. */
+  /** When `alerts` was last incremented, on our clock. */
   alertedAt: string
-  /** ISO 8601, Proxmox's clock: time of the first event. */
+  /** The time of the first event, on Proxmox's clock. */
   openedAt: string
-  /** ISO 8601, our clock: when it was created. */
+  /** When we created the incident, on our clock. */
   learntAt: string
-  /** ISO 8601, our clock: when a problem last returned after the incident had been resolved automatically. */
+  /** When a problem last returned after the incident had been resolved automatically, on our clock. */
   reopenedAt?: string
-  /** ISO 8601, Proxmox's clock: time of the newest event. */
+  /** The time of the newest event, on Proxmox's clock. */
   lastAt: string
   problems: Problem[]
   affected: AffectedGuest[]
-  /** Why `affected` may lack guests. */
+  /** Why `affected` may be missing guests. */
   hiddenGuests?: Reason
-  /** Why HA restarts nothing now, according to this or another open incident. */
+  /** Why HA currently restarts nothing, according to this or another open incident. */
   haGap?: 'disarmed' | 'no-manager' | undefined
-  /** The nodes whose HA service does not work, according to the open incidents. */
+  /** The nodes whose HA service (LRM) isn't working, according to the open incidents. */
   deadLrmNodes?: string[] | undefined
-  /** The nodes of this failure that are away or still booting. */
+  /** The nodes involved in this failure that are offline or still booting. */
   awaitedBoots?: string[] | undefined
-  /** The nodes of this failure that are on, but have lost the cluster. */
+  /** The nodes involved in this failure that are powered on, but have lost contact with the cluster. */
   cutOffNodes?: string[] | undefined
   outage?: Outage
   powerCut?: PowerCut
-  /** The event that says that Ceph serves no data now. It may belong to another incident. */
+  /** The event that reported that Ceph is currently serving no data. It may belong to another incident. */
   cephOutage?: IncidentEvent | undefined
-  /** The nodes that only a person can power on, as known at the newest event. */
+  /** The nodes that can only be powered on by hand, as of the newest event. */
   manualPowerNodes?: readonly string[] | undefined
-  /** The current or the last acknowledgement. */
+  /** The current or most recent acknowledgement. */
   ack?: { by: Identity; at: string; until: string } | undefined
   /** The newest offer to a colleague, which may have ended. */
   handover?: IncidentHandover | undefined
-  /** ISO 8601, our clock: the first acknowledgement, for MTTA. */
+  /** When the incident was first acknowledged, on our clock. Used for the mean time to acknowledge (MTTA). */
   firstAckAt?: string
-  /** HA should have restarted its guests by now, and has not. */
+  /** Set if HA should have restarted the incident's guests by now, but hasn't. */
   overdue?: true | undefined
-  /** The previous incident with the same subject, if this one began soon after it. */
+  /** The ID of the previous incident with the same subject, if this one began soon after it. */
   previous?: string | undefined
-  /** `at`: our clock. Without `by`: resolved automatically. */
+  /** When (on our clock) and by whom the incident was resolved. `by` is omitted if that happened automatically. */
   resolved?: { at: string; by?: Identity } | undefined
-  /** ISO 8601: since when the cluster cannot be read, so that what the card shows may be old. */
+  /** Since when we have been unable to read the cluster, so that the card may be out of date. */
   staleSince?: string | undefined
-  /** Why its nodes went down, oldest first. Each is added when its node is back. */
+  /** Why the incident's nodes went down, oldest first. Each verdict is added once its node is back. */
   verdicts?: IncidentVerdict[]
   /** Oldest first. */
   timeline: TimelineEntry[]
@@ -247,22 +287,23 @@ export const isActive = ({ over }: Pick<Problem, 'over'>): boolean => over === u
 
 export const isUnresolved = ({ state }: Pick<Incident, 'state'>): boolean => state !== 'resolved'
 
-/** Whether a problem is active, or a guest that ran before is still down. */
+/** Returns whether a problem is still active, or an affected guest is still down. */
 export const isOngoing = ({ problems, affected }: Incident): boolean =>
   problems.some(isActive) || affected.some(({ state }) => state === 'down')
 
-/** The event that the card is about: the failure of a node, else the first one. */
+/** Returns the event that the incident's card is about: the loss of a node or, if there is none, the first event. */
 export function mainEvent({ timeline }: Incident): IncidentEvent | undefined {
   const events = timeline.flatMap(({ event }) => event ?? [])
-  // Which nodes lack the QDevice's vote, and why, can change while the incident is open.
+  // For a lost QDevice, use the latest event. Which nodes are missing its vote, and why, can change over time.
   const opening =
     events[0]?.kind === 'qdevice.lost' ? events.findLast(({ kind }) => kind === 'qdevice.lost') : events[0]
   return events.find(({ kind }) => kind === 'node.lost') ?? opening
 }
 
 /**
- * What a person can do. `take` acknowledges even if a colleague has. `forMs`: how long an acknowledgement is valid.
- * `accept` is like `take`, but only while the offer of that page waits for this person.
+ * What a user can do to an incident. `take` is like `ack`, but works even if a colleague has acknowledged it, and
+ * `forMs` is how long the acknowledgement lasts. `accept` is like `take`, but only works while the offer that `page`
+ * delivered is pending for this user.
  */
 export type PersonAction = { by: Identity; once?: string | undefined } & (
   | { kind: 'ack' | 'take'; forMs?: number }
@@ -272,21 +313,28 @@ export type PersonAction = { by: Identity; once?: string | undefined } & (
   | { kind: 'resolve'; text?: string | undefined }
 )
 
-/** `acknowledged`: by somebody else, see `incident.ack`. `resolved`: it can no longer be changed, except by notes. */
+/**
+ * The result of an action. If it wasn't done, `why` gives the reason:
+ *
+ * - `acknowledged`: another user has acknowledged the incident (see `incident.ack`).
+ * - `resolved`: the incident is resolved and only accepts notes.
+ * - `not-offered`: there is no such offer for this user to accept.
+ * - `unknown`: the incident doesn't exist.
+ */
 export type ActionResult =
   | { done: true; incident: Incident }
   | { done: false; why: 'acknowledged' | 'resolved' | 'not-offered'; incident: Incident }
   | { done: false; why: 'unknown' }
 
-/** What commands, buttons and on-call can do with incidents. */
+/** What commands, buttons and the on-call notifier can do with incidents. */
 export interface Incidents {
-  /** Newest first. `live`: only unresolved ones. */
+  /** Lists incidents, newest first. With `live`, only lists unresolved ones. */
   list(filter: { cluster?: string; live?: boolean; limit: number }): Promise<Incident[]>
   get(id: string): Promise<Incident | undefined>
-  /** The problems that are no incidents because a job has expected them, and that are not over yet. */
+  /** Lists the ongoing problems that aren't incidents because a job was expected to cause them. */
   listPending(cluster: string): Promise<readonly { job: string; event: ClusterEvent }[]>
   ofCard(card: string): Promise<Incident | undefined>
-  /** Applies an action and updates all cards. The audit trail is written first. */
+  /** Writes an action to the audit log, applies it, and updates all of the incident's cards. */
   act(
     id: string,
     action: PersonAction,
@@ -295,8 +343,8 @@ export interface Incidents {
   /** Adds a notification to the timeline, and returns whether the incident exists. */
   recordNotification(id: string, notification: Notification): Promise<boolean>
   /**
-   * The incidents that changed after position `after` (0: all), each once in its newest state, the oldest change first.
-   * Continue with `seq`.
+   * Returns the incidents that have changed since position `after`, or all of them for 0. Each appears once, in its
+   * latest state, with the oldest change first. Pass the returned `seq` as `after` to continue.
    */
   changed(after: number, limit: number): Promise<{ seq: number; incidents: Incident[] }>
 }

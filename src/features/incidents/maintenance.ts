@@ -1,9 +1,9 @@
 /**
  * Decides whether a maintenance window explains an incident, so that nobody is paged for announced work.
  *
- * A window for pve1 covers the loss of pve1, but not a storage that fails on pve2 at the same time. A window for
- * a guest covers its own failures, but not the loss of its node. One unexplained problem is enough for
- * the incident to notify people as usual.
+ * A window for pve1 covers the loss of pve1, but not a storage that fails on pve2 at the same time. A window for a
+ * guest (a "mute") covers that guest's failures, but not the loss of its node. If even one problem is unexplained, the
+ * incident notifies users as usual.
  */
 import type { Expectation } from '../../core/expected.ts'
 import type { Locale } from '../../core/language.ts'
@@ -14,7 +14,7 @@ import { type Incident, isActive } from './incidents.ts'
 import { isOpenEnded, type OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { isPowerCut } from './power-cut.ts'
 
-/** What maintenance of a node is expected to cause. Other events notify people even during the window. */
+/** The events that maintenance on a node is expected to cause. Others notify users even during the window. */
 const expectedKinds = new Set([
   'node.lost',
   'node.boot-stalled',
@@ -29,7 +29,10 @@ const expectedKinds = new Set([
   'storage.lost',
 ])
 
-/** The keys of the problems that muting a guest silences. Its failed backups and replications still alert. */
+/**
+ * Matches the keys of the problems that muting a guest silences, such as `died vm:100`, and captures the guest. Its
+ * failed backups and replications still alert.
+ */
 const guestProblemPattern = /^(?:fault|died|frozen|halted|silent|agent-silent|guest|task) (\S+)/
 
 export const listOpenWindows = (
@@ -39,7 +42,10 @@ export const listOpenWindows = (
 ): OncallMaintenanceWindow[] =>
   windows.filter((window) => window.cluster === cluster && window.from <= at && at < window.until)
 
-/** The open windows that announce work on the cluster itself. A muted guest or a node that stays off holds back no health report and no drill. */
+/**
+ * Lists the open windows for work on a node or the whole cluster. It leaves out muted guests and nodes that stay off
+ * indefinitely, which shouldn't hold back health reports or drills.
+ */
 export const listNodeWindows = (
   windows: readonly OncallMaintenanceWindow[],
   cluster: string,
@@ -47,14 +53,15 @@ export const listNodeWindows = (
 ): OncallMaintenanceWindow[] =>
   listOpenWindows(windows, cluster, at).filter((window) => !window.guest && !isOpenEnded(window))
 
-/** Whether a window, or a job that is running, covers a guest or its node, so that the guest need not answer now. */
+/** Returns whether a window or a running job covers the guest or its node, so that it isn't expected to respond. */
 export function isGuestAnnounced(
   { cluster, sid, node, firstSeenAtMs }: { cluster: string; sid: string; node: string; firstSeenAtMs: number },
   windows: readonly OncallMaintenanceWindow[],
   runningJobs: readonly Pick<Expectation, 'changes'>[],
   at: number,
 ): boolean {
-  // A mute from before the guest was first seen may be that of an earlier guest, which its incident finds out.
+  // Ignore a mute from before we first saw the guest, since it may be for an earlier guest with the same VMID. That is
+  // checked later, for the incident (see mutes.ts).
   const isInWindow = listOpenWindows(windows, cluster, at).some(({ guest, node: windowNode = node }) =>
     guest ? guest.sid === sid && (guest.seenAtSeconds + 1) * 1000 >= firstSeenAtMs : windowNode === node,
   )
@@ -68,22 +75,22 @@ export function isGuestAnnounced(
 export const nameWindowSubject = ({ guest, node, cluster }: OncallMaintenanceWindow): string =>
   guest?.title ?? node ?? cluster
 
-/** What follows "until" on a card. */
+/** Formats the end of a window, for use after the word "until". */
 export const describeWindowEnd = (window: { until: number }, locale: Locale, { hosts }: Strings): string =>
   isOpenEnded(window) ? hosts.spare.untilBack : timestampMarkup(window.until, locale)
 
-/** Whether an incident says no more than that these nodes are off. */
+/** Returns whether the incident amounts to no more than these nodes being off. */
 export const isOnlyAboutNodes = (incident: Incident, nodes: readonly string[]): boolean =>
   guestsStillDown(incident).length === 0 &&
   listConcerns(incident).every(({ kind, node = '' }) => expectedKinds.has(kind) && nodes.includes(node))
 
-/** The windows that together explain all open problems of an incident, or none if a problem remains. */
+/** Returns the windows that together explain all of an incident's open problems, or none if any is unexplained. */
 export function listMaintenance(
   incident: Incident,
   windows: readonly OncallMaintenanceWindow[],
   at: number,
 ): OncallMaintenanceWindow[] {
-  // The battery runs out whatever work was announced.
+  // Never silence a power cut. The UPS battery runs out no matter what work was announced.
   if (isPowerCut(incident)) return []
 
   const open = listOpenWindows(windows, incident.cluster, at)
@@ -93,18 +100,18 @@ export function listMaintenance(
   return windowsByConcern.every(({ length }) => length > 0) ? windowsByConcern.flat() : []
 }
 
-/** The first of the windows that explain an incident. */
+/** Returns the first of the windows that explain an incident. */
 export const findMaintenance = (
   incident: Incident,
   windows: readonly OncallMaintenanceWindow[],
   at: number,
 ): OncallMaintenanceWindow | undefined => listMaintenance(incident, windows, at)[0]
 
-/** One reason for which an incident is open. */
+/** One reason why an incident is open. */
 interface Concern {
   kind: string
   node?: string | undefined
-  /** Set if it is about this guest alone. */
+  /** Set if the concern is only about this guest. */
   guest?: string | undefined
 }
 
@@ -114,21 +121,22 @@ function listConcerns(incident: Incident): Concern[] {
   const active = problems.filter(isActive).map((problem) => ({ ...problem, guest: findGuest(problem.key) }))
   if (active.length > 0) return active
 
-  // After its problems have ended, an incident stays open for the guests that do not run yet.
+  // Once its problems have ended, an incident stays open for the guests that aren't running yet.
   const down = guestsStillDown(incident).map(({ guest }) => ({ kind, node, guest }))
   return down.length > 0 ? down : [{ kind, node, guest: findGuest(subject) }]
 }
 
 function explains(window: OncallMaintenanceWindow, { kind, node, guest }: Concern): boolean {
   if (window.guest) return guest === window.guest.sid
+  // A window with neither a guest nor a node covers the whole cluster.
   if (window.node === undefined) return true
 
-  // A cluster may be without reserves for the time of some work, but not for good.
+  // It's fine for a cluster to have no spare votes while work is being done, but not indefinitely.
   if (kind === 'quorum.margin') return !isOpenEnded(window)
   return expectedKinds.has(kind) && node === window.node
 }
 
-/** Notes the current maintenance window in an open incident, or removes it. Returns the same object if nothing changed. */
+/** Sets or clears an open incident's `announced` window. Returns the same object if nothing has changed. */
 export function labelMaintenance(
   incident: Incident,
   windows: readonly OncallMaintenanceWindow[],

@@ -1,8 +1,9 @@
 /**
- * Ties the maintenance window of a guest (its "mute") to that guest, and not to its VMID.
+ * Makes sure that a guest's maintenance window (its "mute") applies to that guest only, and not to its VMID.
  *
- * Proxmox gives a free VMID to the next guest, whose failures must alert. Whether that has happened is asked only when
- * it matters: before an event about a muted guest is applied, and before a card says that a guest is muted.
+ * If a muted guest is deleted, Proxmox can give its VMID to a new guest, whose failures must still alert. We only check
+ * for this when it matters: before we apply an event about a muted guest, and before we tell a user that a guest is
+ * muted.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
@@ -21,14 +22,16 @@ const texts = defineTexts({
   es: { name: 'Alertas', muted: 'silenciadas hasta {until} (ventana de mantenimiento {id})' },
 })
 
+/** Returns whether the guest has been replaced since it was muted. */
 async function isReplaced(proxmox: ProxmoxPort, { sid, seenAtSeconds }: MutedGuest): Promise<boolean> {
   const seen = { vmids: [vmidOfSid(sid)], atSeconds: seenAtSeconds }
-  // Alerts and cards wait for this. Without an answer the window holds, and the next event asks again.
+  // Use a short timeout, because alerts and replies wait for this. If it expires, the mute stays in force and we check
+  // again at the next event.
   const replaced = await proxmox.pace.tryWithin('probe', () => findReplacedGuests(proxmox, seen))
   return replaced !== undefined && replaced.length > 0
 }
 
-/** Ends the windows of those guests in the events whose VMID belongs to another guest now. */
+/** Ends the mutes of those guests in `events` whose VMID now belongs to a different guest. */
 export async function endMutesOfReplacedGuests(
   events: readonly ClusterEvent[],
   { oncall, proxmox, cluster }: { oncall: Oncall; proxmox: ProxmoxPort; cluster: string },
@@ -45,7 +48,7 @@ export async function endMutesOfReplacedGuests(
   )
 }
 
-/** The field that says until when a guest is muted, if it is. */
+/** Returns a message field that says until when the guest is muted, or no fields if it isn't. */
 export async function readMuteFields(
   {
     services: { oncall },

@@ -1,9 +1,10 @@
 /**
- * Helpers for incidents about a whole cluster ("outages"): it has lost quorum, or none of its nodes answers.
+ * Helpers for outages, which are incidents about a whole cluster: it has lost quorum, or none of its nodes responds
+ * (`unseen`). The file also has general lookups in incidents, such as `hasProblem`.
  *
- * Quorum is the majority of the nodes' votes. A node that loses it while its high-availability (HA) service is active
- * stops feeding its watchdog, which resets the node about a minute later. This self-fencing stops all its guests. No
- * event reports it, so this file predicts the time and infers afterwards which nodes have reset themselves.
+ * A node that loses quorum while its HA service is active stops updating its watchdog, which resets the node about a
+ * minute later. This self-fencing stops all of the node's guests. No event reports it, so we predict when it will
+ * happen and infer afterwards which nodes have reset themselves.
  */
 import { type AffectedGuest, type Incident, type IncidentEvent, isActive } from './incidents.ts'
 import type { ClusterReading } from './read-cluster.ts'
@@ -15,11 +16,14 @@ export const isOutage = ({ subject }: Pick<Incident, 'subject'>): boolean =>
 export const isOutageEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boolean =>
   /^(quorum\.(lost|back)|cluster\.)/.test(kind)
 
-/** Nodes that refuse Quorum's token do answer, so nothing suggests that a guest has stopped. */
+/**
+ * Returns whether the event may have stopped guests all over the cluster. That isn't so if the nodes reject our token
+ * (`cause` is set), since they are evidently responding.
+ */
 export const beginsOutage = ({ kind, cause }: IncidentEvent): boolean =>
   kind === 'quorum.lost' || (kind === 'cluster.unseen' && cause === undefined)
 
-/** Whether the incident is about the failure of a node or of the cluster, so that it follows all guests that ran there. */
+/** Returns whether the incident is about a failed node or cluster, and so tracks all guests that were running there. */
 export const followsGuests = (incident: Incident): boolean =>
   isOutage(incident) || incident.problems.some(({ key }) => key === `node ${incident.node}`)
 
@@ -29,24 +33,27 @@ export const hasProblem = ({ problems }: Incident, key: string): boolean =>
 export const newestEvent = ({ timeline }: Incident, kind: string): IncidentEvent | undefined =>
   timeline.findLast(({ event }) => event?.kind === kind)?.event
 
-/** The event that says what state the cluster of an outage is in now. */
+/** Returns the event that describes the current state of the cluster in an outage. */
 export function findCurrentOutageEvent(incident: Incident): IncidentEvent | undefined {
   if (hasProblem(incident, 'unseen')) return newestEvent(incident, 'cluster.unseen')
   if (hasProblem(incident, 'quorum')) return newestEvent(incident, 'quorum.lost')
   return newestEvent(incident, 'quorum.back') ?? newestEvent(incident, 'cluster.seen')
 }
 
-/** The event that says that Ceph serves no data, if one of the incidents has that problem now. */
+/** Returns the event that reported that Ceph serves no data, if any of the incidents currently has that problem. */
 export function findCephOutageEvent(incidents: readonly Incident[]): IncidentEvent | undefined {
   const incident = incidents.find((candidate) => hasProblem(candidate, 'ceph.unavailable'))
   return incident && newestEvent(incident, 'ceph.unavailable')
 }
 
-/** The outage of Ceph that the card must name. Its own event counts at once, that of another incident after a refresh. */
+/**
+ * Returns the Ceph outage that the incident's chat message must mention. The incident's own event applies immediately,
+ * while another incident's is only copied to `cephOutage` at the next refresh.
+ */
 export const cephOutageOf = (incident: Incident): IncidentEvent | undefined =>
   findCephOutageEvent([incident]) ?? incident.cephOutage
 
-/** What prevents HA from recovering guests, according to the open incidents. */
+/** Returns what prevents HA from recovering guests, according to the open incidents. */
 export function findHaObstacles(incidents: readonly Incident[]): Pick<Incident, 'haGap' | 'deadLrmNodes'> {
   const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
   const nodes = problems.filter(({ kind }) => kind === 'lrm.dead').map(({ key }) => key.slice('lrm '.length))
@@ -58,19 +65,25 @@ function findHaGap(incidents: readonly Incident[]): Incident['haGap'] {
   return incidents.some((incident) => hasProblem(incident, 'master')) ? 'no-manager' : undefined
 }
 
-/** Without quorum the HA services stop updating the watchdog, which resets the node after this time (`watchdog-mux.c`). */
+/** How long after losing quorum a node is reset by its watchdog (see Proxmox's `watchdog-mux.c`). */
 const watchdogMs = 60_000
-/** The hardware watchdog adds 10 s, and the HA services notice the loss in their next round. */
+/** How much later the reset may be. The hardware watchdog adds 10 s, and HA only notices the loss in its next cycle. */
 const watchdogToleranceMs = 20_000
 
-/** ISO 8601: when the node resets itself after the last loss of quorum. It does so only if its watchdog was active. */
+/**
+ * Returns when the node resets itself after the latest loss of quorum, in ISO 8601. Returns `undefined` if its watchdog
+ * wasn't active, since it then doesn't reset.
+ */
 export function selfFencingTime(incident: Incident, node: string): string | undefined {
   const quorumLoss = newestEvent(incident, 'quorum.lost')
   if (!quorumLoss?.fencing?.includes(node)) return undefined
   return new Date(Date.parse(quorumLoss.since ?? quorumLoss.at) + watchdogMs).toISOString()
 }
 
-/** The nodes whose guests went down at the time of their predicted reset, or have since been seen stopped. */
+/**
+ * Returns the nodes that appear to have reset themselves, because one of their guests went down at the predicted time
+ * or has since been seen stopped.
+ */
 export function findResetNodes(incident: Incident): string[] {
   const showsReset = ({ node = '', state, downSince, isSeenStopped, stopped }: AffectedGuest): boolean => {
     const resetAt = selfFencingTime(incident, node)
@@ -82,7 +95,7 @@ export function findResetNodes(incident: Incident): string[] {
   return [...new Set(incident.affected.filter(showsReset).map(({ node }) => node!))]
 }
 
-/** Notes which nodes of this failure are cut off, or still booting. Returns the same object if nothing changed. */
+/** Stores in `list` those of `nodes` that belong to this incident. Returns the same object if nothing has changed. */
 export function updateNodeList(
   incident: Incident,
   list: 'cutOffNodes' | 'awaitedBoots',
@@ -90,12 +103,15 @@ export function updateNodeList(
 ): Incident {
   if (!nodes || !followsGuests(incident) || incident.state === 'resolved') return incident
 
-  const own = nodes.filter((node) => isOutage(incident) || node === incident.node)
-  if (own.join() === (incident[list] ?? []).join()) return incident
-  return { ...incident, [list]: own.length > 0 ? own : undefined }
+  const incidentNodes = nodes.filter((node) => isOutage(incident) || node === incident.node)
+  if (incidentNodes.join() === (incident[list] ?? []).join()) return incident
+  return { ...incident, [list]: incidentNodes.length > 0 ? incidentNodes : undefined }
 }
 
-/** Notes which nodes answer, and which of them are about to reset themselves. Returns the same object if nothing changed. */
+/**
+ * Records which nodes respond, and which of them are about to reset themselves. Returns the same object if nothing has
+ * changed.
+ */
 export function updateOutage(incident: Incident, reading: Partial<ClusterReading>, at: string): Incident {
   const { nodes, isSplit = false } = reading
   if (!isOutage(incident) || incident.state === 'resolved' || !nodes) return incident

@@ -1,10 +1,10 @@
 /**
- * Extracts from a snapshot of Proxmox's high availability (HA) the facts for an "outlook": the short text that says
- * what is broken, what happens next and what to do.
+ * Extracts the facts for an "outlook" from a snapshot of HA. An outlook is the short text in replies such as `down`
+ * that says what is broken, what happens next and what to do.
  *
- * Proxmox has no field for some of them. How long a node has been offline follows from the timestamps that each node's
- * HA service (LRM) writes. Which guests ran on a failed node, and whether they can start elsewhere, comes from the open
- * incidents, which recorded it at the time of the failure.
+ * Proxmox has no field for some of these facts. We derive how long a node has been offline from the timestamps that
+ * each node's HA service (LRM) writes. Which guests were running on a failed node, and whether they can start
+ * elsewhere, comes from the open incidents, which recorded it at the time of the failure.
  */
 import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import { isGuestBroken } from '../../cluster/guests/troubles.ts'
@@ -23,7 +23,7 @@ export function outlookNode(
   { nodes, entries, manager, cutOffNodes }: HaSnapshot & { cutOffNodes?: readonly string[] },
   name: string,
 ): OutlookNode {
-  // In the first seconds after its start, the status of an online node is `unknown`.
+  // Treat the status `unknown` as online too, because a node has it for the first seconds after it starts.
   if (nodes.some((node) => node.name === name && !hasLeftCluster(node))) return { name, state: 'online' }
 
   const outlook: OutlookNode = {
@@ -37,13 +37,16 @@ export function outlookNode(
   const offlineSeconds = secondsSinceSeen(entries, name)
   if (offlineSeconds !== undefined) outlook.offlineSeconds = offlineSeconds
 
-  // Once another node has taken over as HA master, nothing tells which node was it before.
+  // We can only tell that this node was the HA manager until another node takes over.
   const isManager = entries.some(({ type, node }) => type === 'master' && node === name)
   if (isManager) outlook.isManager = true
   return outlook
 }
 
-/** Each node's HA service writes the time every few seconds; the newest of the others is "now" on the cluster's clock. */
+/**
+ * Returns how long ago the node's HA service last wrote its timestamp, which it normally does every few seconds. We use
+ * the other nodes' newest timestamp as the current time on the cluster's clock.
+ */
 function secondsSinceSeen(entries: HaSnapshot['entries'], name: string): number | undefined {
   const times = entries.flatMap(({ type, node, timestamp }) =>
     (type === 'lrm' || type === 'master') && timestamp !== undefined ? [{ node, timestamp }] : [],
@@ -70,12 +73,16 @@ export function outlookGuest(snapshot: HaSnapshot, guest: Guest, ha: HaVerdict):
   return outlook
 }
 
+/** Returns whether a guest in this condition is working, or `undefined` if the condition doesn't tell. */
 function isRunning(condition: GuestCondition): boolean | undefined {
   if (condition === 'works') return true
   return condition === 'stopped' || condition === 'paused' || isGuestBroken(condition) ? false : undefined
 }
 
-/** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */
+/**
+ * Returns the guest's HA state, or `undefined` if HA doesn't manage it. Unless it is in `error`, a guest that HA should
+ * keep stopped counts as `stopped`, whatever HA is doing with it right now.
+ */
 function findHaState({ managed, entries }: HaSnapshot, sid: string): string | undefined {
   const requestedState = managed.find((resource) => resource.sid === sid)?.state
   if (requestedState === undefined || requestedState === 'ignored') return undefined
@@ -84,10 +91,11 @@ function findHaState({ managed, entries }: HaSnapshot, sid: string): string | un
   const state = entry?.crmState ?? entry?.state ?? 'started'
   if (state === 'error') return state
   if (requestedState === 'stopped' || requestedState === 'disabled') return 'stopped'
+  // The guest is supposed to run, so if it is stopped, HA is about to start it.
   return state === 'stopped' ? 'request_start' : state
 }
 
-/** What keeps HA from recovering guests, whichever node they are on. */
+/** Returns the facts that can prevent HA from recovering guests, whichever node they are on. */
 export function outlookCluster(
   snapshot: HaSnapshot,
 ): Pick<OutlookFacts, 'hasQuorum' | 'isHaDisarmed' | 'deadLrmNodes'> {
@@ -100,8 +108,9 @@ export function outlookCluster(
 }
 
 /**
- * The guests that run on a node, or ran there when it failed. Which guests without HA ran is known to the open incidents,
- * and so are their names; the cluster's list forgets both.
+ * Returns the guests that are running on a node, or were when it failed, along with all of its HA guests. After a
+ * failure, Proxmox's list no longer shows their names or which non-HA guests were running, so we take both from the
+ * open incidents.
  */
 export function outlookGuestsOfNode(
   snapshot: HaSnapshot,
@@ -128,7 +137,7 @@ export function outlookGuestsOfNode(
     }))
 }
 
-/** Predicts what HA does with the guests of a node that has failed. Only an incident knows their disks and devices. */
+/** Predicts what HA will do with a failed node's guests. Only the incidents know about their disks and devices. */
 export const predictFailedNode = (
   snapshot: HaSnapshot,
   node: string,

@@ -1,9 +1,12 @@
 /**
- * Finds the job behind a node that is off or a guest that does not run, for `status`, `down` and `why`.
+ * Finds the Quorum job that explains why a node is off or a guest isn't running, for commands such as `status`, `down`
+ * and `why`. Such deliberate changes are Quorum's "own acts".
  *
- * Proxmox shows a node in a drill like one that has failed, and the guests that a node's reboot has stopped as stopped
- * by root. So the account of Quorum's own work is asked. An act that goes wrong opens an incident, and what an open
- * incident names is never put down to a job.
+ * Proxmox can't tell us this. A node that a failover drill has taken down looks like a failed node, and the guests that
+ * a node's reboot has stopped appear to have been stopped by root. So we look at Quorum's own job records.
+ *
+ * A job that goes wrong opens an incident, so we never attribute to a job a node or guest that an open incident reports
+ * as failed.
  */
 import { z } from 'zod'
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -44,7 +47,9 @@ export const actTexts = defineTexts({
 
 export type NamedJob = Pick<OwnJob, 'id' | 'title' | 'requester' | 'requesterName'>
 
-/** The title of a drill is the question that was confirmed. */
+/**
+ * Describes a job and who requested it. We strip question marks, because a drill's title is its confirmation question.
+ */
 export const describeJob = (
   { id, title, requester, requesterName = requester }: NamedJob,
   language: Language,
@@ -55,7 +60,10 @@ export const isUnderWay = (job: OwnJob | undefined): boolean => job !== undefine
 
 const StorageDrill = z.object({ kind: z.literal('storage'), storage: z.string() })
 
-/** Returns the storage from which a drill cuts its node off. Other jobs with an outage take the whole node down. */
+/**
+ * Returns the storage that a drill disconnects its node from. Returns `undefined` for other jobs with an outage, which
+ * take the whole node down.
+ */
 export const findCutStorage = ({ payload }: OwnJob): string | undefined => StorageDrill.safeParse(payload).data?.storage
 
 export const describeAct = (job: OwnJob, language: Language): string =>
@@ -78,11 +86,11 @@ interface Context {
 
 interface Question {
   offlineNodes: readonly string[]
-  /** The guests to explain, as in `vm:100`. */
+  /** The guests to explain, such as `vm:100`. */
   sids: readonly string[]
-  /** The open ones. */
+  /** The open incidents. */
   incidents: readonly Incident[]
-  /** Pass these only if the guests are off. They show who has stopped each. */
+  /** Recent tasks, which show who stopped each guest. Only pass them if the guests are off. */
   tasks?: readonly Task[] | undefined
 }
 
@@ -91,6 +99,7 @@ interface OwnActs {
   bySid: Map<string, OwnJob>
 }
 
+/** Returns the job responsible for each node and guest that has one. Returns empty maps if the lookup fails. */
 export function readOwnActs(context: Context, question: Question): Promise<OwnActs> {
   const none: OwnActs = { byNode: new Map(), bySid: new Map() }
   return bestEffort(findActs(context, question), 'nothing is put down to a job', none)
@@ -104,16 +113,17 @@ async function findActs(context: Context, question: Question): Promise<OwnActs> 
   const sids = question.sids.filter((sid) => !failedSids.has(sid))
 
   const [outages, runningJobs] = await Promise.all([services.work.listOutages(cluster), readRunningJobs(context, sids)])
-  const present = await keepPresent(context, outages, question)
+  const currentOutages = await filterCurrentOutages(context, outages, question)
   const stopJobs = await readStopJobs(context, sids, tasks, outages)
 
   const bySid = new Map<string, OwnJob>()
+  // Prefer a running job that changes the guest, then one that has taken its node down, then the job that stopped it.
   for (const sid of sids) {
-    const outage = present.find(({ job, guests }) => isUnderWay(job) && guests.includes(sid))
+    const outage = currentOutages.find(({ job, guests }) => isUnderWay(job) && guests.includes(sid))
     const job = runningJobs.get(sid) ?? outage?.job ?? stopJobs.get(sid)
     if (job) bySid.set(sid, job)
   }
-  return { byNode: new Map(present.toReversed().map(({ node, job }) => [node, job])), bySid }
+  return { byNode: new Map(currentOutages.toReversed().map(({ node, job }) => [node, job])), bySid }
 }
 
 async function readRunningJobs({ services, cluster }: Context, sids: readonly string[]): Promise<Map<string, OwnJob>> {
@@ -128,8 +138,11 @@ async function readRunningJobs({ services, cluster }: Context, sids: readonly st
   return bySid
 }
 
-/** A node that was shut down may have returned and failed since. Until it returns, its loss is a pending problem of the job. */
-async function keepPresent(
+/**
+ * Keeps the outages that still explain a node's state. A node that a job shut down may have come back and failed since.
+ * We can tell that it hasn't if its loss is still one of the job's pending problems.
+ */
+async function filterCurrentOutages(
   { services, cluster }: Context,
   outages: readonly NodeOutage[],
   { offlineNodes, incidents }: Question,
@@ -145,11 +158,15 @@ async function keepPresent(
   })
 }
 
-/** The node's time is read in whole seconds, and its answer takes a while. */
+/** The tolerance when comparing with a node's clock, which we read in whole seconds and with some delay. */
 const clockToleranceMs = 10_000
 
 const StopThroughHa = z.object({ awaits: z.object({ sid: z.string(), state: z.enum(['stopped', 'disabled']) }) })
 
+/**
+ * Finds the job behind the last stop of each guest. Usually that is the job that started the stop task. If HA stopped
+ * the guest, we look for a job that shut down its node or set its HA state.
+ */
 async function readStopJobs(
   { services, proxmox, cluster, signal }: Context,
   sids: readonly string[],
@@ -160,7 +177,7 @@ async function readStopJobs(
   let clusterSeconds: Promise<number | undefined> | undefined
   let haJobs: Promise<OwnJob[]> | undefined
 
-  /** `ha set web1 state:stopped` starts no task. HA then stops the guest as root. */
+  /** Finds the job of a command like `ha set web1 state:stopped`. It starts no task, and HA stops the guest as root. */
   async function findRequestedState(sid: string): Promise<Pick<NodeOutage, 'job' | 'untilMs'> | undefined> {
     haJobs ??= services.work.listEnded(cluster, ({ worker, values }) => worker === 'ha-config' && 'state' in values)
     const job = (await haJobs).find(({ payload }) => StopThroughHa.safeParse(payload).data?.awaits.sid === sid)
@@ -177,7 +194,7 @@ async function readStopJobs(
     if (!cause) return services.work.findByTask(cluster, stop.upid)
     if (Date.now() < cause.untilMs) return cause.job
 
-    // A stop after the job's end has another cause. The clocks differ, so ages are compared.
+    // A stop after the job ended has another cause. Compare ages instead of times, because the clocks may differ.
     clusterSeconds ??= bestEffort(proxmox.nodeTime('localhost', { signal, wait: 'probe' }), 'no job is named')
     const nowSeconds = await clusterSeconds
     if (nowSeconds === undefined) return undefined
@@ -190,14 +207,15 @@ async function readStopJobs(
   return new Map(await Promise.all(stoppedSids.map(async (sid) => [sid, await findJob(sid)] as const)))
 }
 
-/** By VMID: the last request to stop a guest that has been neither started nor replaced since. */
+/** Returns the last stop task of each guest that hasn't been started or replaced since, by VMID. */
 function findLastStops(tasks: readonly Task[]): Map<number, Task> {
   const stops = new Map<number, Task>()
   for (const task of tasks.toSorted((a, b) => a.starttime - b.starttime)) {
     const vmid = Number(task.id)
-    // A guest goes on shutting down after its task has timed out or was stopped.
+    // Count a shutdown even if its task timed out or was stopped, because the guest continues to shut down.
     const isStop =
       /^(qm|vz)shutdown$/.test(task.type) || (/^(qm|vz|ha)(stop|suspend)$/.test(task.type) && hasSucceeded(task))
+    // When HA carries out a user's `hastop` request, keep the request, since it shows who asked.
     const carriesOutRequest = isByHa(task) && stops.get(vmid)?.type === 'hastop'
 
     if (/^(qm|vz|ha)(start|resume|create|restore|destroy)$/.test(task.type)) stops.delete(vmid)

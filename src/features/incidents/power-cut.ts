@@ -1,10 +1,12 @@
 /**
- * What is special about the incident of a power cut.
+ * Handles what is special about the incident for a power cut.
  *
- * Its events come from the UPS, through NUT (Network UPS Tools), and not from Proxmox, so it goes on while the nodes
- * are off. It opens with the first reading on battery, but most cuts are over in seconds, so only a later event
- * notifies people. The "UPS rule" is the configured automation that shuts the cluster down in time; it supplies the
- * text and buttons of the incident's chat card.
+ * Its events come from the UPS through NUT (Network UPS Tools) and not from Proxmox, so they keep arriving while the
+ * nodes are off. The incident opens as soon as the UPS is on battery, but most cuts are over in seconds, so only a
+ * later event notifies users.
+ *
+ * The "UPS rule" is the configured automation that shuts the cluster down in time. It supplies the text and buttons for
+ * the incident's chat message (its card).
  */
 import { defineTexts, type Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
@@ -14,7 +16,7 @@ import type { Incident, IncidentEvent } from './incidents.ts'
 
 export type PowerCutCard = Required<Pick<Message, 'title' | 'state' | 'text' | 'fields' | 'actions'>>
 
-/** Where the cut stands. The UPS rule puts it into words, because only it knows what it does next. */
+/** The current state of a power cut. The UPS rule writes the text, because only it knows what it will do next. */
 export interface PowerCut {
   cards: Record<Language, PowerCutCard>
   /** See `Message.countdownEndsAt`. */
@@ -23,11 +25,11 @@ export interface PowerCut {
 
 export const isPowerCut = ({ kind }: Pick<Incident, 'kind'>): boolean => kind === 'ups.on-battery'
 
-/** The cluster is about to go down, or nobody can tell when it will. */
+/** Returns whether the event means that the cluster is about to go down, or that we can no longer tell when it will. */
 export const isUrgentPowerEvent = ({ kind }: Pick<IncidentEvent, 'kind'>): boolean =>
   kind === 'ups.countdown' || kind === 'ups.silent'
 
-/** Whether the incident has an event of this outage of the UPS, which is named by the time at which it began. */
+/** Returns whether the incident has an event from this UPS outage, which is identified by its start time. */
 export const coversOutage = ({ timeline }: Incident, outage: string | number | undefined): boolean =>
   outage !== undefined && timeline.some(({ event }) => event?.values?.outage === outage)
 
@@ -36,7 +38,7 @@ export function listEventsSinceCut({ timeline }: Incident): IncidentEvent[] {
   return events.slice(events.findLastIndex(isPowerCut) + 1)
 }
 
-/** How much the incident's newest power cut needs a person. */
+/** Returns how urgently the incident's latest power cut needs attention. */
 export function judgePowerCut(incident: Incident): 'no-power-cut' | 'brief' | 'lasting' | 'urgent' {
   if (!isPowerCut(incident)) return 'no-power-cut'
 
@@ -45,7 +47,9 @@ export function judgePowerCut(incident: Incident): 'no-power-cut' | 'brief' | 'l
   return events.some(({ kind }) => kind === 'ups.still-on-battery') ? 'lasting' : 'brief'
 }
 
-/** The UPS rule's part of the card, with its times in the reader's time zone. Undefined for other incidents. */
+/**
+ * Returns the UPS rule's part of the card, with times in the reader's time zone, or `undefined` for other incidents.
+ */
 export function readPowerCutCard({ powerCut }: Incident, context: RenderContext): PowerCutCard | undefined {
   if (!powerCut) return undefined
 
@@ -58,17 +62,20 @@ export function readPowerCutCard({ powerCut }: Incident, context: RenderContext)
   return { ...card, text: localizeTimestamps(card.text), fields }
 }
 
-/** The UPS rule goes on after a person has resolved the incident, so its words and buttons stay. */
+/**
+ * Merges the UPS rule's text, fields and buttons into an incident's card. We do so even after a user has resolved the
+ * incident, because the rule continues.
+ */
 export function addPowerCut(card: Message, incident: Incident, context: RenderContext): Message {
   const powerCutCard = readPowerCutCard(incident, context)
   if (!powerCutCard) return card
 
-  // Abort comes first, so that it does not move under the second click of a double click on Acknowledge.
+  // Put the rule's Abort button first, so that it can't move under the pointer during a double click on Acknowledge.
   const { fields = [], actions = [] } = card
   const mergedCard = {
     ...card,
     ...powerCutCard,
-    // This is the power cut's own title, with who has acknowledged it.
+    // Keep the card's title. It is the power cut's own title, plus who has acknowledged it.
     title: card.title,
     fields: [...powerCutCard.fields, ...fields],
     actions: [...powerCutCard.actions, ...actions],
@@ -82,14 +89,20 @@ const oncallTexts = defineTexts({
   es: { name: 'De guardia', nobody: 'No se ha avisado a nadie.' },
 })
 
-/** Before a shutdown, the channel must see whether anybody was woken. Programs read this field by its name. */
+/**
+ * Builds the field that says who has been notified. Before a shutdown, it says explicitly if nobody was. Scripts look
+ * this field up by its name.
+ */
 export function buildOncallField(incident: Incident, notified: string, { language }: RenderContext): Field {
   const { name, nobody } = oncallTexts[language]
   const lacksPerson = notified === '' && judgePowerCut(incident) === 'urgent'
   return { name, value: lacksPerson ? nobody : notified }
 }
 
-/** The buttons of the UPS rule run in the cluster of their card, while those of other incidents ask the incident. */
+/**
+ * Returns the cluster to store with the incident's card. Only the UPS rule's buttons need it, since other buttons get
+ * it from the incident.
+ */
 export const findButtonCluster = (incident: Incident): string | undefined =>
   isPowerCut(incident) ? incident.cluster : undefined
 

@@ -1,13 +1,13 @@
 /**
- * Finds out which nodes answer and which guests really run, also in a cluster that is failing.
+ * Finds out which nodes respond and which guests are really running, even in a cluster that is failing.
  *
- * Proxmox's cluster-wide list, `/cluster/resources`, goes on showing the guests of a failed node as running for a
- * while, and can show one as running on its new node before high availability (HA) has started it there. So each node
- * is asked for its own guests, and the task list adds which starts hang and which stops were requested.
+ * Proxmox's cluster-wide list, `/cluster/resources`, isn't enough. It keeps showing a failed node's guests as running
+ * for a while, and can show a guest as running on its new node before HA has started it there. So we query each node
+ * for its own guests, and use the task list to see which starts hang and which stops were requested.
  *
- * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
- * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
- * With quorum, the nodes that have left are asked too, since one that is only cut off goes on running its guests.
+ * Without quorum, the nodes may be split into partitions that can't see each other, such as pve1 and pve2 on one side
+ * and pve3 and pve4 on the other. We then find and query each partition separately. With quorum, we also query the
+ * nodes that have left, because a node that is merely cut off keeps running its guests.
  */
 
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
@@ -38,49 +38,66 @@ import type { NodeReach } from './incidents.ts'
 /** The nodes and guests of a cluster at one moment, with or without quorum. */
 export interface ClusterReading {
   isQuorate: boolean
-  /** Nodes answer that do not see each other, so the network between them is at fault. */
+  /** Whether there are responding nodes that can't see each other, which points to a network problem. */
   isSplit: boolean
   nodes: readonly NodeReach[]
   guests: readonly ObservedGuest[]
-  /** The guests (`vm:100`) that a recent task has deleted. Any other that is missing may be hidden from the token. */
+  /**
+   * The guests, such as `vm:100`, that a recent task has deleted. Other missing guests may just be hidden from our
+   * token.
+   */
   deletedGuests?: readonly string[]
-  /** Why `guests` may lack some, if that was checked. */
+  /** Why `guests` may be incomplete, if we checked that. */
   hiddenGuests?: Reason | undefined
-  /** The nodes that are on, and have lost the others. Beside a cluster with quorum, they do not count as answering. */
+  /**
+   * The nodes that are powered on but have lost contact with the others. If the rest of the cluster has quorum, `nodes`
+   * lists them as not responding.
+   */
   cutOffNodes?: readonly string[]
-  /** The members to whose API the other nodes cannot connect. */
+  /** The cluster members whose API the other nodes can't connect to. */
   nodesWithoutApi?: readonly string[]
-  /** The members whose list of guests did not arrive in time. */
+  /** The cluster members whose guest list didn't arrive in time. */
   lateNodes?: readonly string[]
-  /** The nodes that are away or still booting. Only the watcher knows them. */
+  /** The nodes that are offline or still booting. Callers fill this in from the watcher, which alone knows them. */
   awaitedBoots?: readonly string[] | undefined
-  /** HA's state and rules, if they were asked for and could be read. */
+  /** HA's state and rules, if they were requested and could be read. */
   ha?: HaSnapshot | undefined
 }
 
 export interface ReadingOptions {
-  /** Whether the state of a guest (`vm:100`) is worth a request to its node. That of the others stays unknown. */
+  /**
+   * Returns whether a guest, such as `vm:100`, is worth a request to its node. Other guests' states may stay unknown.
+   */
   isWanted(guest: string): boolean
-  /** Also asks whether the token may see all guests. */
+  /** Whether to also check that our token may see all guests. */
   checksVisibility?: boolean
-  /** Also reads HA's state and rules, if a node is offline and the others have quorum. */
+  /** Whether to also read HA's state and rules, if a node is offline and the others have quorum. */
   readsHa?: boolean
-  /** HA's status, if the caller has just read it. It is then not requested again. */
+  /** HA's status, if the caller has just read it. We then don't request it again. */
   haEntries?: HaEntry[] | undefined
-  /** Whether guests answer. Without it, a guest works once its process has started. */
+  /**
+   * The results of network probes and agent checks. If omitted, a guest counts as working once its process has started.
+   */
   signals?: ClusterSignals | undefined
-  /** The list that the caller has requested with a client that checks the quorum. It is used if any node has quorum. */
+  /**
+   * A resource list that the caller has already requested, with a client that checks for quorum. We reuse it if any
+   * node has quorum.
+   */
   listing?: ReturnType<Proxmox['resources']>
-  /** For each request. */
+  /** Determines the timeout of each request. */
   wait: Wait
   signal: AbortSignal
 }
 
-/** Sends at most two requests for guests to each node. Throws if no node answers. */
+/**
+ * Reads the state of all nodes and guests. Sends each node at most two requests for its guests, one for VMs and one for
+ * containers. Throws if no node responds.
+ */
 export async function readCluster(
   proxmox: Proxmox,
   { isWanted, checksVisibility, readsHa, haEntries, signals, listing, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
+  // First find the partitions, and get the cluster-wide list from the one that has quorum or is the largest.
   const partitions = await findPartitions(proxmox, options)
   const mainPartition = partitions[0]!
   const resourceClient = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
@@ -92,25 +109,28 @@ export async function readCluster(
     needsHa ? bestEffort(readHaConfig(proxmox, haEntries, mainOptions), 'what HA does is then unknown') : undefined,
   ])
 
-  const listed = resources.guests.filter(({ template }) => !template)
-  const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
-  // A node without quorum may not know that a guest has moved, so every node is asked for all guests then.
-  const wantedOn = (node: string): Guest[] => wanted.filter((guest) => guest.node === node || !hasQuorum(mainPartition))
+  const listedGuests = resources.guests.filter(({ template }) => !template)
+  const wantedGuests = listedGuests.filter((guest) => isWanted(sidOf(guest)))
+  // Then query each node for its own guests. Without quorum, a node may not know that a guest has moved, so we look for
+  // every guest on every node.
+  const wantedOn = (node: string): Guest[] =>
+    wantedGuests.filter((guest) => guest.node === node || !hasQuorum(mainPartition))
   const nodeRequests = partitions.flatMap((partition) =>
     listOnlineNodes(partition).map((node) =>
       readNodeGuests(proxmox, node, wantedOn(node), routeToPartition(partition, options)),
     ),
   )
-  // The tasks are read no earlier than the processes, so that they include the start of each.
-  const [taskList, cutOffLists, ...lists] = await Promise.all([
+  // Request the tasks no earlier than the guests, so that they include the start of every process that we see.
+  const [taskList, cutOffLists, ...nodeLists] = await Promise.all([
     observe(proxmox.clusterTasks(mainOptions)),
-    readCutOffNodes(proxmox, mainPartition, listed, options),
+    readCutOffNodes(proxmox, mainPartition, listedGuests, options),
     ...nodeRequests,
   ])
-  const rows = lists.flatMap((list) => list.rows)
-  const nodesWithoutApi = lists.filter(({ lacksApi }) => lacksApi).map(({ node }) => node)
+  // Finally, combine the nodes' rows with the cluster-wide list and the tasks.
+  const rows = nodeLists.flatMap((list) => list.rows)
+  const nodesWithoutApi = nodeLists.filter(({ lacksApi }) => lacksApi).map(({ node }) => node)
   const tasks = taskList.isKnown ? taskList.value : []
-  const conditions = judgeRows(rows, listed, taskList)
+  const conditions = judgeRows(rows, listedGuests, taskList)
   const migrations = tasks.filter(({ type, endtime }) => type === 'qmigrate' && endtime === undefined)
   const migrating = new Set(migrations.map(({ id }) => Number(id)))
 
@@ -122,11 +142,12 @@ export async function readCluster(
   const replacements = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
 
   const toObservedGuest = (guest: Guest): ObservedGuest => {
+    // Prefer the node on which the guest has a process over the node on which it is listed.
     const row = runningByVmid.get(guest.vmid) ?? rowsByNodeAndVmid.get(`${guest.node} ${guest.vmid}`)
     const { node } = row ?? guest
-    const ofProcess = (row && conditions.get(row)) ?? 'unknown'
-    const signal = ofProcess === 'works' ? findVerdict(signals, sidOf(guest), row?.uptime)?.signal : undefined
-    const condition = signal ?? ofProcess
+    const processCondition = (row && conditions.get(row)) ?? 'unknown'
+    const signal = processCondition === 'works' ? findVerdict(signals, sidOf(guest), row?.uptime)?.signal : undefined
+    const condition = signal ?? processCondition
     const cutOffRow = cutOffRows.get(`${node} ${guest.vmid}`)
     return {
       guest: sidOf(guest),
@@ -135,8 +156,10 @@ export async function readCluster(
       haState: guest.haState,
       condition,
       signal,
-      // An agent can stop on its own, so only a probe shows that a guest is down.
-      running: undecidedConditions.has(ofProcess) ? undefined : ofProcess === 'works' && condition !== 'silent',
+      // Only a failing probe (`silent`) makes a guest count as down, because the guest agent can stop on its own.
+      running: undecidedConditions.has(processCondition)
+        ? undefined
+        : processCondition === 'works' && condition !== 'silent',
       isTestCopy: isTestCopy(guest),
       isMigrating: migrating.has(guest.vmid),
       uptime: row?.uptime,
@@ -153,10 +176,10 @@ export async function readCluster(
     isQuorate: hasQuorum(mainPartition),
     isSplit: partitions.length > 1,
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
-    guests: listed.map(toObservedGuest),
+    guests: listedGuests.map(toObservedGuest),
     nodesWithoutApi,
     cutOffNodes: partitions.length > 1 ? [...reachable].sort() : cutOffLists.map(({ node }) => node),
-    lateNodes: lists.filter(({ isLate }) => isLate).map(({ node }) => node),
+    lateNodes: nodeLists.filter(({ isLate }) => isLate).map(({ node }) => node),
     deletedGuests: findDeletedGuests(tasks),
     hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
     ha: haConfig && { ...resources, ...haConfig },
@@ -164,26 +187,31 @@ export async function readCluster(
 }
 
 /**
- * Reads HA's status list and its rules. The manager's own status is not requested, because it is large and an alert is
- * waiting, and the status list has what the prediction needs.
+ * Reads HA's status list and rules. We skip the manager's own status, because it is large, an alert is waiting, and the
+ * status list has everything that the prediction needs.
  */
 async function readHaConfig(
   proxmox: Proxmox,
-  known: HaEntry[] | undefined,
+  knownEntries: HaEntry[] | undefined,
   options: CallOptions,
 ): Promise<Omit<HaSnapshot, keyof Resources>> {
-  const [entries, affinities] = await Promise.all([known ?? proxmox.haStatus(options), proxmox.haAffinities(options)])
+  const [entries, affinities] = await Promise.all([
+    knownEntries ?? proxmox.haStatus(options),
+    proxmox.haAffinities(options),
+  ])
   return { entries, managed: extractResources(entries), ...affinities }
 }
 
+/** The conditions in which we can't say whether a guest is working. */
 const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'starting', 'busy', 'in-backup'])
 
-/** The cluster's list and that of a node round an uptime at different moments. */
+/** How much the uptimes in the cluster's and a node's list can differ, since they are rounded at different moments. */
 const uptimeToleranceSeconds = 2
 
 /**
- * A node lists every VM with a process as `running`. QEMU's own status and the traffic counters are only in the
- * cluster's list.
+ * Determines the condition of each guest that a node reported. A node lists every VM with a process as `running`, while
+ * QEMU's own status and the traffic counters are only in the cluster-wide list. So we use that list's entry whenever it
+ * describes the same process.
  */
 function judgeRows(
   rows: readonly NodeGuest[],
@@ -200,13 +228,16 @@ function judgeRows(
 
   const knownTasks = tasks.isKnown ? tasks.value : []
   const conditions = markOpenStarts(markBackups(facts, knownTasks), knownTasks).map((guest): GuestCondition => {
+    // Without the tasks, we can't tell whether a guest that shows no traffic is stuck in its start.
     const mayHangInStart = !tasks.isKnown && isWorking(guest) && judgeTraffic(guest) !== 'some'
     return mayHangInStart ? 'unknown' : judgeGuest(guest)
   })
   return new Map(rows.map((row, index) => [row, conditions[index]!]))
 }
 
-/** The cluster's list may still describe an earlier process, which had a longer uptime. */
+/**
+ * Returns whether both entries describe the same process. The cluster's may be an earlier one, with a longer uptime.
+ */
 function isSameProcess(listed: Guest, row: NodeGuest): boolean {
   const hasProcess = listed.status !== 'stopped' && listed.status !== 'unknown'
   return hasProcess && listed.node === row.node && listed.uptime <= row.uptime + uptimeToleranceSeconds
@@ -214,12 +245,16 @@ function isSameProcess(listed: Guest, row: NodeGuest): boolean {
 
 const listOnlineNodes = ({ members }: ClusterStatus): string[] => listUpNodes(members)
 
+/** Returns options that send a request to the node from which we got this partition's status. */
 function routeToPartition({ members }: ClusterStatus, options: CallOptions): CallOptions {
   const local = members.find((member) => member.local)
   return local ? { ...options, prefer: local.name } : options
 }
 
-/** The status of the nodes that have quorum. If none has, that of each group of nodes that see each other, the largest first. */
+/**
+ * Returns the status of the nodes that have quorum. If none has, returns the status of each group of nodes that can see
+ * each other, largest first. We find the groups by repeatedly querying a node that we haven't seen yet.
+ */
 async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<ClusterStatus[]> {
   const partitions = [await proxmox.clusterStatus(options)]
   while (!partitions.some(hasQuorum)) {
@@ -232,6 +267,7 @@ async function findPartitions(proxmox: Proxmox, options: CallOptions): Promise<C
   return partitions.filter(hasQuorum)
 }
 
+/** Reads the guests of the nodes that have left a cluster with quorum, but that still respond to us directly. */
 async function readCutOffNodes(
   proxmox: Proxmox,
   status: ClusterStatus,
@@ -251,10 +287,10 @@ async function readCutOffNodes(
 
 type NodeGuest = Pick<Guest, 'vmid' | 'node' | 'name' | 'status' | 'uptime'> & Pick<ConditionFacts, 'lock'>
 
-/** pveproxy's status when it cannot connect to the node that a request is for. */
+/** The HTTP status that pveproxy returns when it can't connect to the node that a request is for. */
 const connectionFailedStatus = 595
 
-/** The guests whose state the node tells. */
+/** Queries a node for its guests, leaving out those whose status is unknown. Doesn't throw if a request fails. */
 async function readNodeGuests(
   proxmox: Proxmox,
   node: string,
@@ -271,7 +307,8 @@ async function readNodeGuests(
       isLate ||= isTimeout(error)
       lacksApi ||= error instanceof PveError && error.status === connectionFailedStatus
 
-      // Behind a gateway that does not pass this call, no incident would ever end without the cluster's list.
+      // If a gateway doesn't pass this call through, fall back to the cluster-wide list. Otherwise no incident would
+      // ever end.
       const isUnsupported = error instanceof PveError && [404, 501].includes(error.status)
       return isUnsupported ? wanted.filter((guest) => guest.node === node && guest.kind === kind) : []
     }
@@ -282,13 +319,14 @@ async function readNodeGuests(
   return { node, rows: rows.map((row) => ({ ...row, node })), lacksApi, isLate }
 }
 
+/** Returns whether a guest's stop task began while its node was stopping all guests, as it does when shutting down. */
 export const isByNodeShutdown = (stop: Task, tasks: readonly Task[]): boolean =>
   tasks.some(
     ({ type, node, starttime, endtime = stop.starttime }) =>
       type === 'stopall' && node === stop.node && starttime <= stop.starttime && stop.starttime <= endtime,
   )
 
-/** By VMID, in milliseconds: when somebody stopped a guest that has not been started since. */
+/** Returns when a user stopped each guest that hasn't been started since, in milliseconds by VMID. */
 function findRequestedStops(tasks: readonly Task[]): Map<number, number> {
   const stops = findLastSuccesses(
     tasks.filter((task) => /^(qm|vz)(stop|shutdown)$/.test(task.type) && !isByNodeShutdown(task, tasks)),
@@ -297,7 +335,7 @@ function findRequestedStops(tasks: readonly Task[]): Map<number, number> {
   return new Map([...stops].filter(([vmid, stoppedAt]) => stoppedAt > (starts.get(vmid) ?? 0)))
 }
 
-/** By VMID, in milliseconds: the end of the last of these tasks that succeeded. */
+/** Returns when the last successful one of these tasks ended for each guest, in milliseconds by VMID. */
 function findLastSuccesses(tasks: readonly Task[]): Map<number, number> {
   const ends = new Map<number, number>()
   for (const { id, exit, endtime = 0 } of tasks) {

@@ -1,10 +1,10 @@
 /**
- * Applies to an open incident what changes with time instead of with an event. It is pure, and is called about every
- * second.
+ * Updates an open incident with the things that change over time, without an event. `refreshIncident` is a pure
+ * function that is called about once a second.
  *
- * For example, five minutes after a node has failed, Proxmox's high availability (HA) should have restarted its guests;
- * if it has not, the incident becomes `overdue`. While the cluster cannot be read, the incident is marked as stale and
- * is never resolved, because missing data proves no recovery.
+ * For example, HA should have restarted a failed node's guests within five minutes. If it hasn't, the incident becomes
+ * `overdue`. While the cluster can't be read, we mark the incident as stale and never resolve it, because missing data
+ * doesn't prove a recovery.
  */
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
@@ -19,28 +19,29 @@ import { isPowerCut } from './power-cut.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { later, msBetween, raiseVersion } from './timeline.ts'
 
-/** What is known of the cluster besides its events. */
+/** What we know about the cluster apart from its events. */
 export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'cephOutage' | 'haGap' | 'deadLrmNodes'> {
-  /** Milliseconds, the clock of incidents. */
+  /** The current time on the clock that incidents use, in milliseconds. */
   now: number
-  /** ISO 8601: since when no node with quorum answers. Not set while one does, or while it is too early to say. */
+  /** Since when no node with quorum has responded, in ISO 8601. Not set while one does, or if it's too early to say. */
   staleSince?: string | undefined
-  /** ISO 8601, Proxmox's clock: the time of this observation. Set only while the cluster is being watched. */
+  /** The time of this observation, in ISO 8601 on Proxmox's clock. Only set while the cluster is being watched. */
   seenAt?: string | undefined
-  /** No node has answered for some seconds. */
+  /** Whether no node at all has responded for several seconds. */
   isUnseen?: boolean
   windows?: readonly OncallMaintenanceWindow[] | undefined
 }
 
 /**
- * Applies what changes without an event: an acknowledgement expires, the data gets old, HA is late, guests run again, a
- * maintenance window begins or ends. Returns the same object if nothing changed.
+ * Applies the changes that have no event: an acknowledgement expires, the data becomes stale, guests run again, HA is
+ * late, or a maintenance window begins or ends. Returns the same object if nothing has changed.
  */
 export function refreshIncident(incident: Incident, observation: Observation): Incident {
   if (incident.state === 'resolved') return incident
 
   const { now, staleSince, seenAt, isUnseen, cephOutage, haGap, deadLrmNodes, windows = [] } = observation
   let next = markStale(expireAcknowledgement(incident, now), staleSince)
+  // For a failed node or cluster, copy what the open incidents know about obstacles to recovering its guests.
   const haveObstaclesChanged =
     next.cephOutage?.key !== cephOutage?.key ||
     next.haGap !== haGap ||
@@ -54,7 +55,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
     next = updateNodeList(next, 'awaitedBoots', observation.awaitedBoots)
     next = updateOutage(next, observation, at)
 
-    // Missing data never resolves an incident.
+    // Only draw conclusions from current data. Missing data must never resolve an incident.
     if (staleSince === undefined) {
       next = markOverdue(next, at)
       next = endGuestProblems(next, observation, at)
@@ -67,7 +68,7 @@ export function refreshIncident(incident: Incident, observation: Observation): I
   return next === incident ? incident : raiseVersion(next)
 }
 
-/** Whether the incident depends on the state of guests, so that reading it is worth the requests. */
+/** Returns whether the incident depends on the state of guests, so that it's worth the requests to read them. */
 export function needsGuests(incident: Incident): boolean {
   if (incident.state === 'resolved') return false
   const hasGuestProblem = incident.problems.filter(isActive).some(isGuestProblem)
@@ -75,20 +76,23 @@ export function needsGuests(incident: Incident): boolean {
 }
 
 function markStale(incident: Incident, since: string | undefined): Incident {
-  // An incident about lost quorum or lost connections says so itself.
+  // Don't mark an incident about lost quorum or a lost connection, since it already says as much.
   const explainsStaleness = isOutage(incident) && (hasProblem(incident, 'quorum') || hasProblem(incident, 'unseen'))
-  // What is known of a power cut does not come from Proxmox.
+  // Don't mark a power cut either, because its data doesn't come from Proxmox.
   const staleSince = explainsStaleness || isPowerCut(incident) ? undefined : since
   const isUnchanged = (incident.staleSince === undefined) === (staleSince === undefined)
   return isUnchanged ? incident : { ...incident, staleSince }
 }
 
-/** HA restarts the guests of a failed node within 2 to 4 minutes; see `recoveryTime` in src/cluster/ha/prediction/forecast.ts. */
+/**
+ * How long we give HA to restart a failed node's guests. It takes 2 to 4 minutes (see `recoveryTime` in
+ * src/cluster/ha/prediction/forecast.ts).
+ */
 const recoveryWindowMs = 5 * 60_000
 
 const isAwaitingRecovery = ({ haState }: AffectedGuest): boolean => haState === 'started' || haState === 'fence'
 
-/** Marks the incident if HA should have restarted the guests of the failed node by now. */
+/** Marks the incident as overdue if HA should have restarted the failed node's guests by now, or clears the mark. */
 function markOverdue(incident: Incident, at: string): Incident {
   const nodeFailure = incident.problems.find((problem) => problem.key === `node ${incident.node}` && isActive(problem))
   const isLate = nodeFailure !== undefined && msBetween(nodeFailure.at, at) > recoveryWindowMs
@@ -96,10 +100,10 @@ function markOverdue(incident: Incident, at: string): Incident {
   return overdue === incident.overdue ? incident : { ...incident, overdue }
 }
 
-/** HA's state in the list of guests counts only after this time without an event, because it lags behind them. */
+/** The HA states in the guest list lag behind the events, so we only trust them after this long without an event. */
 const listLagMs = 30_000
 
-/** Ends the problems of guests that run again. */
+/** Ends the problems of guests that are running again. */
 function endGuestProblems(incident: Incident, { guests }: Observation, at: string): Incident {
   if (!guests || msBetween(incident.lastAt, at) < listLagMs) return incident
 

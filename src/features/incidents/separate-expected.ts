@@ -1,15 +1,15 @@
 /**
- * Keeps events that Quorum's own jobs cause from opening incidents.
+ * Prevents the events that Quorum's own jobs cause from opening incidents.
  *
  * A job that reboots a node or moves a guest first stores an expectation: which events it will cause, and until when.
  * For example, during `node reboot pve2` the event `node.lost` for pve2 is expected and alerts nobody. Its problem
- * stays "pending" until `node.back`. If the node is not back by the predicted time, the same event is returned as
- * unexpected and opens an incident after all.
+ * stays "pending" until `node.back` arrives. If the node isn't back by the predicted time, we return the same event as
+ * unexpected, and it opens an incident after all.
  *
- * The watcher reports many problems only after they have lasted for a while. A problem therefore belongs to the job
- * that ran when it began, and not to one that runs when it is reported.
+ * The watcher, which produces the events, reports many problems only once they have lasted a while. So we attribute a
+ * problem to the job that was running when it began, not when it was reported.
  *
- * The caller stores the pending problems together with its position in the event log, so a crash forgets none.
+ * The caller stores the pending problems together with its position in the event log, so none are lost in a crash.
  */
 import { followsFromOutage } from '../../cluster/ceph/outage-checks.ts'
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
@@ -24,20 +24,24 @@ import {
 import { matchEndedProblems, toProblem } from './effects.ts'
 import type { Problem } from './incidents.ts'
 
-/** An expected problem that is not over yet. */
+/** An expected problem that isn't over yet. */
 export interface PendingProblem {
   job: string
   event: ClusterEvent
-  /** It belongs to the newest shutdown or start of the whole cluster, whichever job that is by now. */
+  /**
+   * Set if the problem belongs to the latest shutdown or start of the whole cluster, whichever job that currently is.
+   */
   isOfWholeCluster?: true
 }
 
 interface SeparationState {
-  /** As the previous call returned them. */
+  /** The pending problems that the previous call returned. */
   pending: readonly PendingProblem[]
-  /** Open problems of incidents. Events that end them always go into the incident too. */
+  /**
+   * The open problems of incidents. An event that ends one is always passed on to the incident, even if it is expected.
+   */
   problems: readonly Problem[]
-  /** Milliseconds on our clock. */
+  /** The current time on our clock, in milliseconds. */
   now: number
 }
 
@@ -48,8 +52,8 @@ interface SeparatedEvents {
 }
 
 /**
- * Separates the events that running jobs expected from all others, which go into incidents. An expected problem stays
- * `pending` until it ends. If it lasts longer than its job predicted, it is returned as unexpected.
+ * Separates the events that jobs expected from the others, which go into incidents. An expected problem stays `pending`
+ * until it ends. If it lasts longer than its job predicted, it is returned as unexpected.
  */
 export function separateExpected(
   events: readonly ClusterEvent[],
@@ -57,7 +61,7 @@ export function separateExpected(
   { pending: pendingBefore, problems, now }: SeparationState,
 ): SeparatedEvents {
   const byJob = new Map(expectations.map((expectation) => [expectation.job, expectation]))
-  // A job that ended lately still expects the end of its problems, but an event belongs to the job that runs now.
+  // Try the newest job first. A job that just ended still expects its problems to end, but a running job has priority.
   const newestFirst = expectations.toSorted((a, b) => b.from - a.from)
 
   const expected: SeparatedEvents['expected'] = []
@@ -69,7 +73,7 @@ export function separateExpected(
     const ended = pending.filter((problem) => isEnded(toProblem(problem.event)!))
     const hasNoProblem = problems.length === 0 && !unexpected.some(isProblem)
 
-    // The end of an expected problem belongs to the job that caused it, even if that job expects nothing any more.
+    // The end of an expected problem belongs to the job that caused it, even if that job no longer expects anything.
     const expectation =
       newestFirst.find((candidate) => isExpected(event, candidate, { pending, hasNoProblem })) ??
       byJob.get(ended[0]?.job ?? '')
@@ -81,7 +85,7 @@ export function separateExpected(
     }
     if (expectation && !problems.some(isEnded)) continue
 
-    // For example, the fencing of a node continues the problem that its loss has begun.
+    // Don't attribute an event to a job if it continues an open problem, such as the fencing of a lost node.
     const continuesProblem = problems.some(({ key }) => key === toProblem(event)?.key)
     unexpected.push(expectation || continuesProblem ? event : markDuringJob(event, newestFirst))
   }
@@ -94,6 +98,7 @@ export function separateExpected(
   }
 }
 
+/** Hands the problems of an earlier shutdown or start of the whole cluster over to the current such job. */
 function reassignToClusterJob(
   pending: readonly PendingProblem[],
   wholeCluster: Expectation | undefined,
@@ -102,20 +107,25 @@ function reassignToClusterJob(
   return pending.map((problem) => (problem.isOfWholeCluster ? { ...problem, job: wholeCluster.job } : problem))
 }
 
-/** The problem that an expected event begins, if its end is to be awaited. */
+/** Returns the problem that an expected event begins, if we need to wait for it to end. */
 function listPending(event: ClusterEvent, expectation: Expectation): PendingProblem[] {
   const { job } = expectation
   if (!isProblem(event)) return []
   if (!findWholeClusterChange(expectation)) return [{ job, event }]
 
-  // No event ends the trouble that a guest had on the way. Whether it runs again is checked after the start.
+  // Don't wait for a guest's problems during a cluster shutdown or start, because no event would end them. We check
+  // after the start whether the guest is running again.
   const isAboutGuest = /^(guest|task)\./.test(event.kind)
   return isAboutGuest ? [] : [{ job, event, isOfWholeCluster: true }]
 }
 
-/** Proxmox repeats a replication that has failed after at most 30 minutes, and the watcher reads its result minutes later. */
+/**
+ * Extra time for a failed replication to succeed. Proxmox retries it within 30 minutes, and the watcher sees the result
+ * a few minutes later.
+ */
 const replicationRetryMs = 35 * 60_000
 
+/** Returns whether a pending problem has lasted longer than its job allows. */
 function isLate(problem: ClusterEvent, expectation: Expectation | undefined, now: number): boolean {
   if (!expectation) return true
   if (expectation.succeeded && isMeantToRemain(problem, expectation)) return false
@@ -124,7 +134,7 @@ function isLate(problem: ClusterEvent, expectation: Expectation | undefined, now
   return now >= expectation.overBy + graceMs
 }
 
-/** `planned` would lower the severity, but a problem that lasts too long was not planned. */
+/** Marks a problem as having outlasted its job. We drop `planned`, which would lower the severity. */
 function markLate({ job, event }: PendingProblem): ClusterEvent {
   const { planned: _, ...unplanned } = event
   return { ...unplanned, beyond: { job, why: 'late' } }
@@ -132,11 +142,18 @@ function markLate({ job, event }: PendingProblem): ClusterEvent {
 
 interface Situation {
   pending: readonly PendingProblem[]
-  /** Neither an incident nor an unexpected event has an open problem. */
+  /** True if there is no open problem, either in an incident or among the unexpected events so far. */
   hasNoProblem: boolean
 }
 
-/** Problems are expected only while the job runs. Shortly after it, their end is expected too, unless something else is wrong. */
+/**
+ * Returns whether a job expects the event. It must match one of the job's changes and not have begun before the job.
+ * The rest depends on when we saw it:
+ *
+ * - Before `until`, while the job is running, it is always expected.
+ * - Before `overBy`, shortly after the job, only some events are, such as a recovery while nothing else is wrong.
+ * - At any time, it is expected if it follows from a problem that the job meant to leave behind.
+ */
 function isExpected(event: ClusterEvent, expectation: Expectation, { pending, hasNoProblem }: Situation): boolean {
   const seenAt = event.seenAt ?? 0
   const changes = expectation.changes.filter((change) => matchesChange(event, change))
@@ -146,22 +163,22 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
 
   const isLasting = changes.some((change) => change.remains)
   if (seenAt < expectation.overBy) {
-    // A migration that the job has ordered is its own, whatever else is wrong.
+    // A migration that the job requested belongs to it, whatever else is wrong.
     const isOrderedMove = changes.some(({ kinds }) => kinds.every((kind) => kind === 'guest.moved'))
     const isRecovery = hasNoProblem && !isProblem(event)
-    // A replication that failed while the nodes booted is read late.
+    // We only learn late about a replication that failed while the nodes were booting.
     const isReplicationFailure = event.kind === 'replication.failed'
     const beganDuringJob = beganAt < expectation.until
     if (beganDuringJob || isLasting || isOrderedMove || isRecovery || isReplicationFailure) return true
   }
 
-  // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
+  // For example, the job shut a node down for good, and HA fences that node later.
   const ownProblems = pending.filter(({ job }) => job === expectation.job)
   return isLasting && ownProblems.some((problem) => isMeantToRemain(problem.event, expectation))
 }
 
 function matchesChange(event: ClusterEvent, { kinds, nodes, guests, storages }: ExpectedChange): boolean {
-  if (!kinds.includes(event.kind) || isOwnFaultOfCeph(event)) return false
+  if (!kinds.includes(event.kind) || isUnrelatedCephFault(event)) return false
   return (
     matchesFilter(nodes, event.from ?? event.node) &&
     matchesFilter(guests, event.guest) &&
@@ -170,9 +187,10 @@ function matchesChange(event: ClusterEvent, { kinds, nodes, guests, storages }: 
 }
 
 /**
- * Jobs stop daemons of Ceph and set its flags. No job means to cause any other check, such as a monitor's full disk.
+ * Returns whether the event is a Ceph health check that no job means to cause, such as a monitor's full disk. Jobs only
+ * stop Ceph daemons and set Ceph's flags.
  */
-function isOwnFaultOfCeph({ kind, values }: ClusterEvent): boolean {
+function isUnrelatedCephFault({ kind, values }: ClusterEvent): boolean {
   if (kind !== 'ceph.unhealthy' || values?.item === undefined) return false
   return values.item !== 'OSDMAP_FLAGS' && !followsFromOutage(String(values.item))
 }
@@ -187,7 +205,7 @@ const isProblem = (event: ClusterEvent) => toProblem(event) !== undefined
 
 const getBeginning = ({ beganAt, seenAt }: ClusterEvent): number => beganAt ?? seenAt ?? 0
 
-/** Marks a problem that began while a job ran, and that the job did not predict or that has outlasted it. */
+/** Marks a problem that began while a job was running, but that the job didn't predict or that has outlasted it. */
 function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]): ClusterEvent {
   if (!isProblem(event)) return event
 
@@ -199,7 +217,10 @@ function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]
   return wasPredicted ? markLate({ job: running.job, event }) : { ...event, beyond: { job: running.job, why: 'other' } }
 }
 
-/** What HA does with the guests of a failed node. If it fails in the end, the problem outlasts the job and is reported. */
+/**
+ * The events from HA recovering a failed node's guests. If the recovery ultimately fails, the problem outlasts the job
+ * and is reported.
+ */
 const guestKinds: readonly EventKind[] = [
   'guest.running',
   'guest.moved',
@@ -209,18 +230,19 @@ const guestKinds: readonly EventKind[] = [
   'task.done',
 ]
 
-/** For guests that were predicted to stay down. */
+/** The events to expect for guests that we predicted would stay down. */
 const strandedKinds: readonly EventKind[] = ['guest.error', 'guest.no-target', 'guest.stuck']
 
 interface LossOptions {
-  /** Names of the storages, where the node loses a storage. */
+  /** The names of the storages, if the node only loses storage. */
   storages?: readonly string[] | undefined
-  /** The node is not started again. */
+  /** Whether the node won't be started again. */
   staysOff?: boolean
-  /** It is the only configured endpoint, so the cluster cannot be read while it is off. */
+  /** Whether the node is our only configured API endpoint, so that we can't read the cluster while it is off. */
   isOnlyWayIn?: boolean
 }
 
+/** Returns the events to expect when a job takes a node down or disconnects its storage, given the predicted impact. */
 export function expectNodeLoss({ node, kind, predictions }: Impact, options: LossOptions = {}): ExpectedChange[] {
   const { storages = [], staysOff = false, isOnlyWayIn = false } = options
   if (kind === 'storage') return [{ kinds: ['storage.lost', 'storage.back'], nodes: [node], storages, interrupts: [] }]
@@ -239,5 +261,5 @@ export function expectNodeLoss({ node, kind, predictions }: Impact, options: Los
   ]
 }
 
-/** The events to expect when guests are migrated. A failed migration is not expected. */
+/** Returns the events to expect when guests are migrated. A failed migration isn't among them. */
 export const expectMoves = (guests: readonly string[]): ExpectedChange[] => [{ kinds: ['guest.moved'], guests }]

@@ -1,8 +1,10 @@
 /**
- * Adds to each lost storage what depends on it, so that one NAS or array becomes one incident that names its guests.
+ * Adds to each `storage.lost` event what depends on that storage: the guests that have disks on it, and the other
+ * storages on the same NAS or array. That way, one failed NAS becomes one incident that lists its guests.
  *
- * Only a guest's own configuration tells where its disks are. The alert waits for these reads, so they are limited in
- * number and time, and the card says if guests were left out. pveproxy serves them even while the node's API workers hang.
+ * Only a guest's own configuration says where its disks are. The alert waits while we read these, so we limit their
+ * number and the time, and the incident says if guests were left out. pveproxy serves these requests even while the
+ * node's API workers are hanging.
  */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import { listGroupsPerhapsOn } from '../../cluster/storage/lun.ts'
@@ -28,11 +30,11 @@ export async function addStorageDependents(
     bestEffort(proxmox.resources(options), 'the card says that guests were not checked'),
   ])
 
-  const running = (resources?.guests ?? []).filter(
+  const runningGuests = (resources?.guests ?? []).filter(
     (guest) => !isSwitchedOff(guest) && losses.some(({ node }) => node === guest.node),
   )
   const storagesByVmid = new Map<number, string[]>()
-  await requestEach(running.slice(0, maxConfigs), async (guest) => {
+  await requestEach(runningGuests.slice(0, maxConfigs), async (guest) => {
     const config = await bestEffort(proxmox.guestConfig(guest, options), 'the card says that guests were not checked')
     if (config)
       storagesByVmid.set(
@@ -42,7 +44,7 @@ export async function addStorageDependents(
   })
 
   function findDependents({ node, storage = '' }: ClusterEvent): StorageDependents {
-    const guests = running.filter((guest) => guest.node === node)
+    const guests = runningGuests.filter((guest) => guest.node === node)
     return {
       neighbours: listStoragesOfSameServer(sections, storage),
       assumedGroups: listGroupsPerhapsOn(storage, sections).map((section) => section.storage),
