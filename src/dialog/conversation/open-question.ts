@@ -1,8 +1,9 @@
 /**
- * Finds the card that is asking this person something, and takes a typed answer as a click on it.
+ * Lets users answer a question by typing "yes" or "no" instead of pressing a button. This file finds the chat card that
+ * is waiting for the user's answer, and converts the typed reply into a click on it.
  *
- * Such a card is an offer, a form or the confirmation of the person's own change. An approval is never among them, and a click
- * that comes from here is checked like any other.
+ * That card can be a proposed command (an "offer"), a form, or the confirmation of the user's own change. It is never a
+ * request to approve someone else's change. The resulting click goes through the same checks as a real one.
  */
 
 import { answerCardKey } from '../../core/cards/card-keys.ts'
@@ -26,15 +27,20 @@ import { isLatestOfAll, recall } from './history.ts'
 import { withdrawOffer } from './offer-buttons.ts'
 import { readReply, splitOpeningYes, type YesOrNo } from './replies.ts'
 
+/** A card that is waiting for the user's answer, and the turn (the user's message or click) that produced it. */
 export interface OpenQuestion {
   turn: Turn
   card: Card
+  /** The stored request, if the card is a form or a confirmation. */
   pending: PendingOrder | undefined
-  /** The person has gone on to something else, so only a "no" still reaches it. */
+  /** Whether the user has since moved on to something else. A typed "no" still applies then, but a "yes" doesn't. */
   isLeftBehind: boolean
 }
 
-/** @param history the newest turn first */
+/**
+ * Returns the most recent card that is still waiting for the user's answer, if there is one.
+ * @param history the user's turns, newest first
+ */
 export async function findOpenQuestion(
   history: readonly Turn[],
   services: DispatchServices,
@@ -45,10 +51,11 @@ export async function findOpenQuestion(
     if (turn.isAside) continue
 
     const [card, pending] = await Promise.all([services.outbox.find(turn.card), services.pendingOrders.find(turn.card)])
-    // A line that was typed ahead may be waiting for the answer to the question before it.
+    // Skip a queued command, since it may be waiting for the answer to an earlier question.
     if (pending?.kind === 'wait' && !pending.answer) continue
 
     const waitsForRequester = pending?.kind === 'form' || pending?.kind === 'confirm'
+    // A request for clarification counts as answered once the user has moved on.
     const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
     if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))
       return { turn, card, pending: asksBack(card.message) ? undefined : pending, isLeftBehind }
@@ -63,7 +70,10 @@ export interface TypedAnswer {
   click: Click
 }
 
-/** The click that a line stands for: a yes, a no, or the name that a confirmation asks for. */
+/**
+ * Returns the click that a message is equivalent to: a yes, a no, or the name that a confirmation asks the user to
+ * type. Returns `undefined` if the message isn't a clear answer to a pending question.
+ */
 export async function findTypedAnswer(typed: TypedLine, services: DispatchServices): Promise<TypedAnswer | undefined> {
   const text = unwrapLine(typed.text)
   const reply = readReply(text)
@@ -77,24 +87,25 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
 
   const click = findNameClick(question, { ...typed, text }, services)
   if (click) return { question, click }
-  // Further on, "cancel" and "abort" are rather about a job than about an old question.
+  // Once the user has moved on, "cancel" or "abort" more likely refers to a job than to an old question.
   const mayMeanJob = question.isLeftBehind && /^\W*(?:abort|cancel|stop|alto)/i.test(text)
-  if (reply === 'no' && !mayMeanJob) return { question, click: toRefusal(question, typed) }
+  if (reply === 'no' && !mayMeanJob) return { question, click: toCancelClick(question, typed) }
   if (question.isLeftBehind) return undefined
 
   const agreement: YesOrNo | undefined =
     reply ?? (opening && repeats(opening.rest, question, services) ? opening.reply : undefined)
   const button = findAgreeButton(question)
   if (!agreement || !button) return undefined
-  // "Ok, join it" says the request again, so it is not about anything else.
+  // "Ok" is weaker than "yes". It is enough with a verb that repeats the request ("ok, join it"), unless the command is
+  // destructive. Otherwise the command must be low-risk, and no one may have written anything since.
   const hasVerb =
     !reply &&
     readWords(opening?.rest ?? '', getPhraseIndex(services.catalogue).lexicon, emptyInventory).some(({ form }) => form)
   if (agreement === 'ok' && !reply && !hasVerb) return undefined
   if (
     agreement === 'ok' &&
-    (!hasVerb || findOffered(question, services)?.command.risk === 'destroys') &&
-    !(takesOk(question, button, services) && (await isLatestOfAll(question.turn, typed, services)))
+    (!hasVerb || findProposedCommand(question, services)?.command.risk === 'destroys') &&
+    !(acceptsOk(question, button, services) && (await isLatestOfAll(question.turn, typed, services)))
   ) {
     return undefined
   }
@@ -107,7 +118,11 @@ function toClick({ id, plan }: Action, { card }: OpenQuestion, typed: TypedLine)
   return plan === undefined ? click : { ...click, plan }
 }
 
-/** The name is sent as it was typed, so nothing from memory can stand for it. Any other lone word is a wrong name. */
+/**
+ * Returns a form submission if the question asks the user to confirm by typing a name. We submit exactly what was
+ * typed, never a name inferred from the conversation. Any other single word, except a no or a command, is submitted as
+ * a wrong name.
+ */
 function findNameClick(question: OpenQuestion, typed: TypedLine, { catalogue }: DispatchServices): Click | undefined {
   const { form, actions } = question.card.message
   const name = question.pending?.nameToType
@@ -120,12 +135,13 @@ function findNameClick(question: OpenQuestion, typed: TypedLine, { catalogue }: 
   return { ...toClick(submit, question, typed), values: { [form.fields[0].name]: text } }
 }
 
-const toRefusal = ({ card, pending }: OpenQuestion, typed: TypedLine): Click => ({
+const toCancelClick = ({ card, pending }: OpenQuestion, typed: TypedLine): Click => ({
   ...typed,
   card: card.key,
   action: pending?.kind === 'form' ? 'form.cancel' : 'cancel',
 })
 
+/** Cancels a pending question because the user has corrected or declined it. */
 export async function withdraw(
   question: OpenQuestion,
   typed: TypedLine,
@@ -135,17 +151,17 @@ export async function withdraw(
   const next = { replacedBy: answerCardKey(typed, services) }
 
   try {
-    // The channel has seen a confirmation, so its card says that it was cancelled.
+    // The whole channel has seen a confirmation, so keep its card and mark it as cancelled.
     if (question.pending?.kind === 'confirm')
-      await decide(toRefusal(question, typed), question.pending, language, services)
+      await decide(toCancelClick(question, typed), question.pending, language, services)
     else await withdrawOffer(question.card, typed.event, services, next)
   } catch (error) {
-    // It has been answered or has expired meanwhile, and its card says so.
+    // Ignore the error if the question has been answered or has expired in the meantime. Its card already says so.
     if (!(error instanceof UserError)) throw error
   }
 }
 
-/** A card that offers several commands has none. */
+/** Returns the button that "yes" stands for. There is none on a form, or on a card that offers several commands. */
 export function findAgreeButton({ card, pending }: OpenQuestion): Action | undefined {
   const { actions = [], error } = card.message
   if (pending && pending.kind !== 'confirm') return undefined
@@ -154,7 +170,7 @@ export function findAgreeButton({ card, pending }: OpenQuestion): Action | undef
   return actions.find(({ id }) => id === 'confirm') ?? run
 }
 
-/** These ask for a confirmation, but neither destroy data nor stop a node. Any other such command needs a plain yes. */
+/** Commands that need confirmation but neither destroy data nor stop a node, so "ok" is enough to confirm them. */
 const interruptingCommands = [
   'vm reboot',
   'vm reset',
@@ -165,39 +181,43 @@ const interruptingCommands = [
   'ha failback',
 ]
 
-const findOffered = ({ card, pending }: OpenQuestion, { catalogue }: DispatchServices): Entry | undefined =>
+const findProposedCommand = ({ card, pending }: OpenQuestion, { catalogue }: DispatchServices): Entry | undefined =>
   tryReadLine(pending?.order.path ?? card.message.actions?.[0]?.line ?? '', catalogue)?.entry
 
-function takesOk(question: OpenQuestion, button: Action, services: DispatchServices): boolean {
-  const entry = findOffered(question, services)
-  // A job that is retried can be anything.
+/** Returns whether the command is harmless enough to be confirmed with "ok" rather than an explicit "yes". */
+function acceptsOk(question: OpenQuestion, button: Action, services: DispatchServices): boolean {
+  const entry = findProposedCommand(question, services)
+  // `job retry` could repeat any kind of job, so we can't tell how risky it is.
   if (!entry || button.style === 'danger' || entry.path === 'job retry') return false
   return entry.command.risk === 'changes' || interruptingCommands.includes(entry.file)
 }
 
-/** These add nothing to a yes. Any other word of grammar, such as "but", "if" or "tomorrow", may change the request. */
+/**
+ * Terms that can accompany a yes without changing it, unlike other function words such as "but", "if" or "tomorrow".
+ */
 const politeTerms: Term[] = ['filler', 'please', 'thanks', 'and']
 
-/** Whether some words only say the request again: "(yes,) reboot it". */
+/** Returns whether the words merely repeat the pending request, like "reboot it" in "yes, reboot it". */
 export function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchServices): boolean {
   if (rest.includes('?') || isTooLong(rest)) return false
 
   const index = getPhraseIndex(catalogue)
   const read = (text: string): Word[] => readWords(text, index.lexicon, emptyInventory)
   const toKey = ({ term, text }: Word): string => (term === 'unknown' || term === 'value' ? text.toLowerCase() : term)
-  const asked = read(`${turn.sentence ?? ''} ${turn.line ?? ''}`)
+  const requestKeys = read(`${turn.sentence ?? ''} ${turn.line ?? ''}`)
     .filter(({ term }) => !isGrammar(term))
     .map(toKey)
 
-  // A verb of another phrase says the same, unless it decides a value: "add pve3" is no yes to "remove pve3".
+  // Accept the verbs of the command's other phrases as synonyms, except where the verb determines a value: "add pve3"
+  // doesn't confirm "remove pve3".
   const entry = tryReadLine(turn.line ?? '', catalogue)?.entry
   const synonyms = entry && takesRemarks(entry) && entry.path !== 'ha group set' ? index.termsOf(entry, '') : undefined
-  // "Yes, web1" may leave out the other guests.
+  // If the request covers several guests, "yes, web1" may mean only that guest, so accept only verbs.
   const isForSeveral = /vmids:|guests:/.test(turn.line ?? '')
   return read(rest).every(
     (word) =>
       politeTerms.includes(word.term) ||
       (word.form && synonyms?.has(word.term)) ||
-      (asked.includes(toKey(word)) && (word.form || !isForSeveral)),
+      (requestKeys.includes(toKey(word)) && (word.form || !isForSeveral)),
   )
 }

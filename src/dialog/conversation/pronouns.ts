@@ -1,8 +1,11 @@
 /**
- * Puts the subject of the conversation where a line leaves it open: "reboot it", "apágala", "any snapshots?".
+ * Inserts the guest or node that a conversation is about (its "subject") into a message that only implies it. After a
+ * question about web1, "reboot it" becomes "reboot web1". The same goes for the Spanish "apágala", or for "any
+ * snapshots?", which has no pronoun at all.
  *
- * The name is tried in the sentence, and stays only if the sentence is then understood as a command on it. So "got it" and
- * "what time is it" remain what they are. Where no subject or several fit, Quorum asks.
+ * We try the name in the sentence and only keep it if the result is understood as a command on that guest or node, so
+ * "got it" and "what time is it" stay unchanged. If there is no subject or several fit, the result says to ask the
+ * user.
  */
 
 import { blank } from '../../core/conversation.ts'
@@ -18,6 +21,7 @@ import { append, type FullSentence, type Resolver, readComplete, readWithName, r
 import { anyOf } from './markers.ts'
 import type { Subject } from './subjects.ts'
 
+/** Singular pronouns in English and Spanish, excluding uses such as "call it" or "is there". */
 const singular = anyOf(`(?<!(?:call|name) )it(?:['’]?s)?, (?:that|this|the same) one,
   (?:that|this)(?= ?(?:$|[?!.,]| (?:to|for|until|now|up|down|off|on|please)\\b)),
   (?<!(?:are|is) )there(?=[?!.]*$|,| (?:called|named|from|with)), ella, sus?, (?:para )?(?:ahi|all[ia]),
@@ -28,75 +32,93 @@ const guestNouns = 'vm|machine|guest|container|maquina|contenedor'
 const nodeNouns = 'node|host|nodo'
 const pointer = 'its|su|that|this|(?:the|that) same|es[ae] mism[oa]|es[ae]|est[ae]|(?:el|la) mism[oa]'
 
+/** Matches a reference to the subject, such as "it", "that vm", "the same node" or "both of them". */
 const pronounPattern = new RegExp(
   `(?<![\\w-])(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${severalGuests})|${singular})(?![\\w-])`,
   'g',
 )
 
+/** Matches the pronouns that refer to a node: "there" and its Spanish equivalents. */
 const placePattern = /(?:there|ahi|all[ia])$/
 
-/** "A vm" and "otra máquina" are not the one that was talked about. */
+/** Matches "a vm" or "una máquina", which don't refer to the subject. */
 const indefinitePattern = new RegExp(`\\b(?:an?|un[ao]?) (?:new )?(?:${guestNouns}|${nodeNouns})\\b`)
-/** These go on with the subject without a pronoun: "and the disk?", "any snapshots?", "cuánta ram tiene". */
+/**
+ * Matches follow-ups that imply the subject without a pronoun: "and the disk?", "any snapshots?", "cuánta ram tiene".
+ */
 const continuationPattern =
   /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le|snapshots|backups|respaldos|ip|happened|paso)\b/
-/** "¿Está caída?" goes on with the subject, but in "¿qué está caído?" the subject is what the person asks for. */
+/**
+ * Matches questions such as "¿qué está caído?" (what is down?), which aren't about the subject, unlike "¿está caída?".
+ */
 const asksForSubjectPattern = /(?<!por )\b(?:que|algo|cual)(?: mas)? (?:esta|sigue|anda) (?!haciendo|usando|tan)/
 
-/** A bulk change by a pronoun must stay small enough to be read on its card. */
+/** The maximum number of names that a plural pronoun may expand to, so that the user can still review them all. */
 export const maxNamesAtOnce = 10
 
-/** How much worse a sentence may be understood with the name than without it. */
+/** How much a sentence's score (0 to 1) may drop when we insert the name. */
 const scoreMargin = 0.15
 
+/** The position in a message where the subject belongs. */
 interface Gap {
-  /** With `blank` where the subject belongs. */
+  /** The message with the `blank` placeholder at that position. */
   sentence: string
   kind: 'guest' | 'node' | 'any'
   isPlural: boolean
-  /** The line has a word for the subject. */
+  /** Whether the message refers to the subject explicitly, with a pronoun. */
   isPointedAt: boolean
 }
 
 export const hasPronoun = (text: string): boolean => normalizeWord(text).search(pronounPattern) !== -1
 
+/**
+ * Returns the message with the subject's name inserted, or with a question for the user if the subject is unclear.
+ * Returns `undefined` if the message doesn't need a subject.
+ */
 export function fillSubject(text: string, subject: Subject, reader: Resolver): FullSentence | undefined {
   const sentence = reader.read(text)
   const gap = findGap(sentence, reader)
-  const alone = readAlone(sentence, reader)
-  // In "I'm on it" and "create a vm and give it 8G", the pronoun is not what was talked about.
+  const standalone = readAlone(sentence, reader)
+  // In "I'm on it" and "create a vm and give it 8G", the pronoun doesn't refer to the conversation's subject.
   const hasNoSubject =
     /^(?:vm create|incident ack|vm clone [^:]*$)/.test(likeliestOf(reader.interpret(text))?.line ?? '') &&
     gap?.kind !== 'node'
-  if (!gap || hasNoSubject || !mayHaveSubject(sentence, gap, alone, reader)) return undefined
+  if (!gap || hasNoSubject || !mayHaveSubject(sentence, gap, standalone, reader)) return undefined
 
   const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
+  // Names fit if the sentence then means a command on them, and is understood about as well as it is without them.
   const fits = (names: readonly string[]): boolean => {
     const candidate = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
-    if (!candidate || !alone) return candidate !== undefined
+    if (!candidate || !standalone) return candidate !== undefined
 
-    return candidate.score >= alone.score - scoreMargin && (candidate.isChange || !alone.isChange || alone.score < 1)
+    return (
+      candidate.score >= standalone.score - scoreMargin &&
+      (candidate.isChange || !standalone.isChange || standalone.score < 1)
+    )
   }
 
   const fitting = listCandidates(subject, sentence, gap).filter((group) => fits(group.slice(0, 1)))
   const names = fitting.find((group) => readComplete(fill(group.slice(0, 1)), reader)) ?? fitting[0]
   if (!names) {
+    // Nothing in the conversation fits. Ask for a name, but only if the sentence would make sense with some guest or
+    // node.
     const { guests, nodes } = reader.inventory
     const examples = [guests[0]?.vmid.toString(), nodes[0]?.name].filter((name) => name !== undefined)
-    const needsSubject = gap.isPointedAt && !alone && examples.some((name) => fits([name]))
+    const needsSubject = gap.isPointedAt && !standalone && examples.some((name) => fits([name]))
     const asks: FullSentence['asks'] = subject.isGone ? { choices: [], cause: 'subject-gone' } : { choices: [] }
     return needsSubject ? { sentence: gap.sentence, asks } : undefined
   }
 
-  const isOne = names.length === 1 && !(subject.hasOtherObject && mayDeleteOtherObject(sentence, gap))
-  const areAll = gap.isPlural && names.length > 1 && names.length <= maxNamesAtOnce && fits(names)
-  if (isOne || areAll) return { sentence: fill(names) }
-  return gap.isPointedAt || !alone ? { sentence: gap.sentence, asks: { choices: names } } : undefined
+  const isUnambiguous = names.length === 1 && !(subject.hasOtherObject && mayDeleteOtherObject(sentence, gap))
+  const meansAll = gap.isPlural && names.length > 1 && names.length <= maxNamesAtOnce && fits(names)
+  if (isUnambiguous || meansAll) return { sentence: fill(names) }
+  return gap.isPointedAt || !standalone ? { sentence: gap.sentence, asks: { choices: names } } : undefined
 }
 
-/** The guests and the nodes that may be meant, the likelier group first. */
+/** Returns the guests and the nodes that may be meant as two lists, the more likely one first. */
 function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string[][] {
-  // A node that has joined a group is not the one for "run a drill".
+  // After an `ha group` command, don't assume that a request without a pronoun, such as "run a drill", is about its
+  // node.
   if (subject.isGone || (!gap.isPointedAt && subject.said.includes('. ha group'))) return []
 
   const isAboutOtherGuests = words.some(
@@ -104,15 +126,15 @@ function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string
   )
   const guests = gap.kind === 'node' || isAboutOtherGuests ? [] : subject.guests
   const nodes = gap.kind === 'guest' ? [] : subject.nodes
-  // "Where is db?" is answered with a node.
+  // If the conversation was only about a guest, as in "where is db?", then "there" means that guest's node.
   if (gap.kind === 'node' && nodes.length === 0) return [subject.hosts]
 
-  // Under the alert that a node has failed, "it" is that node, and "them" are its guests.
+  // Under an alert about a failed node, "it" means the node and "them" means its guests.
   const isNodeLikelier = nodes.length === 1 && guests.length > 1 && !gap.isPlural && subject.list.length === 0
   return isNodeLikelier ? [nodes, guests] : [guests, nodes]
 }
 
-/** After a list of snapshots, "delete it" may mean a snapshot and not the guest. */
+/** Returns whether a "delete it" leaves open what to delete. After a list of snapshots, it may not mean the guest. */
 const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   kind === 'any' &&
   words.some(({ term }) => term === 'delete') &&
@@ -120,23 +142,26 @@ const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
     (word) => hasTerm(word, 'vm', 'container', 'snapshot', 'ha', 'group', 'disk') || word.thing?.kind === 'group',
   )
 
-/** What the line means without a subject, if it is complete so. */
+/** Returns the command that the message means without a subject, if it is complete as it is. */
 function readAlone({ text, words }: Sentence, reader: Resolver): Candidate | undefined {
   const candidate = readComplete(text, reader)
 
-  // "Back it up" fits the list of backups, but an order is not answered by a list.
-  const isOrder = words[0]?.form === 'imperative' && /\bit\b|l[ao]$/i.test(text)
-  return isOrder && !candidate?.isChange ? undefined : candidate
+  // "Back it up" also matches the command that lists backups, but an instruction shouldn't be answered with a list.
+  const isInstruction = words[0]?.form === 'imperative' && /\bit\b|l[ao]$/i.test(text)
+  return isInstruction && !candidate?.isChange ? undefined : candidate
 }
 
-/** Without a pronoun, a complete line keeps its meaning, and small talk is not answered with the card of the subject. */
+/**
+ * Returns whether the message may be about the subject. Without a pronoun, a complete request keeps its meaning unless
+ * it looks like a follow-up question, and small talk never gets a subject.
+ */
 function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Candidate | undefined, reader: Resolver): boolean {
   if (gap.isPointedAt) return true
 
   if (alone) {
     const isAboutAll =
       asksForSubjectPattern.test(normalizeWord(text)) || words.some((word) => hasTerm(word, 'cluster', 'all', 'node'))
-    // Somebody who looks for old snapshots does not know yet which guests have them.
+    // A search for old snapshots is about all guests, since the user doesn't know yet which ones have them.
     const isSearch = 'older' in alone.values || words.some(({ term }) => term === 'old')
     return !alone.isChange && !isAboutAll && !isSearch && continuationPattern.test(normalizeWord(text))
   }
@@ -146,15 +171,21 @@ function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Candidate | 
   return hasTopic && words.some(({ term }) => !isSilent(term))
 }
 
+/**
+ * Finds where the subject belongs: at a pronoun, after a Spanish verb with an attached pronoun, or otherwise at the end
+ * of the request. Returns `undefined` if the message names its own subject.
+ */
 function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
   const normalized = normalizeWord(text)
-  const all = [...normalized.matchAll(pronounPattern)]
+  const matches = [...normalized.matchAll(pronounPattern)]
   // In "enable it for both", only the plural is the subject.
-  const pronouns = all.some(({ groups }) => groups!.plural) ? all.filter(({ groups }) => groups!.plural) : all
+  const pronouns = matches.some(({ groups }) => groups!.plural)
+    ? matches.filter(({ groups }) => groups!.plural)
+    : matches
   const withEnding = words.find((word) => findEnding(word, reader) !== undefined)
   const position = pronouns[0]?.index ?? withEnding?.endIndex
 
-  // In "pve2 is slow, reboot it" the line has its own subject.
+  // In "pve2 is slow, reboot it", the pronoun refers to a name in the same message.
   const isOwnSubject = (word: Word, index: number): boolean =>
     position !== undefined &&
     word.endIndex <= position &&
@@ -180,7 +211,7 @@ function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
     return { sentence, kind: 'any', isPlural: findEnding(withEnding, reader)!.endsWith('s'), isPointedAt: true }
   }
 
-  // A name that is not found must not be replaced by the subject.
+  // If the message has a name that we don't recognize, don't substitute the subject for it.
   const { values = {}, isIncomplete } = likeliestOf(reader.interpret(text)) ?? {}
   const isStrayName = (word: Word): boolean => looksLikeName(word) && !isIncomplete && word.text !== values.name
   const hasWrongName = values.guest !== undefined || words.some(isStrayName)
@@ -189,9 +220,9 @@ function findGap({ text, words }: Sentence, reader: Resolver): Gap | undefined {
     : { sentence: append(text, blank, reader), kind: 'any', isPlural: false, isPointedAt: false }
 }
 
-/** The pronoun that Spanish writes onto an order: "la" in "apágala". */
+/** Returns the pronoun attached to a Spanish imperative, such as "la" in "apágala". */
 function findEnding({ text, form, language, term }: Word, reader: Resolver): string | undefined {
   const [, verb, ending] = /^(\w{3,}?|da)(?:me|se)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
-  const isOrder = verb !== undefined && form === 'imperative' && language === 'es'
-  return isOrder && reader.read(verb).words[0]?.term === term ? ending : undefined
+  const isSpanishImperative = verb !== undefined && form === 'imperative' && language === 'es'
+  return isSpanishImperative && reader.read(verb).words[0]?.term === term ? ending : undefined
 }

@@ -1,10 +1,15 @@
-/** Recognizes a line that only agrees or refuses, such as "yes please", "dale" or "no, never mind". */
+/**
+ * Recognizes chat messages that only agree or decline, such as "yes please", "dale" or "no, never mind", in English and
+ * Spanish. This lets users answer a confirmation by typing instead of clicking.
+ *
+ * Each word list below is a comma-separated list of regular expressions, matched in lower case and without accents.
+ */
 
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { anyOf } from './markers.ts'
 
-/** People also say `ok` about other things, so it counts for less than `yes`. */
+/** `ok` is a weaker agreement than `yes`, because users also say it about other things. */
 export type YesOrNo = 'yes' | 'ok' | 'no'
 
 const yes = anyOf(
@@ -26,25 +31,30 @@ const no = anyOf(`no+, nope, nel, nah, nop, cancel, abort, stop, wait, hold (?:o
 
 const courtesy = anyOf(`please, kindly, sir, senor, po, pls, plz, por favor, porfa, porfis, then, entonces,
   pues, nomas, oh, ah, hmm+`)
-/** "No, now" corrects a time, so these only go with a yes. */
+/** Words that may accompany a yes but not a no, because "no, now" corrects the time instead of declining. */
 const now = 'now|ahora|ya'
 const thanks = anyOf(`thanks, thank you, cheers, thx, gracias`)
+/** Words that may accompany a no, as in "forget it" or "no, sorry". */
 const withRefusal = anyOf(`it, that, this, actually, sorry, ok, eso, asi, mejor, todavia, aun, por ahora,
   perdon`)
 
-/** A line of these words, of which at least one is among the first. */
+/**
+ * Builds a pattern for one to eight expressions from `main` and `others`, at least one of them from `main`. Each
+ * expression must be followed by a space.
+ */
 const createPattern = (main: string, others: string): RegExp =>
   new RegExp(`^(?=(?:.* )?(?:${main}) )(?:(?:${main}|${others}) ){1,8}$`, 'u')
 
 const patterns: readonly (readonly [YesOrNo, RegExp])[] = [
   ['yes', createPattern(yes, `${ok}|${now}|${courtesy}|${thanks}`)],
-  // "Ok, thanks" ends a conversation more often than it agrees.
+  // Don't allow `thanks` here. "Ok, thanks" more often ends a conversation than confirms something.
   ['ok', createPattern(ok, `${now}|${courtesy}`)],
   ['no', createPattern(no, `${withRefusal}|${courtesy}|${thanks}`)],
 ]
 
 const maxReplyLength = 80
 
+/** Classifies a message that consists only of agreement or refusal. Returns `undefined` for anything else. */
 export function readReply(text: string): YesOrNo | undefined {
   if (text.length > maxReplyLength) return undefined
 
@@ -55,9 +65,13 @@ export function readReply(text: string): YesOrNo | undefined {
   return patterns.find(([, pattern]) => pattern.test(line))?.[0]
 }
 
+/** Matches a leading "yes, " (captured) or "ok, ". A leading "y " is excluded, since it is Spanish for "and". */
 const openingYesPattern = new RegExp(`^(?:(${yes})|(?!y )(?:${ok}))[\\s¡!.,;]+(?:(?:${ok})[\\s,]+){0,2}`, 'u')
 
-/** The agreement that a longer line begins with, and the words after it: "yes, reboot it". */
+/**
+ * Splits a message such as "yes, reboot it" into its leading agreement and the rest. Returns `undefined` if it has
+ * none.
+ */
 export function splitOpeningYes(text: string): { reply: YesOrNo; rest: string } | undefined {
   const line = unwrapLine(text).normalize('NFC')
   const [opening, plainYes] = openingYesPattern.exec(normalizeWord(line)) ?? []

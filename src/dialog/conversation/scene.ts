@@ -1,4 +1,8 @@
-/** Gathers what a line is understood against: the cluster that was talked about, its names, and the subject. */
+/**
+ * Loads the context needed to understand a free-text chat message such as "reboot it". This "scene" consists of the
+ * cluster that the conversation is about, the names in that cluster, and the guests or nodes that were last discussed
+ * (the "subject").
+ */
 
 import type { Inventory, Turn } from '../../core/conversation.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
@@ -17,45 +21,60 @@ import { recall } from './history.ts'
 import { findAlertsAbove, findSubject, isNewer, type Subject } from './subjects.ts'
 
 export interface Scene {
+  /** The message, and what the resolver needs in order to reply to it. */
   inexactLine: InexactLine
   cluster: string | undefined
-  /** The line names no cluster, and would mean another one without the conversation. */
+  /** Whether we took the cluster from the conversation, and the message would otherwise apply to a different one. */
   isClusterFromMemory: boolean
-  /** These are unknown without a role, and while the cluster does not answer. */
+  /**
+   * The names in the cluster. This and `subject` are `undefined` if the user has no role or the cluster isn't
+   * responding.
+   */
   inventory: Inventory | undefined
   subject: Subject | undefined
   reader: Resolver
+  /** Whether the message may be a reaction to an alert in its thread or channel. */
   isUnderAlert: boolean
-  /** The person's turns in this cluster, the newest first. */
+  /** The user's earlier messages and clicks about this cluster, newest first. */
   turns: Turn[]
 }
 
+/** Terms that suggest that a message may mention an ISO image. */
 const isoHints = ['iso', 'system', 'create', 'clone', 'new', 'setup', 'mount', 'called', 'make', 'need', 'vm', 'server']
 
+/**
+ * Builds the scene for a message. The cluster is the one that the message specifies, or else the one from the
+ * conversation, or else the default.
+ */
 export async function openScene(
   { typed, locale, history }: { typed: TypedLine; locale: Locale; history: readonly Turn[] },
   alerts: readonly AlertSubject[],
   services: DispatchServices,
 ): Promise<Scene> {
-  const named = splitOptions(typed.text).cluster
-  const usual = await bestEffort(chooseCluster(named, typed, services), 'the command reports a wrong cluster itself')
-  const remembered =
+  const explicitCluster = splitOptions(typed.text).cluster
+  const clusterWithoutHistory = await bestEffort(
+    chooseCluster(explicitCluster, typed, services),
+    'the command reports a wrong cluster itself',
+  )
+  const rememberedCluster =
     alerts.length > 0 && isDirectMessage(typed) ? undefined : history.find(({ cluster }) => cluster)?.cluster
-  const cluster = named === undefined ? (remembered ?? usual) : usual
+  const cluster = explicitCluster === undefined ? (rememberedCluster ?? clusterWithoutHistory) : clusterWithoutHistory
 
-  const isClusterFromMemory = cluster !== usual
-  const argument = isClusterFromMemory ? cluster : named
+  const isClusterFromMemory = cluster !== clusterWithoutHistory
+  const argument = isClusterFromMemory ? cluster : explicitCluster
   const clusterArgument = argument === undefined ? '' : ` cluster:${argument}`
   const inexactLine = { said: typed, locale, services, clusterArgument }
 
-  // A list that costs requests of its own is read only for talk that may be about it.
-  const unnamed = createReader(undefined, services.catalogue, [])
+  // Listing ISO images and HA groups takes extra requests, so first parse the message without names to see if it may
+  // need them.
+  const readerWithoutNames = createReader(undefined, services.catalogue, [])
   const { sentence = '', line = '' } = history.find((turn) => turn.line) ?? {}
-  const has = (text: string, hints: readonly string[]): boolean =>
-    unnamed.read(text).words.some(({ term, thing }) => hints.includes(thing?.kind ?? term))
+  const mentions = (text: string, hints: readonly string[]): boolean =>
+    readerWithoutNames.read(text).words.some(({ term, thing }) => hints.includes(thing?.kind ?? term))
   const mayNameIso =
-    has(typed.text, isoHints) || /^vm (?:create|clone)|content:iso/.test(line) || has(sentence, ['iso'])
-  const mayNameGroup = !has(typed.text, ['size', 'memory', 'disk', 'cores']) || has(typed.text, ['group', 'ha'])
+    mentions(typed.text, isoHints) || /^vm (?:create|clone)|content:iso/.test(line) || mentions(sentence, ['iso'])
+  const mayNameGroup =
+    !mentions(typed.text, ['size', 'memory', 'disk', 'cores']) || mentions(typed.text, ['group', 'ha'])
   const inventory = await readInventory(inexactLine, { mayNameIso, mayNameGroup })
   const turns = history.filter((turn) => (turn.cluster ?? cluster) === cluster)
   const subject =
@@ -69,8 +88,9 @@ export async function openScene(
 }
 
 /**
- * `why?` is an exact command that lacks its guest. With a question mark or under an alert it asks about the subject. Otherwise,
- * and without one subject, it opens its form as it always did.
+ * Fills in the missing guest of a read-only command such as `why?` from the conversation. This only applies if the
+ * command ends in a question mark or follows an alert, and there is exactly one subject. Otherwise the order is
+ * returned unchanged, and the user is asked for the guest in a form.
  */
 export async function withImpliedGuest(order: Order, typed: TypedLine, services: DispatchServices): Promise<Order> {
   const command = services.catalogue.commandAt(order.path)
@@ -80,14 +100,19 @@ export async function withImpliedGuest(order: Order, typed: TypedLine, services:
   const alerts = await findAlertsAbove(typed, history, services)
   if (alerts.length === 0 && !typed.text.trimEnd().endsWith('?')) return order
 
-  // Right after an alert, nobody asks "why?" about anything else.
-  const ownTurns =
+  // Right after a new alert, "why?" is about that alert, so ignore the earlier conversation.
+  const relevantTurns =
     typed.thread === undefined && alerts.some((alert) => isNewer(alert, history, services)) ? [] : history
-  const { subject, inventory, cluster } = await openScene({ typed, locale: order, history: ownTurns }, alerts, services)
+  const { subject, inventory, cluster } = await openScene(
+    { typed, locale: order, history: relevantTurns },
+    alerts,
+    services,
+  )
   const [only, second] = subject?.guests.length === 1 ? subject.guests : [...(subject?.nodes ?? [])]
   if (!subject || subject.isGone || cluster !== order.cluster || only === undefined || second !== undefined)
     return order
 
+  // Don't use the guest if its VMID has been reused since it was discussed.
   const vmid = findNamed(only.toLowerCase(), inventory!)?.guest?.vmid
   if (vmid !== undefined && (await subject.isReplaced([vmid]))) return order
   return { ...order, values: { ...order.values, guest: only } }

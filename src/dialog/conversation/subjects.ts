@@ -1,8 +1,10 @@
 /**
- * Finds what a person was talking about: the guests and nodes of their last line or of the alert above it, and the last list.
+ * Works out what a conversation is about, so that a message such as "reboot it" or "the second one" can be resolved.
+ * This "subject" consists of the guests and nodes from the user's last message or from the alert above it, and the last
+ * list that we showed.
  *
- * Only names are remembered. They are looked up in what the person may see now, so memory gives no rights. Proxmox gives a free
- * VMID to the next guest, so each guest also has the time at which it was talked about.
+ * The history only stores names. We look them up in what the user is allowed to see now, so it can't grant any access.
+ * Because Proxmox reuses VMIDs, we also track when each guest was mentioned, to detect that it has been replaced.
  */
 import type { z } from 'zod'
 import type { Card } from '../../core/cards/outbox.ts'
@@ -18,25 +20,28 @@ import { readArguments } from '../../syntax/parse.ts'
 import { type Entity, findNamed, listGuestsWithInitial } from '../resolver/entities.ts'
 
 export interface Subject {
-  /** As a sentence would name them. */
+  /** The guests' names, or their VMIDs where a name would be ambiguous. */
   guests: string[]
-  /** Also hosts that have yet to join. */
+  /** The nodes' names, including hosts that haven't joined the cluster yet. */
   nodes: string[]
-  /** The last whole sentence and the last command, which give the topic. */
+  /** The last full sentence and the last command line, joined by `. `. Used to infer the topic. */
   said: string
-  /** The node of the guest, if there is one guest. */
+  /** The node that the guest is on, if there is exactly one guest. */
   hosts: string[]
-  /** What "the second one" counts in. */
+  /** The entries of the last list, which "the second one" refers to. */
   list: string[]
-  /** A guest that was talked about cannot be found any more. */
+  /** Whether a guest that was discussed can no longer be found. */
   isGone: boolean
-  /** The talk was about something else that can be deleted, such as a snapshot of the guest. */
+  /** Whether the conversation was about something else that could be deleted, such as one of the guest's snapshots. */
   hasOtherObject: boolean
-  /** Whether one of these VMIDs is no longer the guest that was talked about. */
+  /** Returns whether any of these VMIDs now belongs to a different guest than the one that was discussed. */
   isReplaced(vmids: readonly number[]): Promise<boolean>
 }
 
-/** The alerts that a line stands under. In a direct message, only those that have come since the person's last command. */
+/**
+ * Returns the alerts that a message may refer to: the alert of its thread, recent alerts in a channel, or in a direct
+ * message the alerts that arrived after the user's last command.
+ */
 export async function findAlertsAbove(
   typed: TypedLine,
   history: readonly Turn[],
@@ -48,33 +53,39 @@ export async function findAlertsAbove(
   return alerts.filter(({ ageMs }) => ageMs < conversationLifetimeMs)
 }
 
-/** Whether an alert has come since the person's last command. */
+/** Returns whether an alert arrived after the user's last command. */
 export const isNewer = ({ ageMs }: AlertSubject, history: readonly Turn[], { now }: DispatchServices): boolean =>
   ageMs < now() - (history.find(({ line }) => line !== undefined)?.atMs ?? 0)
 
-/** These commands are about things that a guest has. Their tables may begin with a guest, but list no guests. */
+/**
+ * Matches commands about a guest's parts or history, such as snapshots. Their tables may start with a guest column, but
+ * aren't lists of guests.
+ */
 const partsPattern = /snapshot|rollback|backup|disk|nic|cdrom|device|storage|task|job|incident|audit|recap|^ha /
 
-/** @param history the newest turn first */
+/**
+ * Returns the subject of the conversation, based on the most recent turn or alert that mentions a guest or node.
+ * @param history the user's earlier messages and clicks, newest first
+ */
 export async function findSubject(
   { history, alerts, typed }: { history: readonly Turn[]; alerts: readonly AlertSubject[]; typed: TypedLine },
   { cluster, inventory }: { cluster: string; inventory: Inventory },
   services: DispatchServices,
 ): Promise<Subject> {
-  // A new alert is what the person is looking at in a direct message. In a channel it may be as well as their own subject.
+  // In a direct message, a new alert replaces the previous subject. In a channel, the user may mean either.
   const hasNewAlert = typed.thread === undefined && alerts.some((alert) => isNewer(alert, history, services))
   const turns = hasNewAlert && isDirectMessage(typed) ? [] : history.filter(({ sentence }) => sentence !== undefined)
   const mentions: Mention[] = []
   for (const turn of turns) {
-    // Looking up the rows of a list takes time in a large cluster, and only the newest list counts.
+    // Stop at the newest list. Older lists don't matter, and looking up their rows is slow in a large cluster.
     const hasList = mentions.some(({ list, things }) => list !== undefined && things.length > 0)
     if (!hasList) mentions.push(await readMention(turn, inventory, services))
   }
-  const ownAlerts = alerts.filter((alert) => alert.cluster === cluster)
-  const alertMention = toAlertMention(ownAlerts, inventory)
+  const clusterAlerts = alerts.filter((alert) => alert.cluster === cluster)
+  const alertMention = toAlertMention(clusterAlerts, inventory)
   mentions.push(alertMention)
 
-  // The nodes in the answer of `status` do not take the place of an alert's guest.
+  // An overview such as `status` lists nodes, but shouldn't displace the guest of an alert.
   const isOverview = ({ path }: Mention): boolean => alerts.length > 0 && ['status', 'down'].includes(path)
   const newest = mentions.find((mention) => (mention.things.length > 0 || mention.isGone) && !isOverview(mention))
   const things = withoutRepeats([...(hasNewAlert ? alertMention.things : []), ...(newest?.things ?? [])])
@@ -95,6 +106,7 @@ export async function findSubject(
       if (!source) return false
 
       const proxmox = services.clusters.get(cluster)
+      // Without a timestamp from the cluster, convert the time of the mention to the cluster's clock.
       const atSeconds =
         source.seenAtSeconds ?? (await proxmox.nodeTime('localhost')) - (services.now() - source.atMs) / 1000
       return (await findReplacedGuests(proxmox, { vmids: [...vmids], atSeconds })).length > 0
@@ -102,20 +114,21 @@ export async function findSubject(
   }
 }
 
-/** What one turn or alert has named. */
+/** The guests and nodes that one turn or alert referred to. */
 interface Mention {
+  /** The command's path, or an empty string if there was no command. */
   path: string
   things: Entity[]
   list: string[] | undefined
   isGone: boolean
-  /** The guests that existed then. One that the turn creates is not among them. */
+  /** The VMIDs of the guests that existed at the time. Empty if the command creates a guest. */
   vmids: number[]
   atMs: number
-  /** On the cluster's clock, if the card has it. */
+  /** When the card was shown, on the cluster's clock, if it recorded that. */
   seenAtSeconds: number | undefined
 }
 
-/** A failed node can have a thousand guests, and a question names only a few. */
+/** Limits the lookups for an alert. A failed node can have a thousand guests, and we only ever suggest a few. */
 const maxAlertReferences = 20
 
 function toAlertMention(alerts: readonly AlertSubject[], inventory: Inventory): Mention {
@@ -126,6 +139,7 @@ function toAlertMention(alerts: readonly AlertSubject[], inventory: Inventory): 
   return { path: '', things, list: undefined, isGone, vmids: listVmids(things), atMs: 0, seenAtSeconds }
 }
 
+/** Collects the guests and nodes from a turn's command, its sentence and the card that we replied with. */
 async function readMention(
   turn: Turn,
   inventory: Inventory,
@@ -137,7 +151,7 @@ async function readMention(
   const listed = findThings(path.startsWith('ha group') ? [] : (rows ?? []), inventory)
   const rowThings = listed.filter(({ kind }) => kind !== 'template' || listed.every((row) => row.kind === kind))
 
-  // A sentence may name more than its command has taken: "are web1 and db1 running?"
+  // The sentence may mention more guests than its command uses, as in "are web1 and db1 running?".
   const inSentence = findThings(turn.sentence?.split(/[^\w.-]+/) ?? [], inventory).filter(
     ({ value }) => !/^\d+$/.test(value),
   )
@@ -145,6 +159,8 @@ async function readMention(
     created === undefined
       ? [...findThings([...guests, ...nodes], inventory), ...inSentence]
       : findThings([created], inventory)
+  // The listed rows are part of the subject if they were choices, if nothing was named, or for a list that names no
+  // guest.
   const isAboutRows =
     turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
   const hosts = named.filter(({ kind }) => kind === 'host')
@@ -163,16 +179,16 @@ async function readMention(
   }
 }
 
-/** The guests and nodes in the arguments of an exact line, and the name of the guest that it creates. */
+/** Returns the guests and nodes in a command line's arguments, and the name of the guest that it creates, if any. */
 function listReferences(
   line: string,
   catalogue: Catalogue,
 ): { path: string; guests: string[]; nodes: string[]; created?: string | undefined } {
-  const read = tryReadLine(line, catalogue)
-  if (!read) return { path: '', guests: [], nodes: [] }
+  const parsed = tryReadLine(line, catalogue)
+  if (!parsed) return { path: '', guests: [], nodes: [] }
 
-  const { path, command } = read.entry
-  const { values } = readArguments(read.rest, command).given
+  const { path, command } = parsed.entry
+  const { values } = readArguments(parsed.rest, command).given
   const listValues = (kind: string, listNames: readonly string[]): string[] =>
     Object.entries(values)
       .filter(([name]) => listNames.includes(name) || describeArg(command.args.shape[name] as z.ZodType).kind === kind)
@@ -182,7 +198,10 @@ function listReferences(
   return { path, guests: listValues('guest', ['vmids', 'guests']), nodes: listValues('node', ['host']), created }
 }
 
-/** What a card lists: the rows of its table, or what its buttons are about, as under `down`. */
+/**
+ * Returns the entries that a reply listed, or `undefined` if it wasn't a list. These are usually the first column of
+ * its table. For `down`, they can also be the guests that its buttons act on.
+ */
 function listRows(
   card: Card | undefined,
   path: string,
@@ -196,6 +215,7 @@ function listRows(
   if (/^ha group(?:s| list)$/.test(path)) return firstCells
   if (path === 'storage contents') return table?.rows.map((row) => row.find((cell) => cell.endsWith('.iso')) ?? row[0]!)
   if (path.endsWith(' snapshots')) return firstCells?.map((name) => `snapshot ${name}`)
+  // From these tables, only keep incident and job IDs, which start with `i-` and `j-`.
   if (partsPattern.test(path) && path !== 'ha status') return firstCells?.filter((cell) => /^[ij]-/.test(cell))
 
   const onButtons = actions.flatMap(({ line = '' }) => listReferences(line, catalogue).guests)
@@ -203,6 +223,7 @@ function listRows(
   return things.length === 0 ? undefined : things.map((thing) => nameOf(thing, inventory))
 }
 
+/** Looks up names and VMIDs in the inventory. Skips storages, HA groups and anything that isn't found. */
 function findThings(references: readonly string[], inventory: Inventory): Entity[] {
   const names = references.map((reference) => reference.toLowerCase().replace(/^(?:vm|ct):/, '')).filter(Boolean)
   const things = [...new Set(names)].flatMap((name) => findNamed(name, inventory) ?? [])
@@ -215,7 +236,10 @@ const withoutRepeats = (things: readonly Entity[]): Entity[] => [
 
 const listVmids = (things: readonly Entity[]): number[] => things.flatMap(({ guest }) => guest?.vmid ?? [])
 
-/** Proxmox lets several guests have the same name, and lists none for the guests of a node that has long been offline. */
+/**
+ * Returns the name to use in a sentence. Falls back to a guest's VMID if its name is shared or unusable, since Proxmox
+ * allows duplicate names and lists none for the guests of a node that has been offline for a long time.
+ */
 function nameOf({ guest, value }: Entity, inventory: Inventory): string {
   if (!guest) return value
 

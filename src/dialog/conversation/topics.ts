@@ -1,8 +1,9 @@
 /**
- * Gives a line the topic of the last answer, if it is no clear request without it. After "is web1 in HA?", "remove it" is about HA.
- * After "when was the last backup?", "take one" is a backup.
+ * Adds the topic of the previous exchange to a chat message that is unclear without it. After "is web1 in HA?", "remove
+ * it" means removing web1 from HA. After "when was the last backup?", "take one" means a backup.
  *
- * A topic is a word, such as `ha`, or the name of an HA group, ISO image or template. It never leads to a command that destroys.
+ * A topic is a word such as `ha`, or the name of an HA group, ISO image or template. We append it to the message and
+ * check whether that gives a better interpretation. Adding a topic never results in a destructive command.
  */
 
 import { blank } from '../../core/conversation.ts'
@@ -17,6 +18,7 @@ import { append, type FullSentence, type Resolver } from './completion.ts'
 import { fillSubject } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 
+/** Maps each topic word to the terms in the previous exchange that suggest it. */
 const termsByTopic: Record<string, Term[]> = {
   drill: ['drill', 'impact', 'failover'],
   group: ['group'],
@@ -30,7 +32,10 @@ const termsByTopic: Record<string, Term[]> = {
   disk: ['disk', 'space'],
 }
 
-/** @param said the last line and the command that it was understood as */
+/**
+ * Returns the topics to try, in order. A specific name comes first, if there is exactly one.
+ * @param said the user's last message and the command that it was understood as
+ */
 function listTopics(said: string, reader: Resolver): string[] {
   const { words } = reader.read(said)
   const { groups = [], listed } = reader.inventory
@@ -48,78 +53,91 @@ function listTopics(said: string, reader: Resolver): string[] {
   return [...(names.length === 1 ? names : []), ...topics]
 }
 
-/** These may take a thing out of something. "Delete" and "destroy" leave no doubt. */
+/** Matches verbs that may only mean taking something out of a group or out of HA, unlike "delete" or "destroy". */
 const mildVerbPattern = /\b(?:remove|take|drop|pull|kick|quit|sac|retir|remov|remuev)/
 
+/** Returns whether the message asks for something to be done, as opposed to asking a question or making a remark. */
 function isRequest(text: string, reader: Resolver): boolean {
   const { words, requested, isHowTo } = reader.read(text)
-  const asks = ({ form, term, text: word }: Word): boolean =>
+  const isRequestWord = ({ form, term, text: word }: Word): boolean =>
     form !== undefined || hasTerm({ term }, 'please', 'need', 'more', 'run', 'get') || /^(?:use|[uú]sa)/i.test(word)
   const hasDestination = words.some(isName) && /\b(?:in there|in it|ah[ií]|too|tambi[eé]n)[.! ]{0,3}$/.test(text)
   return (
-    !isHowTo && ([...requested].some(asks) || hasDestination || likeliestOf(reader.interpret(text))?.isChange === true)
+    !isHowTo &&
+    ([...requested].some(isRequestWord) || hasDestination || likeliestOf(reader.interpret(text))?.isChange === true)
   )
 }
 
-/** The line with its subject and, where that helps, its topic. Undefined if it needs neither. */
+/**
+ * Returns the message with the conversation's subject filled in, plus its topic where that helps. Returns `undefined`
+ * if it needs neither.
+ */
 export function fillSubjectAndTopic(text: string, subject: Subject, reader: Resolver): FullSentence | undefined {
-  const plain = fillSubject(text, subject, reader)
-  if (!isRequest(text, reader)) return plain
+  const withoutTopic = fillSubject(text, subject, reader)
+  if (!isRequest(text, reader)) return withoutTopic
 
   const { words } = reader.read(text)
-  const interpretation = reader.interpret(plain?.sentence ?? text)
-  const meant = plain?.asks ? undefined : likeliestOf(interpretation)
-  const isClear = meant?.isChange && !meant.isIncomplete && interpretation.verdict !== 'partial'
+  const interpretation = reader.interpret(withoutTopic?.sentence ?? text)
+  const likeliest = withoutTopic?.asks ? undefined : likeliestOf(interpretation)
+  const isClear = likeliest?.isChange && !likeliest.isIncomplete && interpretation.verdict !== 'partial'
   const hasMildVerb = mildVerbPattern.test(normalizeWord(text))
   const namesKind = words.some((word) => hasTerm(word, 'vm', 'container', 'cluster'))
-  const mayBeMilder = meant?.entry.command.risk === 'destroys' && !namesKind && (plain !== undefined || hasMildVerb)
+  // The message reads as destructive, but may mean something milder, such as removing a guest from HA instead of
+  // deleting it.
+  const mayBeMilder =
+    likeliest?.entry.command.risk === 'destroys' && !namesKind && (withoutTopic !== undefined || hasMildVerb)
 
   const topics = listTopics(subject.said, reader)
-  if (mayBeMilder && hasMildVerb && findGuestNamed(meant.values.guest ?? '', reader.inventory)?.haState)
+  if (mayBeMilder && hasMildVerb && findGuestNamed(likeliest.values.guest ?? '', reader.inventory)?.haState)
     topics.push('ha')
 
   for (const topic of topics) {
-    if (isClear && !mayBeMilder && !outweighs(topic, meant, text, subject, reader)) continue
+    if (isClear && !mayBeMilder && !overridesClearRequest(topic, likeliest, text, subject, reader)) continue
 
     const sentence = append(text, topic, reader)
-    // In "put db there", the topic is all that is missing.
+    // If the message already has a name, as in "put db there", only the topic is missing.
     const filled = (!words.some(isName) && fillSubject(sentence, subject, reader)) || { sentence }
-    const asksToo = filled.asks?.choices.length && (mayBeMilder || plain?.asks)
-    if (filled.asks ? asksToo : isBetter(reader.interpret(filled.sentence), meant, topic, words)) return filled
+    const asksToo = filled.asks?.choices.length && (mayBeMilder || withoutTopic?.asks)
+    if (filled.asks ? asksToo : isBetter(reader.interpret(filled.sentence), likeliest, topic, words)) return filled
   }
 
-  // A node that is taken "out of it" leaves one of its groups rather than the cluster.
-  const leaving = mayBeMilder ? meant.values.node : undefined
-  const groups = reader.inventory.groups?.filter(({ nodes }) => nodes.some(({ node }) => node === leaving)) ?? []
+  // Taking a node "out of it" may mean one of its HA groups rather than the cluster, so ask which.
+  const leavingNode = mayBeMilder ? likeliest.values.node : undefined
+  const groups = reader.inventory.groups?.filter(({ nodes }) => nodes.some(({ node }) => node === leavingNode)) ?? []
   const choices = [...groups.map(({ name }) => name), 'cluster']
-  return groups.length === 0 ? plain : { sentence: append(plain?.sentence ?? text, blank, reader), asks: { choices } }
+  return groups.length === 0
+    ? withoutTopic
+    : { sentence: append(withoutTopic?.sentence ?? text, blank, reader), asks: { choices } }
 }
 
-/** Whether the line with a topic is taken in place of `meant`, its candidate without one. */
+/** Returns whether the interpretation with the topic should replace `meant`, the best candidate without it. */
 function isBetter(
   { verdict, candidates: [candidate] }: Interpretation,
   meant: Candidate | undefined,
   topic: string,
   words: readonly Word[],
 ): boolean {
-  // After a list of ISO images, a new VM is asked about rather than created without one.
+  // After a list of ISO images or templates, ask which to use rather than creating a VM without one.
   const lacksSource =
     meant?.entry.path === 'vm create' && !meant.isIncomplete && !/ (?:iso|template|image):/.test(meant.line)
   if (verdict === 'partial') return lacksSource && ['iso', 'template'].includes(topic)
   if (verdict !== 'sure' || !candidate?.isChange) return false
 
-  const isFinal = candidate.entry.command.risk === 'destroys' || candidate.entry.file === 'vm template'
+  const isIrreversible = candidate.entry.command.risk === 'destroys' || candidate.entry.file === 'vm template'
   const isTopicTakenAsName = topic in termsByTopic && Object.values(candidate.values).includes(topic)
-  // "Create a vm" lacks a value, and is clear about its command.
+  // "Create a vm" is missing a value, but its command is clear, so the topic must not change it.
   const namesCommand =
     meant?.isChange && !words.some(isName) && words.some((word) => hasTerm(word, 'vm', 'node', 'drill'))
-  if (isFinal || isTopicTakenAsName || (namesCommand && candidate.entry !== meant.entry)) return false
-  // "Grow it by 20G" fits the memory as well, until the topic decides.
+  if (isIrreversible || isTopicTakenAsName || (namesCommand && candidate.entry !== meant.entry)) return false
+  // "Grow it by 20G" could also mean memory, so the `disk` topic helps even if the command line stays the same.
   return candidate.line !== meant?.line || topic === 'disk'
 }
 
-/** Whether a topic changes a line that is a clear request without it. */
-function outweighs(
+/**
+ * Returns whether to try a topic even though the message is a clear request without it. For example, "create a vm"
+ * after a list of ISO images should use one of them.
+ */
+function overridesClearRequest(
   topic: string,
   { entry, values }: Candidate,
   text: string,

@@ -1,4 +1,9 @@
-/** Completes a line from the conversation, checks that its guests are still the same ones, and has the resolver read it. */
+/**
+ * Interprets a free-text chat message in the context of its conversation. Called by converse.ts.
+ *
+ * We load the context (scene.ts), fill in references such as "it" (complete-line.ts), check that the guests taken from
+ * the conversation haven't been replaced since, and then let the natural-language resolver find the matching commands.
+ */
 
 import { blank, type Turn } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
@@ -14,13 +19,13 @@ import { readReply } from './replies.ts'
 import { openScene, type Scene } from './scene.ts'
 import { findAlertsAbove } from './subjects.ts'
 
-interface Talk {
+interface MessageContext {
   typed: TypedLine
   locale: Locale
-  /** The newest turn first. */
+  /** The user's earlier messages and clicks, newest first. */
   history: readonly Turn[]
   question: OpenQuestion | undefined
-  /** Why the line was refused, if it begins with an exact command. */
+  /** The error with which the message was rejected, if it starts with an exact command. */
   exact: UserError | undefined
 }
 
@@ -30,8 +35,11 @@ export interface Understood {
   interpretation: Interpretation
 }
 
-/** Memory stays in its cluster: a line that leans on it is read there, and any other where it would be read without memory. */
-export async function understand(talk: Talk, services: DispatchServices): Promise<Understood> {
+/**
+ * Completes and interprets a message. A message that relies on the conversation is interpreted in the conversation's
+ * cluster. Any other message uses the cluster that it would have used without a conversation.
+ */
+export async function understand(talk: MessageContext, services: DispatchServices): Promise<Understood> {
   let scene = await openScene(talk, await findAlertsAbove(talk.typed, talk.history, services), services)
   let completed = await complete(talk, scene, services)
 
@@ -42,6 +50,9 @@ export async function understand(talk: Talk, services: DispatchServices): Promis
   return { scene, completed, interpretation: interpretCompleted(completed, scene) }
 }
 
+/**
+ * Interprets a completed message. An amended request needs no matching, but is `partial` if it has unassigned words.
+ */
 function interpretCompleted({ request, sentence, unused = '' }: CompletedLine, { reader }: Scene): Interpretation {
   if (!request) return reader.interpret(sentence)
 
@@ -52,7 +63,7 @@ function interpretCompleted({ request, sentence, unused = '' }: CompletedLine, {
 }
 
 async function complete(
-  { typed, question, exact }: Talk,
+  { typed, question, exact }: MessageContext,
   scene: Scene,
   services: DispatchServices,
 ): Promise<CompletedLine> {
@@ -63,23 +74,28 @@ async function complete(
   const offered =
     question && !findAgreeButton(question) ? actions.flatMap(({ id, line }) => (!opensForm(id) && line) || []) : []
 
-  // After a drill's plan, "run it" answers no question, and is a request.
+  // A plain yes or no needs no completion. But without a pending question, "run it" (after a drill's plan, say) is a
+  // request.
   if ((reply && (question || !/\b(?:run|ejec|let'?s do)/i.test(text))) || !subject) return asTyped(text)
 
   const previous = await findPrevious(scene, question, services)
   const completed = completeLine(text, { subject, ...previous, offered }, reader, exact)
   if (completed.source === 'typed' || completed.asks) return completed
 
+  // If a guest that we filled in has been replaced since it was discussed, ask the user instead.
   const typedNames = listMentionedNames(text, reader)
-  const listed = completed.sentence.replace(/\b(?:vmids|guests?):(\S+)/, (_, names) => names.replaceAll(',', ' '))
-  const { words } = reader.read(listed)
+  const withPlainNames = completed.sentence.replace(/\b(?:vmids|guests?):(\S+)/, (_, names) =>
+    names.replaceAll(',', ' '),
+  )
+  const { words } = reader.read(withPlainNames)
   const remembered = words.filter(({ thing }) => thing?.guest && !typedNames.includes(thing.value))
   if (!(await subject.isReplaced(remembered.map(({ thing }) => thing!.guest!.vmid)))) return completed
 
-  const sentence = replaceWords(listed, remembered, blank)
+  const sentence = replaceWords(withPlainNames, remembered, blank)
   return { ...completed, sentence, asks: { choices: [], cause: 'subject-gone' } }
 }
 
+/** Returns what the message may follow up on: the user's last request, or our question about which name they meant. */
 async function findPrevious(
   { turns, reader }: Scene,
   question: OpenQuestion | undefined,
@@ -90,7 +106,8 @@ async function findPrevious(
   )
   if (turn?.sentence === undefined) return {}
 
-  // The question may be a form or a confirmation that has followed the yes to this turn.
+  // The pending question may belong to a later turn, such as a confirmation that appeared after the user accepted this
+  // one.
   const isAsked = question !== undefined && (question.turn === turn || question.turn.sentence === undefined)
   const isOpen = isAsked || (turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused')
   if (turn.choices) return isOpen ? { asked: { sentence: turn.sentence, choices: turn.choices } } : {}

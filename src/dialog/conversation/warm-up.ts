@@ -1,8 +1,8 @@
 /**
- * Prepares the resolver just after the bot's start, so that the first sentence need not wait for it.
+ * Warms up the natural-language resolver right after the bot starts, so that the first user's message isn't slow.
  *
- * The first line of a process builds the index of phrases, and runs code that is not compiled yet. Workers never read a sentence,
- * so they do not call this.
+ * The first sentence that a process handles builds the phrase index and runs code that hasn't been JIT-compiled yet, so
+ * we interpret two sample messages in advance. Workers never interpret sentences and don't call this.
  */
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { completeLine, type TurnContext } from './complete-line.ts'
@@ -27,6 +27,7 @@ const context: TurnContext = {
 
 export function warmUpResolver(catalogue: Catalogue): void {
   const reader = createReader({ guests: [guest], nodes: [{ name: guest.node }], storages: [] }, catalogue, [])
+  // The samples exercise a follow-up, a deliberate typo, a pronoun and a time.
   for (const line of ['no, 8G', 'shtudown it tomorrow at 6'])
     reader.interpret(completeLine(line, context, reader).sentence)
 }

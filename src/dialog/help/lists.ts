@@ -1,8 +1,9 @@
 /**
- * Writes the cards of `help` that list commands: the first page, all commands, and one group such as `vm`.
+ * Builds the `help` pages that list commands: the first page (`help`), all commands (`help all`), and one group
+ * (`help vm`). Called by commands/help.ts.
  *
- * There are more commands than fit a phone's screen, so each list begins with the most used ones that its reader may
- * run, and the short ones have a button for the rest.
+ * There are more commands than fit on a phone screen, so each list starts with the most frequently used ones that the
+ * user may run, and the short lists have a button that shows the rest.
  */
 
 import { andMore } from '../../core/cards/name-list.ts'
@@ -23,24 +24,28 @@ import {
   spellForReader,
 } from './context.ts'
 
-/** A button of the first page. `leadsTo` is the change for which its line lists the choices. */
+/** A button on the first page, which runs the command `line`. */
 export interface FirstStep {
   label: string
   line: string
+  /**
+   * The command for which `line` lists the choices, such as `vm create` for ISO images. The user must be allowed both.
+   */
   leadsTo?: string
 }
 
-const firstPageButtons = 7
-const groupRows = 5
+const maxFirstPageButtons = 7
+const maxShortGroupRows = 5
 const verbsPerGroupInDiscord = 5
 
-/** Buttons for the main commands, and the topics under which all others are found. */
+/** Builds the first page, with buttons for the main commands and a list of the groups that contain the others. */
 export function firstPage(context: HelpContext, steps: readonly FirstStep[]): Answer & { text: string } {
   const { translate, language, services, role } = context
   const allowed = services.catalogue.entries.filter((entry) => mayRunCommand(entry, context))
   const findAllowed = (line: string) => allowed.find(({ path }) => `${line} `.startsWith(`${path} `))
   const buttons = steps.flatMap(({ label, line, leadsTo = line }) => {
     const entry = findAllowed(leadsTo) && findAllowed(line)
+    // A read-only command runs immediately, while a change opens its form.
     const button = entry?.command.risk === 'reads' ? commandButton : formButton
     return entry ? button(line, translate(label)) : []
   })
@@ -66,11 +71,14 @@ export function firstPage(context: HelpContext, steps: readonly FirstStep[]): An
     title: translate('title'),
     text: translate(isDiscord(context) ? 'plainWordsInDiscord' : 'plainWords'),
     fields,
-    actions: [...buttons.slice(0, firstPageButtons), commandButton('help all', translate('allCommands'))],
+    actions: [...buttons.slice(0, maxFirstPageButtons), commandButton('help all', translate('allCommands'))],
   }
 }
 
-/** One row for each group, the most used first. Commands that need another role are listed below, with who has it. */
+/**
+ * Builds `help all`, with one row per group or standalone command, most used first. Commands that the user may not run
+ * are listed below the table, along with who has the required role.
+ */
 export function allCommands(context: HelpContext): Answer {
   const { translate, language, services } = context
   const { catalogue } = services
@@ -105,6 +113,7 @@ function forbiddenCommandFields(context: HelpContext): Field[] {
   })
 }
 
+/** Returns a field about the user's pool-limited role, if they have one that exceeds their general role. */
 function poolFields(context: HelpContext): Field[] {
   const limited = [...context.inPools].findLast(
     ([needed, pools]) => !isRoleAtLeast(context.role, needed) && pools.length > 0,
@@ -112,13 +121,14 @@ function poolFields(context: HelpContext): Field[] {
   return limited ? [{ name: context.translate('pools'), value: poolLine(...limited, context) }] : []
 }
 
+/** Builds the page for one group. The short version shows five commands, preferring those that the user may run. */
 export function aboutGroup(group: string, extent: HelpLength, context: HelpContext): Answer {
   const { translate, language, services } = context
   const { labels } = services.strings[language]
   const name = spellForReader(group, context)
   const entries = listGroupEntries(services.catalogue.entries, group)
   const allowedFirst = entries.toSorted((a, b) => Number(mayRunCommand(b, context)) - Number(mayRunCommand(a, context)))
-  const shown = extent === 'short' ? allowedFirst.slice(0, groupRows) : entries
+  const shown = extent === 'short' ? allowedFirst.slice(0, maxShortGroupRows) : entries
   const others = entries.filter((entry) => !shown.includes(entry))
 
   const fields: Field[] = []
@@ -152,10 +162,14 @@ const summarizeGroup = (group: string, { services, language }: HelpContext): str
 const listGroupEntries = (entries: readonly Entry[], group: string): Entry[] =>
   entries.filter((entry) => entry.group === group).sort((a, b) => byFrequencyOfUse(a.path, b.path))
 
+/** Lists commands without their group name, such as "start, stop" for `vm start` and `vm stop`. */
 const listVerbs = (entries: readonly Entry[], context: HelpContext): string =>
   entries.map(({ path }) => spellForReader(path, context).replace(/^\S+ /, '')).join(', ')
 
-/** All verbs of all groups do not fit into one message of Discord, which lists them itself while people type. */
+/**
+ * Like `listVerbs`, but truncated on Discord. The full lists don't fit in one message there, and Discord autocompletes
+ * them anyway.
+ */
 function listFirstVerbs(entries: readonly Entry[], context: HelpContext): string {
   const restCount = entries.length - verbsPerGroupInDiscord
   if (!isDiscord(context) || restCount < 2) return listVerbs(entries, context)

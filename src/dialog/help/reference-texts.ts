@@ -1,3 +1,4 @@
+/** The fixed English and Spanish texts of the command reference, which reference.ts generates as Markdown. */
 import { defineTexts } from '../../core/language.ts'
 
 const introductionEn = `# Commands

@@ -1,4 +1,7 @@
-/** Generates the command reference in docs/ from the commands' own definitions, for `npm run docs`. */
+/**
+ * Generates the command reference in docs/ from the command definitions, so that it stays in sync with the code. Run by
+ * `npm run docs`, once per language.
+ */
 import type { z } from 'zod'
 import { interpolate, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -11,7 +14,7 @@ import { spellLine } from '../../syntax/spell-line.ts'
 import { referenceTexts } from './reference-texts.ts'
 import { findEffect, findRequesterRole } from './requirements.ts'
 
-/** The command reference as Markdown: every command with its words, arguments and examples. */
+/** Returns the reference as Markdown: an introduction, a table of argument types, and a section for every command. */
 export function reference(catalogue: Catalogue, language: Language, strings: Strings): string {
   const { introduction, aboutTypes, types, groups } = referenceTexts[language]
 
@@ -35,19 +38,20 @@ export function reference(catalogue: Catalogue, language: Language, strings: Str
 
 const listAsCode = (words: readonly string[]): string => words.map((word) => `\`${word}\``).join(', ')
 
+/** Renders one command's section: summary, required role, risk, aliases, syntax, arguments and examples. */
 function writeSection(entry: Entry, catalogue: Catalogue, language: Language): string {
   const { path, command, file } = entry
   const texts = referenceTexts[language]
   const { summary } = command.text[language]
 
-  // `ct start` runs the file of `vm start`, so it only links there.
+  // A command such as `ct start` shares its implementation with `vm start`, so just link to that section.
   if (file !== path) return `## ${path}\n\n${summary}: [${file}](#${file.replaceAll(' ', '-')}).`
 
-  const about = [`${summary}.`, ...describeRequirements(entry, language)]
-  if (takesAt(command)) about.push(texts.later)
+  const introSentences = [`${summary}.`, ...describeRequirements(entry, language)]
+  if (takesAt(command)) introSentences.push(texts.later)
   const aliases = catalogue.aliasesOf(entry)
-  if (aliases.length > 0) about.push(interpolate(texts.aliases, { aliases: listAsCode(aliases) }))
-  const parts = [`## ${path}`, about.join(' ')]
+  if (aliases.length > 0) introSentences.push(interpolate(texts.aliases, { aliases: listAsCode(aliases) }))
+  const parts = [`## ${path}`, introSentences.join(' ')]
 
   const positionals = listPositionals(entry, language)
   if (positionals.length > 0) {
@@ -75,6 +79,7 @@ function describeRequirements(entry: Entry, language: Language): string[] {
   return [interpolate(facts, { role, risk }), ...exceptions]
 }
 
+/** Returns placeholders for the positional arguments, such as `GUEST`, or `[GUEST]` if it is optional. */
 function listPositionals({ command: { positionals = [], args } }: Entry, language: Language): string[] {
   return positionals.map((name) => {
     const placeholder = spellKey(name, language).toUpperCase()
@@ -87,11 +92,12 @@ function listArgumentRows({ command }: Entry, language: Language): string[] {
     const facts = describeArg(schema as z.ZodType)
     const keys = listAsCode([...new Set([spellKey(name, language), name])])
     const ifOmitted = facts.required ? referenceTexts[language].required : (facts.default ?? '')
-    return `| ${keys} | ${nameType(facts, language)} | ${ifOmitted} | ${command.text[language].args[name] ?? ''} |`
+    return `| ${keys} | ${formatType(facts, language)} | ${ifOmitted} | ${command.text[language].args[name] ?? ''} |`
   })
 }
 
-function nameType(facts: ArgFacts, language: Language): string {
+/** Formats an argument's type for the table: its options, its numeric range, or the name of its kind. */
+function formatType(facts: ArgFacts, language: Language): string {
   const { kind, min, max } = facts
   const { range, types } = referenceTexts[language]
   if (kind === 'choice') return listAsCode(listAcceptedOptions(facts).map((option) => spellOption(option, language)))

@@ -1,8 +1,10 @@
 /**
- * Says who may use a command and who must agree to it. `help` and the command reference both word these results.
+ * Works out who may use a command and what confirmation or approval it needs, for display in `help` and in the command
+ * reference.
  *
- * A command's `role` and `risk` alone would mislead. The risk `destroys` is a class of approvals, which `node update` has
- * although it deletes nothing. The commands of the course need no role, but only students or teachers can use them.
+ * Showing a command's raw `role` and `risk` would be misleading. For example, `node update` has the risk `destroys`
+ * because it needs approval, although it deletes nothing. And the training course's commands require no role, but only
+ * students or teachers can use them.
  */
 import { type RequiredRole, roleToRequest } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
@@ -15,9 +17,10 @@ export function findRequesterRole({ command, file }: Entry): RequesterRole {
   return roleToRequest(command)
 }
 
+/** What a command does or requires. `ownCourse` and `ownSettings` only affect the user's own course or settings. */
 export type Effect = 'reads' | 'ownCourse' | 'ownSettings' | 'changes' | 'confirmation' | 'approval'
 
-/** What holds for every plan of the command, with the default `approvals` of quorum.yaml. */
+/** Returns the effect that applies to every use of the command, assuming the default `approvals` in quorum.yaml. */
 export function findEffect(entry: Entry): Effect {
   const { risk, approval } = entry.command
   if (risk === 'destroys' || approval !== undefined) return 'approval'

@@ -1,6 +1,7 @@
 /**
- * Decides what each IP address of a sentence is for. In "with ip 10.0.0.5/24 and gateway 10.0.0.1", the word next to
- * an address names its argument. An address without such a word is the guest's own.
+ * Assigns the IP addresses in a free-text request to a command's arguments. In "with ip 10.0.0.5/24 and gateway
+ * 10.0.0.1", the word next to each address says which argument it belongs to. An address without a label is the guest's
+ * own (`ip`).
  */
 
 import { describeArg, findArg } from '../../core/values/args.ts'
@@ -9,7 +10,7 @@ import type { Candidate } from './reading.ts'
 import type { WordPool } from './word-pool.ts'
 import type { Word } from './words.ts'
 
-/** The arguments that take an address only if the sentence labels it. Each is also a class of the vocabulary. */
+/** The arguments that only take an address with a label. Each name is also a word class in the vocabulary. */
 const labeledArguments = ['gateway', 'dns'] as const
 
 /** Returns the address for the argument `ip`, `gateway` or `dns`, and marks it and its label as used. */
@@ -26,8 +27,9 @@ export function takeAddress(argument: string, pool: WordPool): string | undefine
 }
 
 /**
- * Returns the kind of the argument that was filled with this address but does not accept it, as `ip` refuses an address
- * without a prefix length. The prefix is never guessed, because a wrong one cuts the guest off from its network.
+ * Returns the argument's kind if this address was assigned to an argument that rejects it, and otherwise `undefined`.
+ * For example, `ip` rejects an address without a prefix length. We never guess the prefix, because a wrong one would
+ * cut the guest off from its network.
  */
 export function findRefusingArgument(
   { thing }: Word,
