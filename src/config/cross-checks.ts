@@ -1,10 +1,11 @@
 /**
- * Checks of quorum.yaml that concern several values at once, which the schema of a single value cannot make: for
- * example, a role for a person who is not listed, or an on-call policy that names a pager when there is none.
+ * Validates the rules of quorum.yaml that involve several values, and so can't be expressed in a single value's schema.
+ * Examples are a role for a user who isn't listed under `people`, or an on-call policy that uses a pager when none is
+ * configured.
  *
- * They run on the raw data, also when the schema has refused it, so that one start reports every fault. `ConfigValue`
- * therefore tolerates missing keys and wrong types, and carries the path that is later turned into a line number. Each
- * check is a generator of findings, which say what is wrong and what to write instead.
+ * The checks run on the raw data even if schema validation failed, so that the user sees every error in one go.
+ * `ConfigValue` therefore tolerates missing keys and wrong types, and carries a path that is later turned into a line
+ * number. Each check is a generator of errors, which say what is wrong and what to write instead.
  */
 import { closestMatches } from '../core/closest-matches.ts'
 import { parseDurationMs } from '../core/values/duration.ts'
@@ -15,7 +16,7 @@ import type { ProcessRole } from './secret-places.ts'
 import { isMap } from './shorthands.ts'
 import { upsRuleDefaults } from './ups-kinds.ts'
 
-/** A value in the file with its place. It can be of any type, since these checks also run on a file with other errors. */
+/** A value in the file, with its path. It can have any type, because the file may not have passed validation. */
 class ConfigValue {
   readonly value: unknown
   readonly path: Path
@@ -25,19 +26,19 @@ class ConfigValue {
     this.path = path
   }
 
-  /** Goes to the value of a key, which the file need not have. */
+  /** Returns the child at `key`. If the file doesn't have that key, the result's `value` is `undefined`. */
   at(key: string): ConfigValue {
     const child = isMap(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined
     return new ConfigValue(child, [...this.path, key])
   }
 
-  /** Every value at `clusters.*.name`, where `*` is each item of a list or each entry of a map. */
+  /** Returns every value that matches a pattern such as `clusters.*.name`, where `*` is any list item or map entry. */
   all(pattern: string): ConfigValue[] {
-    let places: ConfigValue[] = [this]
+    let matches: ConfigValue[] = [this]
     for (const key of pattern.split('.')) {
-      places = places.flatMap((place) => (key === '*' ? place.#entries() : [place.at(key)]))
+      matches = matches.flatMap((parent) => (key === '*' ? parent.#entries() : [parent.at(key)]))
     }
-    return places.filter(({ isGiven }) => isGiven)
+    return matches.filter(({ isGiven }) => isGiven)
   }
 
   #entries(): ConfigValue[] {
@@ -45,7 +46,7 @@ class ConfigValue {
     return isMap(this.value) ? Object.keys(this.value).map((key) => this.at(key)) : []
   }
 
-  /** Its accents are composed, as the schema does with names. */
+  /** The value if it is a string, normalized to NFC in the same way as the schema normalizes names. */
   get text(): string | undefined {
     return typeof this.value === 'string' ? this.value.normalize('NFC') : undefined
   }
@@ -54,14 +55,17 @@ class ConfigValue {
     return this.value !== undefined
   }
 
+  /** Creates an error at this value's path. `says` continues a sentence that starts with the path. */
   finding(says: string, hint: string): PathFault {
     return { path: this.path, says, hint }
   }
 }
 
 /**
- * Checks between values: names that do not exist, names that occur twice, sections that need one another. `data` has its
- * references filled in; `written` still has the secrets that this process does not use.
+ * Runs all checks, which look for undefined names, duplicates and sections that depend on each other.
+ * @param data the file's contents with `${…}` references resolved, and without the secrets that this process doesn't
+ *   use
+ * @param written the contents as written, including those secrets
  */
 export function crossChecks(data: unknown, written: unknown, role: ProcessRole): PathFault[] {
   const file = new ConfigValue(data)
@@ -91,10 +95,12 @@ function* checkDuplicates(file: ConfigValue): Iterable<PathFault> {
   yield* findRepeated(file.all('people.*.ids.*'), 'is listed already, and belongs to one person')
 
   const listeners = ['chat.web', 'http', 'http.monitoring', 'http.install'].flatMap((at) => file.all(`${at}.listen`))
+  // Port 0 lets the operating system pick a free port, so it can't conflict.
   const withFixedPort = listeners.filter(({ text }) => !text?.endsWith(':0'))
   yield* findRepeated(withFixedPort, 'is taken by another listener of this file')
 }
 
+/** Checks that host names are unique within each cluster, and among all hosts that have `install`. */
 function* checkHostNames(hosts: ConfigValue[]): Iterable<PathFault> {
   const getCluster = (host: ConfigValue) => host.at('cluster').text
   const getName = (host: ConfigValue) => host.at('name')
@@ -103,23 +109,26 @@ function* checkHostNames(hosts: ConfigValue[]): Iterable<PathFault> {
     yield* findRepeated(names, 'is the name of another host too')
   }
 
-  // An installation medium finds its host by the name alone, and erases a disk there.
+  // The installer identifies its host by name alone and then erases a disk, so these must be unique across clusters.
   const installable = hosts.filter((host) => host.at('install').isGiven)
   yield* findRepeated(installable.map(getName), 'is the name of another host with install too')
 }
 
+/** Parses the key of a `power` or `probes` entry, such as `test/pve2`, into a name and an optional cluster. */
 const parseKey = ({ path }: ConfigValue) => parseEntryKey(String(path.at(-1)))
 
-function* findRepeated(places: ConfigValue[], says: string): Iterable<PathFault> {
+/** Yields an error for each value that repeats an earlier one, ignoring case and a trailing slash. */
+function* findRepeated(values: ConfigValue[], says: string): Iterable<PathFault> {
   const seen = new Set<string>()
-  for (const place of places) {
-    const text = place.text?.toLowerCase().replace(/\/$/, '')
+  for (const value of values) {
+    const text = value.text?.toLowerCase().replace(/\/$/, '')
     if (text === undefined) continue
-    if (seen.has(text)) yield place.finding(says, 'Keep one of the two, or rename this one.')
+    if (seen.has(text)) yield value.finding(says, 'Keep one of the two, or rename this one.')
     seen.add(text)
   }
 }
 
+/** Checks that every cluster and user that the file refers to is defined under `clusters` or `people`. */
 function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<PathFault> {
   const clusters = ['channels.*.cluster', 'roles.*.clusters.*', 'hosts.*.cluster'].flatMap((path) => file.all(path))
   for (const entry of [...file.all('power.*'), ...file.all('probes.*')]) {
@@ -128,9 +137,10 @@ function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<PathFault> 
   for (const guest of file.all('watch.except.*')) {
     clusters.push(new ConfigValue(parseEntryKey(guest.text ?? '').cluster, guest.path))
   }
-  // The lab brings clusters of its own.
+  // Skip this for the lab (Quorum on a simulator), which provides its own clusters.
   if (role !== 'lab') yield* findUnlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
 
+  // Entries with a colon are chat accounts or groups, such as `slack:U1`, rather than names from `people`.
   const roleHolders = ['roles.*.who.*', 'classroom.students.*', 'classroom.teachers.*']
     .flatMap((path) => file.all(path))
     .filter(({ text }) => !text?.includes(':'))
@@ -170,6 +180,7 @@ function* checkClusterTokens(written: ConfigValue): Iterable<PathFault> {
   }
 }
 
+/** Checks that a web chat without sign-in only listens on a loopback address. */
 function* checkWebSignIn(file: ConfigValue): Iterable<PathFault> {
   const web = file.at('chat').at('web')
   const host = hostAndPort(web.at('listen').text ?? '127.0.0.1:8484')?.host
@@ -194,6 +205,7 @@ function* checkSlackTokens(file: ConfigValue, role: ProcessRole): Iterable<PathF
   )
 }
 
+/** Checks that every user has a chat account or a push contact, and that Pushover is set up if someone uses it. */
 function* checkContacts(written: ConfigValue): Iterable<PathFault> {
   for (const person of written.all('people.*')) {
     if (!isMap(person.value)) continue
@@ -214,13 +226,13 @@ function* checkContacts(written: ConfigValue): Iterable<PathFault> {
 function* checkOncallPolicy(file: ConfigValue): Iterable<PathFault> {
   const oncall = file.at('oncall')
 
-  for (const notified of oncall.all('policy.*.*.notify.*')) {
-    if (notified.text === 'pager' && !oncall.at('pager').isGiven) {
-      yield notified.finding('names the pager, and there is none', 'Add oncall.pager: { url: …, key: … }.')
+  for (const recipient of oncall.all('policy.*.*.notify.*')) {
+    if (recipient.text === 'pager' && !oncall.at('pager').isGiven) {
+      yield recipient.finding('names the pager, and there is none', 'Add oncall.pager: { url: …, key: … }.')
     }
-    if ((notified.text === 'person' || notified.text === 'next') && !oncall.at('rotation').isGiven) {
+    if ((recipient.text === 'person' || recipient.text === 'next') && !oncall.at('rotation').isGiven) {
       const hint = 'Add oncall.rotation: { everyone: [ana] }.'
-      yield notified.finding('names the person on call, and there is no rotation', hint)
+      yield recipient.finding('names the person on call, and there is no rotation', hint)
     }
   }
 
@@ -251,13 +263,16 @@ function* checkPowerSources(written: ConfigValue): Iterable<PathFault> {
   }
 }
 
-/** The countdown and the wait for a guest both pass on battery, before any node is shut down. */
+/**
+ * Checks that the UPS battery outlasts the countdown and the wait for guests, which both come before any node is shut
+ * down.
+ */
 function* checkUpsRules(file: ConfigValue): Iterable<PathFault> {
   for (const rule of file.all('clusters.*.ups.shutdown')) {
     const readMs = (key: string, defaultText = '') => parseDurationMs(rule.at(key).text ?? defaultText) ?? Number.NaN
     const waitMs = readMs('countdown', upsRuleDefaults.countdown) + readMs('forceAfter', upsRuleDefaults.forceAfter)
-    const endsBeforeNodes = readMs('runtimeLeft') <= waitMs
-    if (!endsBeforeNodes) continue
+    const runsOutTooEarly = readMs('runtimeLeft') <= waitMs
+    if (!runsOutTooEarly) continue
 
     const says = `leaves no time for the nodes: countdown and forceAfter take ${waitMs / 1000}s together`
     yield rule.at('runtimeLeft').finding(says, 'Write a longer runtimeLeft, or a shorter countdown or forceAfter.')
@@ -265,13 +280,14 @@ function* checkUpsRules(file: ConfigValue): Iterable<PathFault> {
 }
 
 function* checkRunsQuorumOn(file: ConfigValue): Iterable<PathFault> {
-  for (const place of file.all('clusters.*.runsQuorumOn')) {
-    if (isMap(place.value) && place.at('guest').isGiven === place.at('node').isGiven) {
-      yield place.finding('needs either guest or node', 'Write { guest: 100 } or { node: pve1 }.')
+  for (const location of file.all('clusters.*.runsQuorumOn')) {
+    if (isMap(location.value) && location.at('guest').isGiven === location.at('node').isGiven) {
+      yield location.finding('needs either guest or node', 'Write { guest: 100 } or { node: pve1 }.')
     }
   }
 }
 
+/** Checks that each probe is keyed by a guest, such as `vm:100`, and has exactly one target, which isn't local. */
 function* checkProbes(file: ConfigValue, role: ProcessRole): Iterable<PathFault> {
   for (const probe of file.all('probes.*')) {
     if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(parseKey(probe).name)) {
@@ -285,17 +301,19 @@ function* checkProbes(file: ConfigValue, role: ProcessRole): Iterable<PathFault>
 
     const url = URL.canParse(http.text ?? '') ? new URL(http.text ?? '') : undefined
     const hosts = [[tcp, hostAndPort(tcp.text ?? '')?.host] as const, [http, url && hostOf(url)] as const]
-    for (const [place, host] of hosts) {
+    for (const [target, host] of hosts) {
       const isLocal = host !== undefined && (isLoopback(host) || isLinkLocal(host))
       if (role === 'lab' || !isLocal) continue
 
       const hint = "Write the guest's own address."
-      yield place.finding("is an address of Quorum's own machine or link, not of a guest", hint)
+      yield target.finding("is an address of Quorum's own machine or link, not of a guest", hint)
     }
   }
 }
 
-/** An unattended installation erases a disk, so its machine, disk and network must be given completely. */
+/**
+ * Checks that the machine, disk and network of an unattended installation are fully specified, since it erases a disk.
+ */
 function* checkInstallations(written: ConfigValue): Iterable<PathFault> {
   const hosts = written.all('hosts.*').filter((host) => host.at('install').isGiven)
   for (const host of hosts) {

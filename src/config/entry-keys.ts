@@ -1,4 +1,7 @@
-/** A key under `power` or `probes` is a name, or a cluster and a name: `pve2`, `test/pve2`, `test/vm:100`. */
+/**
+ * Parses the keys under `power` and `probes` in quorum.yaml. A key is the name of a node or guest, optionally prefixed
+ * with its cluster: `pve2`, `test/pve2` or `test/vm:100`.
+ */
 
 interface EntryKey {
   name: string

@@ -1,8 +1,9 @@
 /**
- * Reads the optional files of environment variables in the folder of quorum.yaml.
+ * Loads the optional files of environment variables that sit next to quorum.yaml.
  *
- * Every process reads quorum.env, and then the files with the secrets that only it needs. A later file wins, and a
- * variable that is already set wins over all. An installation may also keep everything in quorum.env.
+ * Every process reads quorum.env, followed by the files that hold the secrets for its role, such as bot.env. A later
+ * file overrides an earlier one, and a variable that is already set in the environment overrides them all. An
+ * installation can also keep everything in quorum.env.
  */
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -27,23 +28,30 @@ export type EnvRole = keyof typeof envFilesByRole
 const limitBytes = 64 * 1024
 const syntaxHint = "Write one NAME='value' on each line, and begin a comment with #."
 
-/** Any other missing variable is reported where it is needed. Without one of these, Quorum would open another store. */
+/**
+ * The variables that select Quorum's data store. Without one of them we would silently open a different store, so a
+ * malformed line for these is an error. Any other missing variable is reported where it is needed.
+ */
 const storeVariables = ['REDIS_URL', 'QUORUM_KEY', 'QUORUM_DATA']
 
 export const locateEnvFile = (name: EnvFileName, env: Env): string =>
   resolve(dirname(env.QUORUM_CONFIG || 'quorum.yaml'), name)
 
+/** Returns whether this installation has per-process files, rather than keeping everything in quorum.env. */
 export const hasProcessFiles = (env: Env): boolean =>
   existsSync(locateEnvFile('bot.env', env)) || existsSync(locateEnvFile('worker.env', env))
 
-/** The file for a variable that quorum.yaml refers to at these places. */
-export function chooseEnvFile(places: readonly Path[]): EnvFileName {
-  const isUsedBy = (role: EnvRole): boolean => places.some((path) => mayRead(role, path))
+/** Returns the file that a variable belongs in, given the paths in quorum.yaml that refer to it. */
+export function chooseEnvFile(paths: readonly Path[]): EnvFileName {
+  const isUsedBy = (role: EnvRole): boolean => paths.some((path) => mayRead(role, path))
   if (isUsedBy('bot')) return isUsedBy('root-worker') ? 'quorum.env' : 'bot.env'
   return isUsedBy('worker') ? 'worker.env' : 'root.env'
 }
 
-/** Undefined if the file is missing, or this user may not read it. @throws ConfigFaults if it is no small text */
+/**
+ * Returns the file's text, or `undefined` if it is missing or unreadable.
+ * @throws ConfigFaults if the file is too large or isn't text
+ */
 export function readEnvText(path: string): string | undefined {
   const result = readTextFile(path, limitBytes, { allowsAnsi: true })
   if ('text' in result) return result.text
@@ -51,29 +59,32 @@ export function readEnvText(path: string): string | undefined {
   throw new ConfigFaults([createExternalFault(path, describeFileProblem(result, limitBytes), syntaxHint)])
 }
 
-interface EnvReading {
-  /** Without those that the environment has already. */
+interface EnvFileResult {
+  /** The variables from the files, except those that are already set in the environment. */
   variables: Env
-  /** Each names a line that was left out or is in doubt. None quotes it, since it may be a secret. */
+  /** Warnings about skipped or suspicious lines. They never quote the line, since it may contain a secret. */
   warnings: string[]
 }
 
-/** Reads the files of a process with these roles. @throws ConfigFaults for a line that must not be misread */
-export function readEnvFiles(env: Env, roles: readonly EnvRole[]): EnvReading {
+/**
+ * Reads and merges the files for a process that has these roles.
+ * @throws ConfigFaults if a `#` would cut off a value, or a malformed line seems to set one of `storeVariables`
+ */
+export function readEnvFiles(env: Env, roles: readonly EnvRole[]): EnvFileResult {
   const names = new Set(roles.flatMap((role) => envFilesByRole[role]))
-  const readings = [...names].map((name) => readEnvFile(locateEnvFile(name, env), env))
+  const results = [...names].map((name) => readEnvFile(locateEnvFile(name, env), env))
   return {
-    variables: Object.assign({}, ...readings.map(({ variables }) => variables)),
-    warnings: readings.flatMap(({ warnings }) => warnings),
+    variables: Object.assign({}, ...results.map(({ variables }) => variables)),
+    warnings: results.flatMap(({ warnings }) => warnings),
   }
 }
 
-function readEnvFile(path: string, env: Env): EnvReading {
+function readEnvFile(path: string, env: Env): EnvFileResult {
   const text = readEnvText(path)
   if (text === undefined) {
-    // Under systemd, only root may read the file, and passes its variables on.
-    const isMissed = existsSync(path) && !env.REDIS_URL && !env.QUORUM_KEY
-    return { variables: {}, warnings: isMissed ? [`${path} is skipped, because this user cannot read it.`] : [] }
+    // Under systemd, only root can read the file, and its variables are passed to us. So only warn if they are missing.
+    const shouldWarn = existsSync(path) && !env.REDIS_URL && !env.QUORUM_KEY
+    return { variables: {}, warnings: shouldWarn ? [`${path} is skipped, because this user cannot read it.`] : [] }
   }
 
   const parsed = parseEnvText(text)
@@ -89,10 +100,10 @@ function readEnvFile(path: string, env: Env): EnvReading {
     if (doubt === 'stray-quote') warnings.push(`${path}:${line} has a quote that does not enclose the value. ${hint}`)
   }
 
-  const unset = storeVariables.filter((name) => (env[name] ?? variables[name]) === undefined)
+  const unsetStoreVariables = storeVariables.filter((name) => (env[name] ?? variables[name]) === undefined)
   for (const { line, text } of parsed.unreadLines) {
-    // A name alone tells Compose to pass that variable on.
-    const name = unset.find((candidate) => text.includes(candidate) && text.trim() !== candidate)
+    // A bare name isn't an error: it tells Docker Compose to pass that variable through.
+    const name = unsetStoreVariables.find((candidate) => text.includes(candidate) && text.trim() !== candidate)
     if (name) faults.push({ line, column: 1, path: name, says: 'cannot be read', hint: syntaxHint })
     else warnings.push(`${path}:${line} sets no variable and is skipped. ${syntaxHint}`)
   }

@@ -1,6 +1,7 @@
 /**
- * Reads and validates the environment variables that configure a process, such as `REDIS_URL`. A wrong value becomes a
- * fault with a hint instead of an exception, so that all of them can be listed together with those of quorum.yaml.
+ * Reads and validates the environment variables that configure a process, such as `REDIS_URL`. Each invalid value
+ * becomes a `Fault` (an error with a hint) instead of an exception, so that all of them can be listed together with the
+ * errors in quorum.yaml.
  */
 
 import { X509Certificate } from 'node:crypto'
@@ -19,40 +20,47 @@ const maxPort = 65_535
 const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const
 export type LogLevel = (typeof logLevels)[number]
 
-/** Settings from environment variables. The key is not among them: `loadKey` reads it where it is used. */
+/** The settings from environment variables. `QUORUM_KEY` isn't included, because `loadKey` reads it when needed. */
 export interface Environment {
-  /** `QUORUM_CONFIG`. */
+  /** `QUORUM_CONFIG`, the path of quorum.yaml. */
   configPath?: string | undefined
-  /** `REDIS_URL`. Without it the lab starts a Redis of its own. */
+  /** `REDIS_URL`. If it is unset, the lab (Quorum on a simulated cluster) starts its own Redis. */
   redis?: RedisAddress | undefined
-  /** `QUORUM_DATA`, absolute; `.quorum` of the working folder unless set. */
+  /** `QUORUM_DATA` as an absolute path. Defaults to `.quorum` in the working directory. */
   dataDir: string
-  /** `LOG_LEVEL`, `info` unless set. */
+  /** `LOG_LEVEL`. Defaults to `info`. */
   logLevel: LogLevel
-  /** `NO_COLOR` switches this off (https://no-color.org). */
+  /** Whether to use colors in the terminal. `NO_COLOR` turns them off (https://no-color.org). */
   color: boolean
-  /** `PORT`, which hosts like Heroku set: `http.listen` on every address, unless the file has another one. */
+  /**
+   * `PORT`, which platforms like Heroku set. The HTTP server then listens on all addresses, unless `http.listen` is
+   * set.
+   */
   port?: number | undefined
-  /** `QUORUM_WEB_HOST`, which compose.yaml sets: the loopback address of a container cannot be reached from outside. */
+  /**
+   * `QUORUM_WEB_HOST`, the web chat's listen address. compose.yaml sets it because a container's loopback address can't
+   * be reached from outside.
+   */
   webHost?: string | undefined
-  /** `QUORUM_LAB_CONTROL`: the control API of the simulated cluster. Only `quorum lab` sets it. */
+  /** `QUORUM_LAB_CONTROL`, the URL of the simulated cluster's control API. Only `quorum lab` sets it. */
   labControl?: string | undefined
-  /** How often the lab had been reset when this process started. It has no variable. */
+  /** How many times the lab had been reset when this process started. This doesn't come from a variable. */
   labResets?: number | undefined
-  /** `QUORUM_TAKEOVER_MS`, for tests: how long a silent process keeps its jobs. 10 s unless set. */
+  /** `QUORUM_TAKEOVER_MS`, for tests: how long an unresponsive process keeps its jobs. Defaults to 10 seconds. */
   takeoverMs?: number | undefined
 }
 
-/** Reads the environment. An empty variable counts as unset. Throws `ConfigFaults` with every fault at once. */
+/** Reads the environment, treating empty variables as unset. Throws a `ConfigFaults` that lists every error. */
 export function readEnvironment(env: Env): Environment {
   const { environment, faults } = examineEnvironment(env)
   if (faults.length > 0) throw new ConfigFaults(faults)
   return environment
 }
 
-/** Reads the environment without throwing: it returns the faults, and what could be read. */
+/** Like `readEnvironment`, but returns the errors along with the valid settings instead of throwing. */
 export function examineEnvironment(env: Env): { environment: Environment; faults: Fault[] } {
   const faults: Fault[] = []
+  /** Parses a variable. Returns `undefined` if it is unset or invalid, and records the error in the latter case. */
   const readVariable = <T extends object | string | number>(
     name: string,
     parse: (text: string) => T | Fault,
@@ -81,7 +89,7 @@ export function examineEnvironment(env: Env): { environment: Environment; faults
   const ca = readVariable('REDIS_CA', (text) => readRedisCa(text, environment.redis))
   if (environment.redis && ca) environment.redis.ca = ca
 
-  // The key is only checked here, so that its fault is listed with the others.
+  // Validate the key without keeping it, so that an invalid key is reported along with the other errors.
   readVariable('QUORUM_KEY', (text) => parseKeyBytes(text) ?? keyFault)
   return { environment, faults }
 }
@@ -124,7 +132,9 @@ function parseTakeoverMs(text: string): number | Fault {
   )
 }
 
-/** Takes the certificates themselves too, because some hosts have variables but no files. */
+/**
+ * Reads `REDIS_CA`, which is a path or the PEM text itself, because some hosting platforms have variables but no files.
+ */
 function readRedisCa(pemOrPath: string, redis: RedisAddress | undefined): string | Fault {
   if (redis && !redis.tls) {
     return createExternalFault(

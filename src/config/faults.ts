@@ -1,36 +1,36 @@
 /**
- * How errors in the configuration are represented and printed. Each says where it is, what is wrong (`says`) and what
- * to do (`hint`). The place is written as `quorum.yaml:LINE:COLUMN`, which editors can open.
+ * Defines how configuration errors ("faults") are represented and printed. Each has a location, a description (`says`)
+ * and a suggested fix (`hint`). The location is printed as `quorum.yaml:LINE:COLUMN`, so that editors can jump to it.
  */
 
-/** What is wrong, and the next step. Neither text ever contains the value of a secret. */
+/** What is wrong and how to fix it. Neither text ever contains the value of a secret. */
 export interface FaultText {
   says: string
   hint: string
 }
 
 export interface Fault extends FaultText {
-  /** Lines count from 1. A fault that is not in the file, such as that of an environment variable, has 0. */
+  /** The line number, counting from 1. It is 0 for an error outside the file, such as in an environment variable. */
   line: number
   column: number
-  /** `clusters[0].poll`, `probes["vm:100"].tcp`, or the name of an environment variable. */
+  /** The invalid setting, such as `clusters[0].poll`, `probes["vm:100"].tcp` or the name of an environment variable. */
   path: string
 }
 
-/** Keys and list indexes. */
+/** The map keys and list indexes that lead to a value in quorum.yaml. */
 export type Path = readonly (string | number)[]
 
-/** A fault whose line is not looked up yet. */
+/** An error whose path hasn't been resolved to a line number yet. */
 export interface PathFault extends FaultText {
   path: Path
 }
 
-/** All faults of the configuration. The message lists them for people. */
+/** An error that holds all problems found in the configuration. Its message lists them in file order. */
 export class ConfigFaults extends Error {
   override readonly name = 'ConfigFaults'
   readonly faults: readonly Fault[]
 
-  /** @param file its name as it is shown before each line number */
+  /** @param file the file name to show before each line number */
   constructor(faults: readonly Fault[], file = 'quorum.yaml') {
     const ordered = [...faults].sort((a, b) => a.line - b.line || a.column - b.column)
     const count = ordered.length === 1 ? 'a fault' : `${ordered.length} faults`
@@ -44,7 +44,7 @@ function describeFault({ line, column, path, says, hint }: Fault, file: string):
   return `${[where, path, says].filter(Boolean).join(' ')}\n    ${hint}`
 }
 
-/** Makes a fault that is not in the file. Its `name` is that of an environment variable, or a path. */
+/** Creates an error that has no position in quorum.yaml. `name` is an environment variable or a file path. */
 export const createExternalFault = (name: string, says: string, hint: string): Fault => ({
   line: 0,
   column: 0,
@@ -53,7 +53,7 @@ export const createExternalFault = (name: string, says: string, hint: string): F
   hint,
 })
 
-/** `['probes', 'vm:100', 'tcp']` → `probes["vm:100"].tcp`. */
+/** Formats a path for display. For example, `['probes', 'vm:100', 'tcp']` becomes `probes["vm:100"].tcp`. */
 export const pathText = (path: Path): string =>
   path.reduce<string>((text, part) => {
     if (typeof part === 'number') return `${text}[${part}]`

@@ -1,22 +1,26 @@
-/** The kinds of value in `hosts[].install` of quorum.yaml, from which the answer file of Proxmox's installer is written. */
+/**
+ * The schemas for `hosts[].install` in quorum.yaml. These settings are used to generate the answer file for an
+ * unattended Proxmox installation.
+ */
 import { isIP } from 'node:net'
 import type { z } from 'zod'
 import { Secret } from '../core/secret.ts'
 import { leaf, map, matching, oneOf, rejectValue } from './kinds.ts'
 import { timeZone } from './people-kinds.ts'
 
-/** Keyboard layouts of Proxmox's installer. */
+/** The keyboard layouts that the Proxmox installer supports. */
 export const keyboards =
   'de de-ch dk en-gb en-us es fi fr fr-be fr-ca fr-ch hu is it jp lt mk nl no pl pt pt-br se si tr'.split(' ')
 export const filesystems = ['ext4', 'xfs', 'zfs-raid0', 'btrfs-raid0'] as const
 export type Filesystem = (typeof filesystems)[number]
 
-/** Installers get only the hash of a password, in one of the forms that Debian accepts. */
+/** A password hash in a crypt(3) format that Debian accepts. We never give an installer the password itself. */
 export const passwordHash = leaf(
   'the hash of a password',
   'Make it with: mkpasswd -m yescrypt, or openssl passwd -6, and take it from the environment or a file.',
   (text) => {
     if (!text.startsWith('$')) rejectValue('is no hash: a password itself is never handed to an installer')
+    // The prefixes stand for SHA-512 (`$6$`), yescrypt (`$y$`), gost-yescrypt (`$gy$`) and scrypt (`$7$`).
     return /^\$(?:6|y|gy|7)\$[\x21-\x7e]{20,400}$/.test(text)
       ? new Secret(text)
       : rejectValue('must be a hash of crypt(3)')
@@ -40,7 +44,10 @@ const wwn = matching(
   'Take ID_WWN_WITH_EXTENSION from: udevadm info --query=property DISK',
 )
 
-/** Settings of an unattended installation. The caller gives the kind of `hash`, since only one process requires it. */
+/**
+ * Builds the schema for the `install` section. The caller supplies the schema for `passwordHash`, because only one kind
+ * of process requires that secret.
+ */
 export const installMap = <H extends z.ZodType>(hash: H) =>
   map({
     serial,

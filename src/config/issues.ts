@@ -1,9 +1,10 @@
 /**
- * Turns zod's validation issues into faults that say what is wrong in quorum.yaml, on which line, and what to write.
+ * Converts zod's validation issues into errors that say what is wrong in quorum.yaml, on which line, and what to write
+ * instead.
  *
- * The schemas of kinds.ts use an issue's `message` to carry what is needed here: the sentence for a custom issue, the
- * hint for a list, and the allowed keys for a map. The last gives "Did you mean endpoints?" for `endpionts`. A wrong
- * value is quoted only if it cannot be a secret.
+ * The schemas in kinds.ts pass information to this file through an issue's `message`. It holds the error text for a
+ * custom issue, the hint for a list, and the allowed keys for a map. The allowed keys let us answer `endpionts` with
+ * "Did you mean endpoints?". An invalid value is only quoted if it can't be a secret.
  */
 import type { z } from 'zod'
 import { closestMatches } from '../core/closest-matches.ts'
@@ -14,7 +15,7 @@ import type { Source } from './source.ts'
 
 type Issue = z.core.$ZodIssue
 
-/** Translates an issue of zod (see kinds.ts) to faults. One issue can name several unknown keys. */
+/** Converts a zod issue to errors with line numbers. An issue about several unknown keys gives one error per key. */
 export function issueToFaults(issue: Issue, source: Source): Fault[] {
   const path = issue.path as Path
   if (issue.code === 'unrecognized_keys')
@@ -53,7 +54,7 @@ function describeUnknownKey(key: string, path: Path, allowedKeys: string, source
   }
 }
 
-/** The value as written, for the end of a sentence. Empty if it can be a secret. */
+/** Returns a suffix such as `, not "2d"` for the error text, or an empty string if the value might be a secret. */
 function formatValue(path: Path, source: Source): string {
   const written = source.written(path)
   if (written === undefined) return ''

@@ -1,8 +1,8 @@
 /**
- * Loads or creates the installation's key, with which Quorum signs what it stores in Redis and encrypts secrets.
+ * Loads or creates the installation's key, which Quorum uses to sign its data in Redis and to encrypt secrets.
  *
- * All processes of an installation need the same key, and with another one nothing that is stored can be verified. So
- * an existing file is never replaced, even if it is damaged: the process stops and asks for the old one.
+ * All processes of an installation need the same key, and stored data can't be verified with any other. So we never
+ * replace an existing key file, even a damaged one. The process stops instead and asks the user to restore the file.
  */
 import { randomBytes } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ export const keyFault: Fault = createExternalFault(
   'Make one with: openssl rand -hex 32',
 )
 
-/** Reads 32 bytes from 64 hexadecimal digits or base64 (either alphabet, with or without padding). */
+/** Parses a 32-byte key from hex or base64 (standard or URL-safe, padding optional). Returns `undefined` if invalid. */
 export function parseKeyBytes(text: string): Buffer | undefined {
   const trimmed = text.trim()
   if (/^[\da-f]{64}$/i.test(trimmed)) return Buffer.from(trimmed, 'hex')
@@ -31,9 +31,9 @@ export function parseKeyBytes(text: string): Buffer | undefined {
 }
 
 /**
- * The key that encrypts and signs: `QUORUM_KEY`, or the file `key` in `dataDir`, which is created if it does not exist (mode
- * 0600). Processes that start at the same time get the same key.
- * @throws ConfigFaults for a key of another length, a file that others may read, or a folder that cannot be written
+ * Returns the key from `QUORUM_KEY`, or else from the file `key` in `dataDir`, which is created with mode 0600 if it
+ * doesn't exist. Processes that start at the same time get the same key.
+ * @throws ConfigFaults if the key has the wrong length, other users can read its file, or the folder isn't writable
  */
 export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer {
   if (env.QUORUM_KEY) {
@@ -54,7 +54,7 @@ export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer
   }
 }
 
-/** Says where the key is, without reading or creating it. The `mode` of its file is in octal. */
+/** Returns where the key comes from, without reading or creating it. `mode` is the file's permissions in octal. */
 export function locateKey({ env, dataDir }: { env: Env; dataDir: string }) {
   if (env.QUORUM_KEY) return { kind: 'given' as const }
 
@@ -66,6 +66,7 @@ export function locateKey({ env, dataDir }: { env: Env; dataDir: string }) {
   }
 }
 
+/** Reads the key file. Returns `undefined` if it doesn't exist, and throws if it is invalid or not private. */
 function readKey(file: string): Buffer | undefined {
   try {
     const isReadableByOthers = (statSync(file).mode & 0o077) !== 0
@@ -85,7 +86,10 @@ function readKey(file: string): Buffer | undefined {
   throw new ConfigFaults([createExternalFault(file, 'does not hold a key of 32 bytes', hint)])
 }
 
-/** Writes the key under another name, then links it: so nobody reads half a key, and of several processes the first wins. */
+/**
+ * Creates the key file by writing a temporary file and hard-linking it into place. That way no process can read a
+ * half-written key, and if several processes race, the first link wins.
+ */
 function createKey(dataDir: string, file: string): Buffer {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
   const temporaryFile = `${file}.${process.pid}.${randomBytes(4).toString('hex')}`

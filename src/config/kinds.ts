@@ -1,9 +1,10 @@
 /**
- * The building blocks of the schema of quorum.yaml: zod types whose errors are whole sentences with a hint.
+ * The building blocks for the schema of quorum.yaml: zod types whose errors are full sentences with a hint.
  *
- * A value can be typed in the file or come from `${NAME}`, which is always text. So `leaf` turns every scalar into text
- * and parses that, and `8` and `"8"` mean the same. For example, `duration('1s', '24h')` reads `5m` as 300000 and
- * refuses `2d` with "must be a duration from 1s to 24h". Secrets are wrapped in `Secret`, so that they are not logged.
+ * A value is either written in the file or comes from a `${NAME}` reference, which is always a string. So `leaf`
+ * converts every scalar to a string before parsing it, and `8` and `"8"` mean the same. For example,
+ * `duration('1s', '24h')` parses `5m` as 300000 and rejects `2d` with "must be a duration from 1s to 24h". Secrets are
+ * wrapped in `Secret` so that they aren't logged.
  */
 import { z } from 'zod'
 import { Secret } from '../core/secret.ts'
@@ -14,12 +15,13 @@ import { withoutInvisible } from '../syntax/pasted.ts'
 const dayMs = 86_400_000
 
 /**
- * What the types below add to an issue of zod, whose message is what the fault says. Issues that zod raises by itself have the
- * hint as their message, or for a map its keys. No message contains the value: issues.ts adds it if it is no secret.
+ * The extra data on our custom zod issues, whose `message` is the error text. For issues that zod raises itself,
+ * `message` holds the hint instead, or a map's allowed keys. No message contains the invalid value; issues.ts appends
+ * it if it isn't a secret.
  */
 export interface IssueParams {
   hint: string
-  /** The value follows at the end of the sentence. */
+  /** Whether to append the invalid value to the error text. */
   showValue: boolean
 }
 
@@ -32,49 +34,52 @@ class InvalidValueError extends Error {
   }
 }
 
-/** Refuses a value in the `parse` of a `leaf` with a sentence of its own. */
+/** Rejects a value with a specific error text. Call this from the `parse` function of a `leaf`. */
 export function rejectValue(says: string, hint?: string): never {
   throw new InvalidValueError(says, hint)
 }
 
-/** What each kind of value must be, for docs/reference/configuration.md. */
+/** Records what each schema expects, for generating docs/reference/configuration.md. */
 export const expectations = z.registry<{ expects: string }>()
 
 /**
- * A single value. `expects` follows "must be", and `parse` returns undefined for what is no such value. It gets numbers and
- * booleans as text, like values from `${NAME}`.
+ * Builds the schema for a scalar value.
+ * @param expects completes the sentence "must be …"
+ * @param parse returns `undefined` for an invalid value. Numbers and booleans are passed as strings, just like values
+ *   from `${NAME}`.
  */
 export const leaf = <T>(expects: string, hint: string, parse: (text: string) => T | undefined) =>
   z
     .unknown()
     .transform((value, context): T => {
-      const refuse = (says: string, details: Partial<IssueParams> = {}): never => {
+      const addIssue = (says: string, details: Partial<IssueParams> = {}): never => {
         const params: IssueParams = { hint: details.hint ?? hint, showValue: details.showValue ?? false }
         context.addIssue({ code: 'custom', message: says, params: { ...params } })
         return z.NEVER
       }
 
-      if (value === undefined || value === null) return refuse('is missing')
-      if (typeof value === 'object') return refuse(`must be ${expects}, not a ${Array.isArray(value) ? 'list' : 'map'}`)
+      if (value === undefined || value === null) return addIssue('is missing')
+      if (typeof value === 'object')
+        return addIssue(`must be ${expects}, not a ${Array.isArray(value) ? 'list' : 'map'}`)
 
       try {
-        return parse(String(value)) ?? refuse(`must be ${expects}`, { showValue: true })
+        return parse(String(value)) ?? addIssue(`must be ${expects}`, { showValue: true })
       } catch (error) {
-        if (error instanceof InvalidValueError) return refuse(error.message, { hint: error.hint ?? hint })
+        if (error instanceof InvalidValueError) return addIssue(error.message, { hint: error.hint ?? hint })
         throw error
       }
     })
     .register(expectations, { expects })
 
-/** A map that allows no other keys. The message of its error is the list of allowed keys. */
+/** A map with a fixed set of keys. Its error message is the list of allowed keys, which issues.ts turns into a hint. */
 export const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
   z.strictObject(shape, { error: () => Object.keys(shape).join(' ') })
 
-/** A map whose keys people choose. */
+/** A map whose keys are chosen by the user. */
 export const named = <T extends z.ZodType>(value: T, example: string) =>
   z.record(z.string(), value, { error: () => `Write ${example}.` })
 
-/** @param min the smallest number of entries */
+/** A list with at least `min` entries. `example` is shown in the error's hint. */
 export const list = <T extends z.ZodType>(item: T, example: string, min = 1) => {
   const error = () => `Write ${example}.`
   return z.array(item, { error }).min(min, { error })
@@ -94,14 +99,14 @@ export const wholeNumber = (min: number, max: number) =>
     return number >= min && number <= max ? number : undefined
   })
 
-/** `250ms`, `2s`, `5m`, `1h` → milliseconds, from `min` to `max` (both written the same way). */
+/** A duration such as `250ms`, `2s`, `5m` or `1h`, parsed to milliseconds. `min` and `max` use the same format. */
 export const duration = (min: string, max: string) =>
   leaf(`a duration from ${min} to ${max}`, 'Write a whole number and its unit: 250ms, 2s, 5m or 1h.', (text) => {
     const ms = parseDurationMs(text)
     return ms !== undefined && ms >= parseDurationMs(min)! && ms <= parseDurationMs(max)! ? ms : undefined
   })
 
-/** `90d` → 90. */
+/** A duration such as `90d`, parsed to a whole number of days. */
 export const days = (min: number, max: number) =>
   leaf(`a number of days from ${min}d to ${max}d`, 'Write a whole number and d: 90d.', (text) => {
     const count = (parseDurationMs(text) ?? Number.NaN) / dayMs
@@ -116,14 +121,15 @@ function readSecret(text: string): Secret {
   return new Secret(text)
 }
 
-/** Any text that is not empty, exactly as it is written. */
+/** A non-empty secret, used exactly as written. */
 export const secret = leaf('text', secretHint, readSecret)
 
-/** A secret that a service has generated. It has no spaces or quotes, so those around it come from copying. */
+/** A token generated by a service. Tokens contain no spaces or quotes, so we strip any that were pasted around it. */
 export const tokenSecret = leaf('text', secretHint, (text) => {
   const token = withoutInvisible(text)
     .trim()
     .replace(/^["'“‘](.*)["'”’]$/, '$1')
+  // Catch a whole Proxmox token, such as `quorum@pve!bot=SECRET`.
   if (/^[^\s!]+![\w.-]+=/.test(token))
     rejectValue('holds the id of the token too', 'Write only what comes after the =.')
   if (/[^\p{ASCII}]/u.test(token))

@@ -1,12 +1,13 @@
 /**
- * Hides `${NAME}` references from the YAML parser. Inside `{ secret: ${TOKEN} }` their braces would be syntax, and
- * people would have to quote every reference. Each character is replaced by exactly one other, so errors keep their
- * columns.
+ * Hides `${NAME}` references from the YAML parser. In `{ secret: ${TOKEN} }`, the reference's braces would be parsed as
+ * YAML syntax, so users would have to quote every reference. Each character is replaced by exactly one other, which
+ * keeps the column numbers in error messages correct.
  */
 
+/** The start of Unicode's private use area, whose characters mean nothing to YAML. */
 const privateUseStart = 0xe000
 
-/** Replaces the characters of `${…}` by private-use ones, so that YAML does not read them and columns stay the same. */
+/** Replaces the ASCII characters of each `${…}` with private-use characters. `unmask` reverses this. */
 export const mask = (text: string): string =>
   text.replace(/\$\{[^{}"\n]*\}/g, (reference) =>
     reference.replace(/[\x20-\x7e]/g, (char) => String.fromCharCode(privateUseStart + char.charCodeAt(0))),

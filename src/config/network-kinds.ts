@@ -1,8 +1,8 @@
 /**
- * The kinds of value in quorum.yaml that name something outside: addresses, URLs, files and certificates.
+ * The schemas for values in quorum.yaml that refer to external things: addresses, URLs, files and certificates.
  *
- * People paste these from browsers and terminals, so endpoints, fingerprints and MAC addresses are accepted in their
- * usual spellings and returned in one form. For example, the endpoint `10.0.0.1` and the address bar's
+ * Users paste these from browsers and terminals, so we accept endpoints, fingerprints and MAC addresses in all their
+ * common formats and normalize them. For example, the endpoint `10.0.0.1` and the address bar's
  * `https://10.0.0.1:8006/#v1:0` both become `https://10.0.0.1:8006`.
  */
 import { accessSync, constants, statSync } from 'node:fs'
@@ -32,7 +32,7 @@ function parseUrl(text: string): URL {
   return url
 }
 
-/** A Proxmox node, as `https://host:port`; 8006 where no port is written. */
+/** A Proxmox node's address, normalized to `https://host:port`. The port defaults to 8006. */
 export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006.', (text) => {
   const url = parseUrl(text.includes('//') ? text.trim() : `https://${text.trim()}`)
   if (url.protocol !== 'https:') {
@@ -42,26 +42,26 @@ export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006
     )
   }
 
-  // The web interface keeps its state after a #, and other programs take the address with the path of the API.
+  // Allow a `#` fragment, where the Proxmox web UI keeps its state, and the `/api2/json` path that other tools expect.
   if (!/^\/(?:api2\/json\/?)?$/.test(url.pathname) || url.search !== '') {
     rejectValue('has something after the port', 'Write https://ADDRESS:8006 alone; the path /api2/json is added.')
   }
 
-  // The URL parser drops 443, the default port of https.
+  // The URL parser drops the default https port, so look for an explicit `:443` in the original text.
   const port = url.port || (/^[^#]*:443(?:[/#]|$)/.test(text) ? '443' : '8006')
   return `https://${url.hostname}:${port}`
 })
 
-/** A URL that may be shown. */
+/** A URL that is safe to display, because it contains no user name or password. */
 export const url = leaf('a URL', 'Write the whole address: https://…', (text) => parseUrl(text).href)
 
-/** The URL of a device that takes a login, and therefore only over TLS. */
+/** The URL of a device that we send credentials to, which must therefore use https. */
 export const httpsUrl = leaf('a URL with https', 'Write the whole address: https://…', (text) => {
   const parsedUrl = parseUrl(text)
   return parsedUrl.protocol === 'https:' ? parsedUrl.href : undefined
 })
 
-/** A URL to which secrets are sent: https, or http on this machine. */
+/** A URL that we send secrets to. It must use https, unless it points to this machine. */
 export const safeUrl = leaf('a URL', 'Write the whole address: https://…', (text) => parseSafeUrl(text).href)
 
 export function parseSafeUrl(text: string): URL {
@@ -72,7 +72,7 @@ export function parseSafeUrl(text: string): URL {
   return parsedUrl
 }
 
-/** The address at which people reach the bot, without a slash at the end. */
+/** The URL at which users reach the bot, without a trailing slash. */
 export const publicUrl = leaf('a URL', 'Write https://NAME, as people open it.', (text) => {
   const parsedUrl = parseSafeUrl(text)
   if (parsedUrl.search !== '' || parsedUrl.hash !== '')
@@ -80,7 +80,7 @@ export const publicUrl = leaf('a URL', 'Write https://NAME, as people open it.',
   return parsedUrl.href.replace(/\/+$/, '')
 })
 
-/** The base of a chat platform's API. Its library adds paths after `ending`. */
+/** The base URL of a chat platform's API. It must end in `ending`, because the client library appends paths to it. */
 export const apiUrl = (ending: '/api/' | '/api') =>
   leaf('a URL', `Write https://NAME${ending}.`, (text) => {
     const base = parseSafeUrl(text).href.replace(/\/+$/, '')
@@ -88,7 +88,7 @@ export const apiUrl = (ending: '/api/' | '/api') =>
     return ending === '/api/' ? `${base}/` : base
   })
 
-/** A file as an absolute path. Only the process that reads it requires that it is readable. */
+/** A file path, resolved against `folder`. Set `mustBeReadable` only for the process that actually reads the file. */
 export const file = (folder: string, { mustBeReadable }: { mustBeReadable: boolean }) =>
   leaf('the path of a file', `Write a path; a relative one starts at ${folder}.`, (text) => {
     if (text === '') return undefined
@@ -98,7 +98,7 @@ export const file = (folder: string, { mustBeReadable }: { mustBeReadable: boole
     return path
   })
 
-/** A folder as an absolute path. It may be created later. */
+/** A folder path, resolved against `folder`. The folder doesn't have to exist yet. */
 export const folderPath = (folder: string) =>
   leaf('the path of a folder', `Write a path; a relative one starts at ${folder}.`, (text) =>
     text === '' ? undefined : resolve(folder, text),
@@ -117,11 +117,12 @@ function requireReadable(path: string): void {
   rejectValue(`names ${path}, which is not a file`, 'Name the PEM file itself.')
 }
 
-/** A SHA-256 fingerprint, in the form that Proxmox shows: upper case with colons. */
+/** A SHA-256 fingerprint, normalized to the format that Proxmox shows: uppercase with colons. */
 export const fingerprint = leaf(
   "a certificate's SHA-256 fingerprint",
   'Copy it from the node: System → Certificates, or pvenode cert info.',
   (text) => {
+    // Strip separators and a label such as `SHA256 Fingerprint=`, which `openssl` prints.
     const hex = text
       .trim()
       .replace(/^(?:sha-?(?:256|1))? ?(?:fingerprint)? ?[=:]?/i, '')
@@ -133,7 +134,7 @@ export const fingerprint = leaf(
   },
 )
 
-/** A MAC address in lower case with colons. */
+/** A MAC address, normalized to lowercase with colons. */
 export const mac = leaf('a MAC address', 'Write it as bc:24:11:0a:0b:0c.', (text) => {
   const isWellFormed = /^[\da-f]{2}([:-][\da-f]{2}){5}$/i.test(text) || /^[\da-f]{12}$/i.test(text)
   return isWellFormed ? joinBytesWithColons(text.replace(/[:-]/g, '').toLowerCase()) : undefined

@@ -1,8 +1,8 @@
 /**
- * The kinds of value in quorum.yaml that describe people: their accounts, channels, languages and on-call times.
+ * The schemas for values in quorum.yaml that describe users: their accounts, channels, languages and on-call times.
  *
- * Accounts and channels are written with their platform, such as `slack:U1` or `discord:42`. For Slack and Discord only
- * ids are accepted, because people can change their display names, and roles are granted by these values.
+ * Accounts and channels are prefixed with their platform, as in `slack:U1` or `discord:42`. For Slack and Discord we
+ * only accept IDs, because roles are granted based on these values and users can change their display names.
  */
 import { closestMatches } from '../core/closest-matches.ts'
 import { languages } from '../core/language.ts'
@@ -10,34 +10,39 @@ import { normalizeTimes } from '../core/values/times.ts'
 import { leaf, oneOf, rejectValue } from './kinds.ts'
 
 const accountPattern = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u
+/** Matches a Slack user group, a Discord role, or everyone on a platform (`slack:*`). */
 const groupPattern = /^(?:slack:group:S[A-Z0-9]+|discord:role:\d{1,20}|(?:slack|discord|web):\*)$/
 const channelPattern = /^(?:slack:[CDG][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._-]{1,64})$/u
+/** Matches a name of up to 64 characters in any script, such as `ana` or `José O'Neil`. */
 const personNamePattern = /^[\p{L}\p{N}](?:[\p{L}\p{M}\p{N} ._'’-]{0,62}[\p{L}\p{M}\p{N}.'’])?$/u
 
-/** Text from macOS can have é as e and a combining accent. Both forms are one name, so it is kept composed (NFC). */
+/**
+ * Like `leaf`, but normalizes the text to NFC. Text from macOS can encode é as e plus a combining accent, and both
+ * forms must count as the same name.
+ */
 const nameLeaf: typeof leaf = (expects, hint, parse) => leaf(expects, hint, (text) => parse(text.normalize('NFC')))
 
-/** Whether an entry of `roles[].who` stands for several people. */
+/** Returns whether an entry in `roles[].who` refers to a group rather than a single user. */
 export const isGroup = (who: string): boolean => groupPattern.test(who)
 
 const whereToFindIdsHint =
   'In Slack: profile → Copy member ID. In Discord: Developer Mode, then Copy User ID. Names are never taken for ids.'
 
-/** One account: `slack:U1`, `discord:42`, `web:ana`. */
+/** A single user's account, such as `slack:U1`, `discord:42` or `web:ana`. */
 export const identity = nameLeaf('an identity: slack:U…, discord:NUMBER or web:NAME', whereToFindIdsHint, (text) => {
   if (groupPattern.test(text))
     rejectValue('is a whole group', 'Name the account of one person here; groups belong in roles[].who.')
   return accountPattern.test(text) ? text : undefined
 })
 
-/** Somebody in `roles`: an account, a group, everyone of a platform, or a name from `people`. */
+/** Someone who can be given a role: an account, a group, everyone on a platform, or a name from `people`. */
 export const roleHolder = nameLeaf(
   'a name from people or an identity: slack:U…, slack:group:S…, slack:*, discord:NUMBER, discord:role:NUMBER, web:NAME',
   whereToFindIdsHint,
   (text) => (accountPattern.test(text) || groupPattern.test(text) || personNamePattern.test(text) ? text : undefined),
 )
 
-/** Where messages go. */
+/** A channel to post messages in, such as `slack:C1`. */
 export const target = nameLeaf(
   'a channel: slack:C…, discord:NUMBER or web:NAME',
   'In Slack: channel details, at the bottom. In Discord: Developer Mode, then Copy Channel ID.',
@@ -66,7 +71,7 @@ export const timeZone = leaf('a time zone', 'Write its IANA name, for example Am
 const timeOfDayPattern = '([01]\\d|2[0-3]):([0-5]\\d)'
 const minuteOfDay = (hours: string | undefined, minutes: string | undefined) => Number(hours) * 60 + Number(minutes)
 
-/** `22:00-07:00` → minutes of the day. */
+/** A time range such as `22:00-07:00`, parsed to minutes since midnight. */
 export const quietHours = leaf('two times of the day', 'Write FROM-TO in 24 hours: "22:00-07:00".', (text) => {
   const match = new RegExp(`^${timeOfDayPattern}-${timeOfDayPattern}$`).exec(normalizeTimes(text))
   if (!match) return undefined
@@ -79,7 +84,7 @@ export const quietHours = leaf('two times of the day', 'Write FROM-TO in 24 hour
 
 const weekdays = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 
-/** `mon 09:00` → ISO weekday and minute of the day. */
+/** A weekly time such as `mon 09:00`, parsed to an ISO weekday (Monday is 1) and minutes since midnight. */
 export const handoff = leaf('a weekday and a time', 'Write it as "mon 09:00".', (text) => {
   const [, day = '', hours, minutes] = new RegExp(`^([a-z]{3}) ${timeOfDayPattern}$`).exec(normalizeTimes(text)) ?? []
   const weekday = weekdays.indexOf(day) + 1

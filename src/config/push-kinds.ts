@@ -1,12 +1,15 @@
-/** The kinds of value in quorum.yaml for push notifications. No fault quotes a value, since most of them are secrets. */
+/**
+ * The schemas for push notification settings (ntfy and Pushover) in quorum.yaml. Their errors never quote the value,
+ * since most of these are secrets.
+ */
 import { Secret } from '../core/secret.ts'
 import { expectations, leaf, rejectValue, tokenSecret } from './kinds.ts'
 import { parseSafeUrl } from './network-kinds.ts'
 
-/** The server's own rule for the name of a topic. */
+/** The topic names that an ntfy server accepts. */
 const topicPattern = /^[\w-]{1,64}$/
 
-/** Anybody who knows the topic on a public server can read it and write to it, so its URL is a secret. */
+/** An ntfy topic's URL. It is a secret, because anyone who knows a topic on a public server can read and post to it. */
 export const ntfyTopicUrl = leaf(
   'the URL of a topic',
   `Write https://SERVER/TOPIC, or \${NAME} for one in the environment.`,
@@ -23,7 +26,7 @@ export const ntfyTopicUrl = leaf(
   },
 )
 
-/** A user key or an application's token: Pushover gives both the same form. */
+/** A Pushover user key or application token. Both have the same format. */
 export const pushoverKey = tokenSecret
   .refine((key) => /^[A-Za-z0-9]{30}$/.test(key.reveal()), {
     message: 'must be 30 letters and digits',
@@ -31,7 +34,7 @@ export const pushoverKey = tokenSecret
   })
   .register(expectations, { expects: '30 letters and digits' })
 
-/** The base of Pushover's API, to which the paths of messages and receipts are added. */
+/** The base URL of Pushover's API, normalized to end in `/1`. The message and receipt paths are appended to it. */
 export const pushoverUrl = leaf('a URL', 'Write https://NAME/1, or leave it out.', (text) => {
   const { origin, pathname } = parseSafeUrl(text)
   const path = pathname.replace(/(?:\/1(?:\/messages\.json)?)?\/*$/, '')

@@ -1,6 +1,6 @@
 /**
- * Parses `REDIS_URL` into the address of a single server, a Unix socket, or a group of Sentinels, which are processes
- * that tell a client which Redis server is the master. The URL can hold a password, so no fault quotes it.
+ * Parses `REDIS_URL` into the address of a single server, a Unix socket, or a group of Redis Sentinels (which tell
+ * clients which server is the current master). The URL can contain a password, so errors never quote it.
  */
 import { Secret } from '../core/secret.ts'
 import { hostAndPort } from './address.ts'
@@ -13,7 +13,7 @@ export type RedisAddress = RedisLogin &
     | {
         kind: 'sentinel'
         sentinels: { host: string; port: number }[]
-        /** The name under which the sentinels know the master. */
+        /** The name that the Sentinels use for the master. */
         master: string
         tls: boolean
         sentinelPassword?: Secret | undefined
@@ -24,7 +24,7 @@ interface RedisLogin {
   db: number
   username?: string | undefined
   password?: Secret | undefined
-  /** `REDIS_CA`: the certificates (PEM) to trust in place of the public CAs. */
+  /** The PEM certificates from `REDIS_CA`, which are trusted instead of the public CAs. */
   ca?: string | undefined
 }
 
@@ -32,9 +32,9 @@ const formsHint =
   'Write redis://HOST:6379, rediss://USER:PASSWORD@HOST:6380/0, redis+sentinel://H1:26379,H2:26379/MASTER or unix:///PATH.sock.'
 
 /**
- * Reads `redis://`, `rediss://` (TLS), `redis+sentinel://h1:26379,h2:26379/master[/db]`, `rediss+sentinel://` and
- * `unix:///path.sock?db=1`. User names and passwords are percent-encoded.
- * @throws ConfigFaults, which never shows the URL, since it can contain a password
+ * Parses a URL of the form `redis://`, `rediss://` (TLS), `redis+sentinel://h1:26379,h2:26379/master[/db]`,
+ * `rediss+sentinel://` or `unix:///path.sock?db=1`. User names and passwords must be percent-encoded.
+ * @throws ConfigFaults if the URL is invalid
  */
 export function parseRedisUrl(url: string): RedisAddress {
   const result = redisAddress(url)
@@ -42,20 +42,21 @@ export function parseRedisUrl(url: string): RedisAddress {
   return result
 }
 
-/** Reads a URL like `parseRedisUrl`, but returns the fault. */
+/** Like `parseRedisUrl`, but returns the error instead of throwing it. */
 export function redisAddress(url: string): RedisAddress | Fault {
-  const refuse = (says: string, hint = formsHint) => createExternalFault('REDIS_URL', says, hint)
+  const createFault = (says: string, hint = formsHint) => createExternalFault('REDIS_URL', says, hint)
 
   const [, typedScheme = '', rest = ''] = /^([a-z+]+):\/\/(.*)$/is.exec(url.trim()) ?? []
   const scheme = typedScheme.toLowerCase()
   const readAddress = Object.hasOwn(readersByScheme, scheme) ? readersByScheme[scheme] : undefined
-  if (!readAddress) return refuse('is not a Redis URL')
+  if (!readAddress) return createFault('is not a Redis URL')
 
   try {
     return readAddress(splitUrl(typedScheme, rest))
   } catch (error) {
-    if (error instanceof BadUrl) return refuse(error.message, error.hint)
-    if (error instanceof URIError) return refuse('has a % that encodes nothing', 'Write a % of the password as %25.')
+    if (error instanceof BadUrl) return createFault(error.message, error.hint)
+    if (error instanceof URIError)
+      return createFault('has a % that encodes nothing', 'Write a % of the password as %25.')
     throw error
   }
 }
@@ -77,7 +78,7 @@ interface UrlParts {
   query: URLSearchParams
 }
 
-/** The standard URL parser cannot do this, because a sentinel URL has several hosts. */
+/** Splits the text after `://` into its parts. We can't use `URL`, because a Sentinel URL has several hosts. */
 function splitUrl(scheme: string, rest: string): UrlParts {
   const [beforeQuery = '', query = ''] = rest.split(/\?(.*)/s)
   const slashIndex = beforeQuery.indexOf('/')
@@ -114,7 +115,7 @@ function readDatabase(text: string | undefined): number {
 }
 
 function readHost(text: string, defaultPort: number): { host: string; port: number } {
-  // The colons of an IPv6 address stand in brackets.
+  // Ignore the colons of an IPv6 address, which is in brackets.
   const hasPort = /:\d+$/.test(text.replace(/^\[.*\]/, ''))
   const address = hostAndPort(hasPort ? text : `${text}:${defaultPort}`)
   if (!address || address.port === 0) throw new BadUrl('has no host, or a wrong port')

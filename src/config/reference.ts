@@ -9,8 +9,9 @@ import { findSecretUse } from './secret-places.ts'
 
 interface Setting {
   path: Path
+  /** A description of the allowed values, such as "a whole number from 0 to 10". */
   expects: string
-  /** `required`, `optional`, or the default. */
+  /** `required`, `optional`, or the default value formatted as Markdown code. */
   presence: string
 }
 
@@ -43,9 +44,12 @@ that it cannot read, and does not start if that line should set \`REDIS_URL\`, \
 | \`NO_COLOR\` | no colours in the terminal | |
 `
 
-/** Every key of quorum.yaml. */
+/** Returns every setting in quorum.yaml. */
 export const listSettings = (): Setting[] => listSettingsBelow(fileSchema('bot', '.'), [], 'required')
 
+/**
+ * Walks the zod schema and returns its scalar settings. In paths, `0` stands for any list item and `NAME` for any key.
+ */
 function listSettingsBelow(schema: z.core.$ZodType, path: Path, presence: string): Setting[] {
   const leaf = expectations.get(schema)
   if (leaf) return [{ path, expects: leaf.expects, presence }]
@@ -64,7 +68,7 @@ function listSettingsBelow(schema: z.core.$ZodType, path: Path, presence: string
   return Object.entries(schema.shape).flatMap(([key, value]) => listSettingsBelow(value, [...path, key], 'required'))
 }
 
-/** The paragraph of the example that has a section's key, with the comments that explain it. */
+/** Returns the paragraph of examples/quorum.yaml that contains a section, including its explanatory comments. */
 export function exampleOf(section: string): string {
   const example = readFileSync(new URL('../../../examples/quorum.yaml', import.meta.url), 'utf8')
   const paragraph = example.split('\n\n').find((text) => new RegExp(`^(?:# )?${section}:`, 'm').test(text))
@@ -72,17 +76,18 @@ export function exampleOf(section: string): string {
   return paragraph.trim()
 }
 
-/** Turns the wording of an error, such as "a whole number from 0 to 10", into the name of a type. */
-function nameType(expects: string): string {
+/** Shortens an error's wording to a type name: "a whole number from 0 to 10" becomes "integer from 0 to 10". */
+function formatType(expects: string): string {
   if (expects === 'text') return 'string'
   return expects.replace(/^(?:an?|the) /, '').replace('whole number', 'integer')
 }
 
 function writeTableRow({ path, expects, presence }: Setting): string {
+  // List the processes that need this secret. The secret may be the setting's parent, such as a whole token.
   const readers = (['bot', 'worker', 'root-worker'] as const).filter((role) =>
     [path, path.slice(0, -1)].some((place) => findSecretUse(role, place) === 'needs'),
   )
-  return `| \`${pathText(path).replaceAll('[0]', '[]')}\` | ${nameType(expects)} | ${presence} | ${readers.join(', ')} |`
+  return `| \`${pathText(path).replaceAll('[0]', '[]')}\` | ${formatType(expects)} | ${presence} | ${readers.join(', ')} |`
 }
 
 export function configurationReference(): string {

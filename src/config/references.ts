@@ -1,9 +1,10 @@
 /**
- * Fills in the references to environment variables and files with which quorum.yaml names its secrets.
+ * Resolves the `${NAME}` and `${file:PATH}` references that quorum.yaml uses to load secrets from environment variables
+ * and files.
  *
- * All processes share one file, but each needs only some of its secrets (secret-places.ts). A secret that this process
- * does not use is dropped before its reference is read. For example, a worker starts without `SLACK_BOT_TOKEN` although
- * the file refers to it, so that token need not exist on the worker's machine.
+ * All processes share one configuration file, but each only needs some of its secrets (see secret-places.ts). Secrets
+ * that this process doesn't use are dropped without resolving them. For example, a worker starts without
+ * `SLACK_BOT_TOKEN` even though the file refers to it, so that token doesn't have to be on the worker's machine.
  */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -16,17 +17,21 @@ export type Env = Readonly<Record<string, string | undefined>>
 
 interface Options {
   env: Env
-  /** Where relative paths in `${file:PATH}` begin. */
+  /** The folder that relative paths in `${file:PATH}` are resolved against. */
   folder: string
   role: ProcessRole
 }
 
 const maxFileBytes = 64 * 1024
+/** Returned in place of a value to remove it from its map or list. */
 const dropped = Symbol('dropped')
 
 /**
- * Replaces `${NAME}` and `${file:PATH}` by their values, in which no further references are replaced. `$${` is a plain `${`.
- * Secrets that `role` does not use are left out without being read, and optional ones if they are not set.
+ * Replaces `${NAME}` and `${file:PATH}` with their values, which aren't searched for further references. `$${` escapes
+ * a literal `${`.
+ *
+ * Secrets that `role` doesn't use are removed without being read, and so are optional secrets that can't be resolved.
+ * All other failures are returned in `findings`.
  */
 export function fillReferences(data: unknown, options: Options): { data: unknown; findings: PathFault[] } {
   const findings: PathFault[] = []
@@ -36,14 +41,16 @@ export function fillReferences(data: unknown, options: Options): { data: unknown
 
 function fillValue(value: unknown, path: Path, options: Options, findings: PathFault[]): unknown {
   const use = findSecretUse(options.role, path)
-  // The key of a power webhook stays without its value, so that the bot plans with the same device as the workers.
+  // Under `power`, keep the key of an unused secret (a webhook) without its value, so that the bot plans with the same
+  // device that the workers will use.
   if (use === 'never') return path[0] === 'power' ? undefined : dropped
 
   const findingsBelow: PathFault[] = []
   const filled = fillContents(value, path, options, findingsBelow)
+  // Drop an optional secret that couldn't be resolved, rather than reporting an error.
   if (use === 'may' && findingsBelow.length > 0) return dropped
 
-  // Docker Compose passes a variable that is not set as an empty one. The chat platform is off then.
+  // Docker Compose passes an unset variable as an empty one. Treat an empty chat secret as "this platform is off".
   const isEmptyReference = filled === '' && value !== ''
   const isChatSecret = path[0] === 'chat' && use !== 'open'
   if (isEmptyReference && isChatSecret) return dropped
@@ -64,6 +71,7 @@ function fillContents(value: unknown, path: Path, options: Options, findings: Pa
 }
 
 function fillText(text: string, path: Path, options: Options, findings: PathFault[]): string {
+  // Match the escape `$${` or a reference. `close` is empty if the reference's closing brace is missing.
   return text.replace(/\$\$\{|\$\{([^}]*)(\}?)/g, (match, reference: string | undefined, close: string | undefined) => {
     if (reference === undefined) return '${'
 
@@ -97,7 +105,7 @@ function describeUnsetVariable(name: string, env: Env): FaultText {
 
 function readReferencedFile(name: string, folder: string): string | FaultText {
   const file = resolve(folder, name)
-  const refuse = (reason: string): FaultText => ({
+  const describeProblem = (reason: string): FaultText => ({
     says: `takes its value from the file ${file}, which ${reason}`,
     hint: `Check the path (a relative one starts at ${folder}) and that this user may read it: ls -l ${file}`,
   })
@@ -105,17 +113,17 @@ function readReferencedFile(name: string, folder: string): string | FaultText {
 
   try {
     const stats = statSync(file)
-    if (!stats.isFile()) return refuse('is not a file')
-    if (stats.size > maxFileBytes) return refuse('is larger than 64 KiB')
+    if (!stats.isFile()) return describeProblem('is not a file')
+    if (stats.size > maxFileBytes) return describeProblem('is larger than 64 KiB')
 
     const result = readTextFile(file, maxFileBytes)
-    if ('cause' in result) return refuse(describeFileProblem(result, maxFileBytes))
-    if (hasUndecodedBytes(result.text)) return refuse('is not saved as UTF-8')
+    if ('cause' in result) return describeProblem(describeFileProblem(result, maxFileBytes))
+    if (hasUndecodedBytes(result.text)) return describeProblem('is not saved as UTF-8')
 
     const text = result.text.replace(/\n+$/, '')
-    return text === '' ? refuse('is empty') : text
+    return text === '' ? describeProblem('is empty') : text
   } catch (error) {
-    return refuse(describeReadError(error))
+    return describeProblem(describeReadError(error))
   }
 }
 
