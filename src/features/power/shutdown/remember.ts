@@ -1,10 +1,10 @@
 /**
- * Builds the shutdown record, from which `cluster start` learns which guests to start and what to restore in HA and
- * Ceph.
+ * Builds the record of a cluster shutdown, which later tells `cluster start` which guests to start and what to restore
+ * in HA and Ceph.
  *
- * A shutdown can find an unfinished record. For example, the power returns, the start has brought up two of ten guests,
- * and the power fails again. A fresh record would list only those two. So the new record inherits the other eight,
- * which are still "owed" a start, together with the earlier changes to HA and Ceph.
+ * A shutdown may find that the previous record is unfinished. For example, the power returns, the start brings up two
+ * of ten guests, and the power fails again. A fresh record would only list those two. So the new record inherits the
+ * other eight, which are still "owed" a start, along with the earlier changes to HA and Ceph.
  */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
@@ -14,10 +14,10 @@ import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
 import type { GuestSurvey } from './read-guests.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
 
-/** After this time, the guests that run are taken to be those that people want. */
+/** How long a shutdown counts as recent. After that, we assume that the running guests are the ones that users want. */
 const recentForMs = 24 * 3600_000
 
-/** Begins a record, or takes over one whose guests are still owed their start. */
+/** Creates the record for a new shutdown. If the previous record is unfinished, carries over its remaining work. */
 export async function openRecord(
   { job, payload, proxmox }: ShutdownContext,
   previous: ShutdownRecord | undefined,
@@ -48,7 +48,7 @@ export async function openRecord(
       record.id = previous.id
       record.beganAtMs = previous.beganAtMs
       record.offVmids = listGuestsToKeepOff(previous, survey)
-      // The return of the mains must not start a cluster that a person has shut down.
+      // If a user shut the cluster down, keep it that way, so that we don't start it when mains power returns.
       if (previous.orderedBy === 'person' && previous.phase === 'down') record.orderedBy = 'person'
       await inheritGuests(proxmox, record, previous, survey)
       inheritNodes(record, previous)
@@ -59,13 +59,19 @@ export async function openRecord(
   return record
 }
 
-/** Once people run the cluster again, a guest that they have left off is owed no start. Only a recent power cut is an exception. */
+/**
+ * Returns whether the record's guests should still be started. Once users have brought the cluster back by hand, we
+ * assume that any guests they left off should stay off, unless the shutdown was for a recent power cut.
+ */
 export function isStillOwed({ phase, backByHandAtMs, orderedBy, beganAtMs }: ShutdownRecord): boolean {
   if (phase === 'started') return false
   return backByHandAtMs === undefined || (orderedBy === 'ups' && Date.now() - beganAtMs < recentForMs)
 }
 
-/** Adds the guests that run by now, and those that are off and are owed nothing. */
+/**
+ * Adds the survey's running guests to `record.guests`, except those that must stay off, and its other stopped guests to
+ * `record.offVmids`.
+ */
 function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
   const ignoredSids = new Set(record.ignoredSids)
   const keptOff = new Set(record.offVmids)
@@ -73,7 +79,7 @@ function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
   for (const { vmid, kind, name, node, startup, isHaManaged } of survey.running) {
     if (keptOff.has(vmid)) continue
 
-    // HA notes the request to stop a guest before the guest is off.
+    // Keep an earlier `isHaManaged`, because a stop request changes the guest's HA state while it is still running.
     const previous = guestsByVmid.get(vmid)
     const wasHaManaged = isHaManaged || previous?.isHaManaged === true || ignoredSids.has(sidOf({ kind, vmid }))
     guestsByVmid.set(vmid, { ...previous, vmid, kind, name, node, startup, isHaManaged: wasHaManaged })
@@ -83,7 +89,10 @@ function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
   record.offVmids = [...new Set([...record.offVmids, ...survey.offVmids])].filter((vmid) => !guestsByVmid.has(vmid))
 }
 
-/** For a later reading of the same job: what has been started since is wanted. */
+/**
+ * Updates the record from a later survey in the same job. Guests that were started in the meantime will be started
+ * again.
+ */
 export function addLateGuests(
   record: ShutdownRecord,
   survey: GuestSurvey,
@@ -95,7 +104,10 @@ export function addLateGuests(
   addGuests(record, survey)
 }
 
-/** A guest that was off stays so, also if it runs only because its node has booted since. */
+/**
+ * Returns the guests that were off at the previous shutdown and should stay off. That includes any that are only
+ * running now because their node has just booted and started them (`onboot`).
+ */
 function listGuestsToKeepOff(previous: ShutdownRecord, { running }: GuestSurvey): number[] {
   const hasJustBooted = previous.phase !== 'stopping' && Date.now() - previous.beganAtMs < recentForMs
   const wanted = running.filter(({ startsOnBoot }) => !(startsOnBoot && hasJustBooted))
@@ -103,6 +115,7 @@ function listGuestsToKeepOff(previous: ShutdownRecord, { running }: GuestSurvey)
   return previous.offVmids.filter((vmid) => !wantedVmids.has(vmid))
 }
 
+/** Copies the previous record's guests, except those whose VMID now belongs to a different guest. */
 async function inheritGuests(
   proxmox: Proxmox,
   record: ShutdownRecord,
@@ -111,13 +124,13 @@ async function inheritGuests(
 ): Promise<void> {
   const seen = { vmids: previous.guests.map(({ vmid }) => vmid), atSeconds: previous.seenAtSeconds }
   const replaced = await bestEffort(findReplacedGuests(proxmox, seen), 'the start looks again')
-  // With the earlier time, the start can still tell a guest from its successor.
+  // If we couldn't check, keep the earlier time so that the start can still detect a reused VMID.
   if (!replaced) record.seenAtSeconds = previous.seenAtSeconds
 
   const replacedVmids = new Set(replaced)
   record.guests = previous.guests.filter(({ vmid }) => !replacedVmids.has(vmid))
 
-  // The downtime of a guest that has run again since counts from its next shutdown.
+  // Reset the guests that have run again since, so that their downtime counts from this shutdown.
   const runningVmids = new Set(running.map(({ vmid }) => vmid))
   for (const guest of record.guests.filter(({ vmid }) => runningVmids.has(vmid))) {
     delete guest.stoppedAtSeconds
@@ -125,7 +138,11 @@ async function inheritGuests(
   }
 }
 
-/** The UPS rule powers on only the nodes that it has shut down itself. */
+/**
+ * Copies the previous record's nodes that are now offline. If a user shut them down but this shutdown is automatic,
+ * drops their shutdown times, because an automatic start must only power on the nodes that were shut down
+ * automatically.
+ */
 function inheritNodes(record: ShutdownRecord, previous: ShutdownRecord): void {
   const keepsCommands = record.orderedBy === 'person' || previous.orderedBy === 'ups'
   const offline = previous.nodes.filter(({ name }) => !record.nodes.some((node) => node.name === name))

@@ -1,13 +1,18 @@
 /**
- * The job of `cluster shutdown`, which a person or the UPS rule starts. It records what runs, takes the guests out of
- * HA, stops them, sets Ceph's flags, shuts the nodes down and waits until they stop answering.
+ * Runs the `cluster shutdown` job, which is started by a user or automatically on battery (by the "UPS rule"). It:
  *
- * After a crash the job runs again from the top, and finished steps return their stored results. That is dangerous
- * here, because Quorum may have gone down with the cluster and resume hours later, when people are at work again. So
- * the job ends early as `stale` if a node has booted since it began, if a start has taken over its record, or if it was
- * interrupted for more than 15 minutes.
+ * 1. records which guests are running
+ * 2. takes the guests out of HA
+ * 3. stops the guests
+ * 4. sets Ceph's flags
+ * 5. shuts down the nodes, and waits until they stop responding
  *
- * A shutdown by the UPS rule also ends early if the mains return before the first node is told to shut down.
+ * After a crash the job runs again from the top, and `runStep` returns the stored results of finished steps. That is
+ * dangerous here, because Quorum may have gone down with the cluster and resume hours later, when users are back at
+ * work. So the job ends early as `stale` if a node has booted since it began, if a start has taken over its record, or
+ * if it was interrupted for more than 15 minutes.
+ *
+ * An automatic shutdown also ends early if mains power returns before the first node is told to shut down.
  */
 import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -31,10 +36,10 @@ import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
 import { NodeStopper, requireSameBoot } from './stop-nodes.ts'
 import { shutdownError } from './texts.ts'
 
-/** The first iteration of the step `down` reads how each node has ended. */
+/** The number under which the `down` step stores the duration. Its first result is the final state of each node. */
 const durationIteration = 2
 
-/** Further passes stop what somebody, or HA, has started meanwhile. */
+/** We make several passes over the guests, to catch any that a user or HA has started in the meantime. */
 const maxPasses = 3
 const upsAnswerTimeoutMs = 10_000
 
@@ -46,7 +51,7 @@ export async function runShutdown(context: ShutdownContext): Promise<OutcomeWith
 
     const { power, job, payload } = context
     if (error.reason === 'stale' && payload.orderedBy === 'ups') {
-      // The rule orders a failed shutdown again, and the new job begins with the cluster as it is now.
+      // Fail instead of ending quietly. The UPS rule retries a failed shutdown, with a new job and fresh data.
       const reading = await power.readUps(job.cluster)
       if (isPowerEnding(reading)) throw shutdownError('shutdown-interrupted')
     }
@@ -63,8 +68,8 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
     await addCardFields([{ name: translate('stubborn'), value: translate('forcesAfter', { time }) }])
   }
 
-  /** Ends the job before the work if the shutdown is no longer needed. A finished step returns its result unchecked. */
-  const guard =
+  /** Wraps a step's work so that it first throws if the shutdown is no longer needed. Finished steps skip the check. */
+  const ifStillNeeded =
     <T>(work: () => Promise<T>) =>
     async (): Promise<T> => {
       await shutdown.requireStillNeeded()
@@ -74,21 +79,22 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   if (record.phase === 'stopping') await expectGuestsToStop(context)
   const ha = await runStep(
     'ha',
-    guard(() => releaseHa(shutdown)),
+    ifStillNeeded(() => releaseHa(shutdown)),
   )
   const guests = await runStep(
     'guests',
-    guard(() => stopGuests(shutdown, beginning, ha.route)),
+    ifStillNeeded(() => stopGuests(shutdown, beginning, ha.route)),
   )
   const prepareForNodeShutdown = async () => {
     if (ha.route === 'through-ha') await waitUntilHaRests(shutdown)
     return setCephFlags(shutdown)
   }
-  const cephWarnings = await runStep('ceph', guard(prepareForNodeShutdown))
+  const cephWarnings = await runStep('ceph', ifStillNeeded(prepareForNodeShutdown))
   const nodeNames = beginning.nodes.map(({ name }) => name)
   const plan = await runStep('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
   const isFirstJobOfRecord = record.id === job.id
+  // Computes the duration without the time spent waiting for a user. Only stores it if this job began the record.
   const measure = async (endedAtMs = Date.now()) => {
     const durationMs = Math.max(0, endedAtMs - beginning.beganAtMs - guests.waitedForPersonMs)
     if (isFirstJobOfRecord) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs }
@@ -99,40 +105,43 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   if (record.phase === 'stopping') {
     await requireSameBoot(context, beginning.nodes)
     await shutdown.requireStillNeeded()
-    // Quorum may go down with its node, and then cannot measure the rest.
+    // Measure now if Quorum may go down with its node, since we then won't get to the end.
     if (context.power.findOwnPlace(job.cluster).kind !== 'not-stated') await measure()
   }
 
   await expectClusterToStayOff(context)
-  const nodes = new NodeStopper(shutdown, beginning.nodes, plan)
-  await nodes.commandAll({ mayFence: ha.route !== 'direct' })
-  const ends = await runStep('down', () => nodes.readEnds(beginning.absentNodes ?? []))
+  const nodeStopper = new NodeStopper(shutdown, beginning.nodes, plan)
+  await nodeStopper.commandAll({ mayFence: ha.route !== 'direct' })
+  const ends = await runStep('down', () => nodeStopper.readEnds(beginning.absentNodes ?? []))
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
   const durationMs = hasRunningNode
     ? undefined
-    : await runStep('down', () => measure(nodes.downSinceMs), durationIteration)
+    : await runStep('down', () => measure(nodeStopper.downSinceMs), durationIteration)
   const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
-  const resettingNodes = nodes.listResettingNodes(ends)
+  const resettingNodes = nodeStopper.listResettingNodes(ends)
   return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })
 }
 
-/** Writes the record, or finds that of an earlier attempt. @throws EndedEarly */
+/**
+ * Creates the shutdown record, or loads that of an earlier attempt of this job.
+ * @throws EndedEarly if the job is stale, or the UPS doesn't confirm an automatic shutdown
+ */
 async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
   const { power, job, payload, runStep } = context
-  const [reading, earlier] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
-  const isResumed = earlier?.shown.job === job.id
+  const [reading, storedRecord] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
+  const isResumed = storedRecord?.shown.job === job.id
 
-  const hasCommandedNodes = isResumed && earlier.phase !== 'stopping'
+  const hasCommandedNodes = isResumed && storedRecord.phase !== 'stopping'
   if (payload.orderedBy === 'ups' && !hasCommandedNodes) {
     if (!findUpsStatus(reading)) throw new EndedEarly('battery-unconfirmed')
     if (!isPowerEnding(reading)) throw new EndedEarly('mains-back')
   }
 
-  const hasStartBegun = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
-  if (hasStartBegun || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
+  const hasStartBegun = isResumed && (storedRecord.phase === 'starting' || storedRecord.phase === 'started')
+  if (hasStartBegun || (isResumed && new ShutdownJob(context, storedRecord).isStale)) throw new EndedEarly('stale')
 
-  const beginning = await runStep(rememberStep, () => remember(context, earlier, reading))
+  const beginning = await runStep(rememberStep, () => remember(context, storedRecord, reading))
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) throw new EndedEarly('stale')
   if (isResumed) await requireSameBoot(context, beginning.nodes)
@@ -142,7 +151,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   return { shutdown, beginning }
 }
 
-/** Retries for a shutdown by the UPS rule, which one lost reply must not cancel. */
+/** Reads the UPS. Retries for an automatic shutdown, so that a single lost response doesn't cancel it. */
 async function readFirstUps({ power, job, payload, pollUntil }: ShutdownContext): Promise<UpsReading> {
   let reading = await power.readUps(job.cluster)
   if (reading.state !== 'unknown' || reading.presumed || payload.orderedBy === 'person') return reading
@@ -154,6 +163,7 @@ async function readFirstUps({ power, job, payload, pollUntil }: ShutdownContext)
   return (await pollUntil(readAgain, { intervalMs: 1000, timeoutMs: upsAnswerTimeoutMs })) ?? reading
 }
 
+/** Reads which nodes and guests are running, and saves the shutdown record. Changes nothing in the cluster. */
 async function remember(
   context: ShutdownContext,
   earlier: ShutdownRecord | undefined,
@@ -162,7 +172,7 @@ async function remember(
   const { proxmox, payload, job } = context
   const beganAtMs = Date.now()
 
-  // Redis may have lost the steps of this job, and kept its record.
+  // The record may be past this point even though the step is running again, if Redis lost the job's steps.
   if (earlier?.shown.job === job.id && earlier.phase !== 'stopping') throw new EndedEarly('stale')
 
   const status = await proxmox.clusterStatus()
@@ -171,9 +181,9 @@ async function remember(
     throw new UserError('no-quorum', { cluster: job.cluster })
   }
 
-  // The switch of the cluster network may have gone with the mains, while each node still answers at its own address.
-  const answering = lacksQuorum ? await proxmox.reachableNodes({ wait: 'routine' }) : []
-  const online = [...new Set([...listUpNodes(status.members), ...answering])]
+  // Without quorum, try each node directly. The cluster network's switch may have lost power while they still run.
+  const reachableNodes = lacksQuorum ? await proxmox.reachableNodes({ wait: 'routine' }) : []
+  const online = [...new Set([...listUpNodes(status.members), ...reachableNodes])]
   const readTime = (name: string) =>
     bestEffort(proxmox.nodeTime(name, { wait: 'routine' }), 'the clock of another node will do')
   const [survey, monitors, times] = await Promise.all([
@@ -182,7 +192,7 @@ async function remember(
     Promise.all(online.map(readTime)),
   ])
 
-  // A person's request is stale if a node has booted since. The UPS rule's has just been confirmed by a new reading.
+  // A user's request is stale if a node has booted since. An automatic one was just confirmed by reading the UPS.
   if (payload.orderedBy === 'person') {
     await requireSameBoot(
       context,
@@ -200,6 +210,7 @@ async function remember(
   }
 }
 
+/** Stops all guests except Quorum's own, in up to `maxPasses` passes. Any that remain go down with their node. */
 async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: HaRoute): Promise<StoppedGuests> {
   const { context, record } = shutdown
   const place = context.power.findOwnPlace(context.job.cluster)
@@ -216,6 +227,7 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
     const requestedVmids = new Set(
       record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds).map(({ vmid }) => vmid),
     )
+    // Retry a guest that we gave up on if it never got a request and can take one now, such as after a lock is gone.
     const hasBecomeStoppable = ({ vmid, sighting }: RunningGuest): boolean =>
       !requestedVmids.has(vmid) && takesRequests({ sighting })
     const due = running.filter(
@@ -237,7 +249,10 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
   }
 }
 
-/** An armed HA would answer the request by changing the state of a `disabled` resource, and drops it for one in `error`. */
+/**
+ * Returns whether we can send the guest a shutdown request. We can't if HA would mishandle it: an armed HA would change
+ * the state of a `disabled` resource, and would drop the request for one in `error`.
+ */
 function canBeAsked({ haRequest, isHaManaged, isInHaError }: RunningGuest, route: HaRoute): boolean {
   if (route === 'direct' || haRequest === undefined || haRequest === 'ignored') return true
   if (route === 'with-node' || isInHaError) return false

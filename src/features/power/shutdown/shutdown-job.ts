@@ -1,9 +1,11 @@
 /**
- * The state that the steps of one `cluster shutdown` share, and the checks that end it early.
+ * The state that the steps of a `cluster shutdown` job share, and the checks that end the job early.
  *
- * A shutdown must stop when it is no longer wanted. One that the UPS rule has started ends when the mains return, so
- * its waits keep reading the UPS. And any shutdown ends after an interruption of more than 15 minutes, such as a crash
- * of the worker. To notice that, the job saves its record about once a minute as a heartbeat.
+ * A shutdown must stop once it is no longer wanted, which happens in two cases:
+ *
+ * - An automatic shutdown on battery ends when mains power returns, so we keep reading the UPS while we wait.
+ * - Any shutdown ends after an interruption of more than 15 minutes, such as a worker crash. To detect that, the job
+ *   saves its record about once a minute as a heartbeat.
  */
 
 import { z } from 'zod'
@@ -22,18 +24,19 @@ export const ShutdownPayload = z.object({ orderedBy: z.enum(['person', 'ups']) }
 
 export type ShutdownContext = RunContext<z.output<typeof ShutdownPayload>, typeof shutdownTexts.en>
 
-/** The cluster as it was when the shutdown began. */
+/** The state of the cluster when the shutdown began. */
 export interface Beginning {
   beganAtMs: number
   nodes: SeenNode[]
   runningVmids: number[]
-  /** The nodes outside the cluster, which get no command. Earlier releases did not store them. */
+  /** Nodes that were missing from the cluster, which we don't shut down. Not stored by earlier releases. */
   absentNodes?: string[]
 }
 
+/** The job's first step, whose stored result is also read after a failure. */
 export const rememberStep = defineStep('remember').returning<Beginning>()
 
-/** The shutdown must not go on, although nothing has failed. */
+/** Thrown if the shutdown must not continue even though nothing has failed. */
 export class EndedEarly extends Error {
   override readonly name = 'EndedEarly'
   readonly reason: 'mains-back' | 'battery-unconfirmed' | 'stale'
@@ -44,17 +47,20 @@ export class EndedEarly extends Error {
   }
 }
 
-/** Whether Proxmox has refused or not answered. A cancel, the loss of the job and a bug are something else. */
+/** Returns whether Proxmox rejected a request or didn't respond, as opposed to a cancellation, a lost job or a bug. */
 export const isFailedCall = (error: unknown): error is Error =>
   [UserError, Unavailable, PveError, OutcomeUnknown].some((kind) => error instanceof kind)
 
-/** After a longer interruption, people may have put the cluster back to work. */
+/** After an interruption longer than this, users may be using the cluster again. */
 const staleAfterMs = 15 * 60_000
 const heartbeatMs = 60_000
-/** A UPS is asked in each round of a wait. One that does not answer takes seconds to fail, so it is asked less often. */
+/**
+ * How long we reuse a UPS reading, by its state. We normally read on every poll, but an unresponsive UPS takes seconds
+ * to time out, so we try it less often.
+ */
 const upsValidForMs = { read: 0, unknown: 10_000, 'not-configured': Number.POSITIVE_INFINITY }
 
-/** What the steps of one shutdown share: its record, and what the UPS has said last. */
+/** Holds the shutdown's stored record and the latest UPS status. */
 export class ShutdownJob {
   readonly context: ShutdownContext
   readonly record: ShutdownRecord
@@ -66,12 +72,15 @@ export class ShutdownJob {
     this.record = record
   }
 
-  /** The status of the UPS while it is on battery. One that falls silent is taken to be as it was last seen. */
+  /**
+   * The UPS status if it is on battery, and otherwise `undefined`. If the UPS stops responding, we keep its last
+   * status.
+   */
   get battery(): UpsStatus | undefined {
     return this.#ups?.source === 'battery' ? this.#ups : undefined
   }
 
-  /** The UPS has ordered this shutdown, and is not on battery any more. */
+  /** Whether this is an automatic shutdown and the UPS is no longer on battery. */
   get areMainsBack(): boolean {
     return this.context.payload.orderedBy === 'ups' && this.battery === undefined
   }
@@ -96,7 +105,10 @@ export class ShutdownJob {
     this.#upsValidUntilMs = steadyNow() + upsValidForMs[reading.state]
   }
 
-  /** Saves the heartbeat and reads the UPS, if due. Call it in each poll. @throws EndedEarly if this process has stood still for too long */
+  /**
+   * Saves the heartbeat and reads the UPS when they are due. Call this on every poll.
+   * @throws EndedEarly if the job has been interrupted for too long
+   */
   async refresh(): Promise<void> {
     if (this.isStale) throw new EndedEarly('stale')
     if (this.#sinceHeartbeatMs > heartbeatMs) await this.save()
@@ -105,7 +117,10 @@ export class ShutdownJob {
     if (steadyNow() >= this.#upsValidUntilMs) this.noteUps(await power.readUps(job.cluster))
   }
 
-  /** Before each step that changes something. @throws EndedEarly */
+  /**
+   * Throws `EndedEarly` if the shutdown is stale or mains power is back. Call this before each step that changes
+   * something.
+   */
   async requireStillNeeded(): Promise<void> {
     await this.refresh()
     if (this.areMainsBack) throw new EndedEarly('mains-back')

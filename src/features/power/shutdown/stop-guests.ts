@@ -1,15 +1,15 @@
 /**
- * Stops the guests of a cluster in the reverse of their start order, across all nodes.
+ * Stops a cluster's guests in reverse start order, across all nodes.
  *
- * Proxmox applies the option `startup` only within one node. Here, guests with the same order form a group wherever
- * they run, and a group stops when the previous one is off. So a web server with order 2 on pve1 stops before its
+ * Proxmox only applies the `startup` option within each node. Here, guests with the same order form a group wherever
+ * they run, and each group stops once the previous one is off. So a web server with order 2 on pve1 stops before its
  * database with order 1 on pve2.
  *
- * On mains, a guest that exceeds its timeout leads to a question in the chat. On battery it is stopped by force,
- * backups are aborted, and all groups stop at once if the runtime is too short for the order.
+ * On mains power, we ask in the chat what to do about a guest that exceeds its timeout. On battery, we force it off,
+ * abort backups, and stop all groups at once if there isn't enough runtime left to keep the order.
  *
- * The state of this class is only in memory. After a crash the pass begins again with the guests that still run, and
- * the shutdown tasks that were already started are found again instead of being sent twice.
+ * This class only keeps its state in memory. After a crash, the pass starts over with the guests that are still
+ * running, and finds the shutdown tasks that were already started instead of sending them again.
  */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
@@ -45,7 +45,7 @@ import { requireSameBoot, type SeenNode } from './stop-nodes.ts'
 import { shutdownError } from './texts.ts'
 
 export interface StoppedGuests {
-  /** The guests that may still run, and go down with their node. */
+  /** The guests that may still be running, and will go down with their node. */
   leftVmids: number[]
   waitedForPersonMs: number
   warnings: string[]
@@ -53,42 +53,55 @@ export interface StoppedGuests {
 
 interface Pass {
   route: HaRoute
-  /** Counts from 1. */
+  /** The number of this pass over the guests, starting at 1. */
   pass: number
   nodes: readonly SeenNode[]
 }
 
 const polling = { intervalMs: 400, timeoutMs: 24 * 3600_000 }
-/** HA may be disarmed meanwhile, so the job does not wait for an answer for ever. */
+/** How long we wait for a user's answer. It is limited because HA may be disarmed in the meantime. */
 const answerTimeoutMs = 2 * 3600_000
-/** The manager of HA and its service on the node each take a request in their next round, and then have to force the guest. */
+/**
+ * Extra time for guests that are stopped through HA. The HA manager and the node's HA service each pick up the request
+ * in their next round, and may then have to force the guest off.
+ */
 const haDelaySeconds = 40
 const forcedStopTimeoutSeconds = 20
+/** How long the cluster may be unresponsive before the job fails. */
 const maxSilenceMs = 120_000
 
-/** The iterations of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
+/**
+ * The first number under which the `guests` step stores backup aborts, one per node. Lower numbers are used by the
+ * passes and the question, and higher ones by the guests' requests.
+ */
 const firstBackupIteration = 100
 
-/** One pass over the guests that run. Each poll reads them, decides whose turn it is, and sends what is due. */
+/**
+ * One pass over the running guests. Each poll reads their states, starts the next group if it is due, sends shutdown
+ * requests, and deals with guests that are late.
+ */
 export class GuestStopper {
   readonly #shutdown: ShutdownJob
   readonly #recordedByVmid: Map<number, RecordedGuest>
   readonly #question: ForceQuestion
   readonly #forceAfterSeconds: number
   readonly #abortedNodes = new Set<string>()
-  /** When HA has last stopped a guest, by node. Its other guests there may have waited for a worker until then. */
+  /**
+   * When HA last stopped a guest on each node. The node's other guests may have been queued until then, so their
+   * timeouts count from that time.
+   */
   readonly #haProgressAtSeconds = new Map<string, number>()
   readonly #leftVmids: number[] = []
   readonly #warnings = new Set<string>()
-  /** The groups whose turn has not come, the next one last. */
+  /** The groups that are still waiting for their turn. The next group is the last element. */
   readonly #waitingGroups: GuestStop[][]
-  /** The guests whose turn has come, and that are not off yet. */
+  /** The guests whose turn has come but that aren't off yet. */
   #stopping: GuestStop[] = []
   #offCount = 0
   readonly #guestCount: number
   readonly #nodes: readonly SeenNode[]
   #answeredAtMs = steadyNow()
-  /** A node that has not answered for a while may have booted meanwhile. */
+  /** Whether a node has failed to respond during this pass, in which case it may have rebooted. */
   #hasMissedAnswer = false
 
   constructor(shutdown: ShutdownJob, guests: readonly RunningGuest[], { route, pass, nodes }: Pass) {
@@ -110,12 +123,16 @@ export class GuestStopper {
     this.#waitingGroups = groupByStartOrder(guests).map((group) => group.map(toStop))
   }
 
-  /** @throws UserError `guests-still-run` if nobody has answered, and EndedEarly */
+  /**
+   * Polls until every guest is off or has been given up on.
+   * @throws UserError `guests-still-run` if nobody answers the question about late guests
+   * @throws EndedEarly if the shutdown is no longer needed
+   */
   async run(): Promise<StoppedGuests> {
     try {
       await this.#shutdown.context.pollUntil(() => this.#poll(), polling)
     } catch (error) {
-      // The process that has taken the job over may be asking by now.
+      // Leave the question open if another process has taken over the job, since that one may be asking it now.
       if (!(error instanceof LostJob)) await this.#question.close()
       throw error
     }
@@ -144,7 +161,10 @@ export class GuestStopper {
     return this.#stopping.length > 0 || hasMoreGroups ? undefined : 'done'
   }
 
-  /** A cluster that has lost its power must not keep this job, and its lock, from ending. */
+  /**
+   * Returns Proxmox's current time in seconds. Ends the job if the cluster stays unresponsive, so that a cluster
+   * without power can't keep the job running and holding its lock.
+   */
   async #readClock(): Promise<number> {
     try {
       const nowSeconds = await this.#shutdown.context.proxmox.nodeTime('localhost')
@@ -162,7 +182,7 @@ export class GuestStopper {
     if (this.#hasMissedAnswer) await requireSameBoot(this.#shutdown.context, this.#nodes)
   }
 
-  /** Reads these guests, and drops those that are off. */
+  /** Reads the current state of these guests, and removes those that are off from `#stopping`. */
   async #refreshStates(stops: readonly GuestStop[], nowSeconds: number): Promise<void> {
     const guests = stops.map(({ guest }) => guest)
     const observations = await readGuestObservations(this.#shutdown.context.proxmox, guests)
@@ -177,6 +197,7 @@ export class GuestStopper {
       if (isThroughHa) this.#haProgressAtSeconds.set(guest.node, nowSeconds)
     }
 
+    // Check whether someone else, a user or HA, forced off the guests that were slow to stop.
     const slow = [...off].filter((stop) => stop.forcedAtSeconds === undefined && this.#mayBeForced(stop, nowSeconds))
     await requestEach(slow, async (stop) => {
       if (await wasStoppedByForce(this.#shutdown.context, stop)) await this.#noteForced([stop])
@@ -187,6 +208,9 @@ export class GuestStopper {
     return request ? nowSeconds - request.atSeconds >= request.timeoutSeconds : failedRequestCount > 0
   }
 
+  /**
+   * Finds the new node of guests that have disappeared from theirs. A guest that no longer exists counts as stopped.
+   */
   async #followMigrations(missing: readonly GuestStop[]): Promise<void> {
     if (missing.length === 0) return
 
@@ -202,17 +226,18 @@ export class GuestStopper {
     }
   }
 
+  /** Starts the next group once the current one is off, or all remaining groups if the battery is running out. */
   async #beginGroups(nowSeconds: number): Promise<void> {
     const { battery, areMainsBack, context } = this.#shutdown
     const isHurried = battery !== undefined && !hasTimeForOrder(battery, this.#forceAfterSeconds)
-    // On battery a backup is aborted. Any other lock may last, and the next group does not wait for it.
-    const isGroupOpen = this.#stopping.some(
+    // On battery, don't wait for a locked guest, as the lock may last. Backups are the exception, since we abort them.
+    const isGroupStillStopping = this.#stopping.some(
       ({ sighting: { lock } }) => !battery || lock === undefined || lock === 'backup',
     )
-    if (areMainsBack || (isGroupOpen && !isHurried)) return
+    if (areMainsBack || (isGroupStillStopping && !isHurried)) return
 
     const groups = this.#waitingGroups.splice(isHurried ? 0 : -1)
-    const breaksOrder = groups.length > 1 || (groups.length > 0 && isGroupOpen)
+    const breaksOrder = groups.length > 1 || (groups.length > 0 && isGroupStillStopping)
     if (breaksOrder) this.#warnings.add(context.translate('hurried'))
 
     const stops = groups.flat()
@@ -244,7 +269,9 @@ export class GuestStopper {
     await requestEach(due, (stop) => requestShutdown(shutdown.context, stop, this.#findTimeoutSeconds(stop)))
   }
 
-  /** Records that HA's state `stopped` comes from this shutdown, so that the start does not take it for a person's choice. */
+  /**
+   * Records that we caused the guest's HA state `stopped`, so that the start doesn't mistake it for a user's choice.
+   */
   #noteStopByHa(guest: RunningGuest): void {
     const { record } = this.#shutdown
     record.haChange = 'guests-stopped'
@@ -269,10 +296,11 @@ export class GuestStopper {
   #findTimeoutSeconds({ guest }: GuestStop): number {
     const { battery } = this.#shutdown
     if (battery) return findGraceSeconds(battery, this.#forceAfterSeconds)
-    // With a timeout of 0, HA would stop the guest without asking it.
+    // Use the default for 0 too, because with a timeout of 0, HA would force the guest off without asking it first.
     return guest.startup.downSeconds || defaultDownSeconds
   }
 
+  /** Returns whether the guest has used up its time to shut down, or its shutdown request keeps failing. */
   #isLate(stop: GuestStop, nowSeconds: number): boolean {
     const { request, turnAtSeconds = nowSeconds, isThroughHa } = stop
     const { battery } = this.#shutdown
@@ -289,7 +317,8 @@ export class GuestStopper {
     const { battery, areMainsBack, context } = this.#shutdown
     const late = this.#stopping.filter((stop) => this.#isLate(stop, nowSeconds))
 
-    // A guest that is still shutting down is waited for, since a start that follows would take it for running.
+    // If mains power is back, only keep waiting for the guests that are shutting down. Otherwise the start that follows
+    // would think that they are running.
     if (areMainsBack) return this.#giveUp([...late, ...this.#stopping.filter(({ request }) => !request)])
 
     if (battery) {
@@ -306,6 +335,7 @@ export class GuestStopper {
     throw shutdownError('guests-still-run', { guests: names })
   }
 
+  /** Forces late guests off. Gives up on those that can't take the request or are still running after it. */
   async #force(late: readonly GuestStop[], nowSeconds: number): Promise<void> {
     const hasForceTimedOut = ({ forcedAtSeconds = nowSeconds }: GuestStop) =>
       nowSeconds - forcedAtSeconds > forcedStopTimeoutSeconds
@@ -330,9 +360,10 @@ export class GuestStopper {
     await this.#shutdown.save()
   }
 
+  /** Stops waiting for these guests, and reports them as possibly still running. */
   #giveUp(stops: readonly GuestStop[]): void {
-    const left = new Set(stops)
-    for (const { guest } of left) this.#leftVmids.push(guest.vmid)
-    this.#stopping = this.#stopping.filter((stop) => !left.has(stop))
+    const abandonedStops = new Set(stops)
+    for (const { guest } of abandonedStops) this.#leftVmids.push(guest.vmid)
+    this.#stopping = this.#stopping.filter((stop) => !abandonedStops.has(stop))
   }
 }

@@ -1,14 +1,14 @@
 /**
- * Tells the nodes of a cluster to shut down, wave by wave, and finds out what became of each.
+ * Tells a cluster's nodes to shut down in groups ("waves"), and finds out what happened to each.
  *
- * Proxmox starts no task for a node's shutdown, and in the end no node is left to report on the others. So each node is
- * probed: one that answers with an error or refuses the connection is still on, and only repeated silence suggests that
- * it is off. Its BMC (management controller), if it has one, can confirm that.
+ * Proxmox doesn't start a task for a node shutdown, and in the end no node is left to report on the others. So we probe
+ * each node. One that responds with an error or refuses the connection is still on, and only repeated silence suggests
+ * that it is off. Its BMC (management controller), if it has one, can confirm that.
  *
- * A command is noted in the shutdown record before it is sent. After a crash, a node whose result is not stored gets
- * the command only if it has been running without a break, so a node that has booted again is not shut down twice.
+ * We note each shutdown command in the stored record before sending it. After a crash, a node without a stored result
+ * only gets the command if it has been running the whole time, so we never shut down a node that has booted again.
  *
- * A reverse proxy hides refused connections, so a node behind one seems off some seconds too early.
+ * A reverse proxy hides refused connections, so a node behind one appears to be off a few seconds too early.
  */
 
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
@@ -28,49 +28,64 @@ import { isLastMinute } from './battery.ts'
 import { type NodePlan, readWatchdogs } from './node-plan.ts'
 import { EndedEarly, isFailedCall, type ShutdownContext, type ShutdownJob } from './shutdown-job.ts'
 
-/** A node that was online when the job began, with the time on its own clock. */
+/** A node that was online when the job began. `atSeconds` is that moment on the node's own clock. */
 export interface SeenNode {
   name: string
   atSeconds: number
 }
 
-/** `booted`: it runs, and has booted since the job began. `stopping`: it answers with an error, or refuses the connection. */
+/**
+ * The result of probing a node:
+ *
+ * - `running`: it has been running since the job began.
+ * - `booted`: it is running, but has rebooted since the job began.
+ * - `stopping`: it responds with an error or refuses the connection.
+ * - `silent`: there is no sign of life.
+ */
 type NodeAnswer = 'running' | 'booted' | 'stopping' | 'silent'
 
-/** `accepted`: it has answered the command. `unconfirmed`: it may have got it. `failed`: it has certainly not. */
+/**
+ * Whether a node got its shutdown command: it confirmed (`accepted`), may have (`unconfirmed`) or didn't (`failed`).
+ */
 type Delivery = 'accepted' | 'unconfirmed' | 'failed'
 
+/** The last thing that we know about a node at the end of the shutdown. */
 export type NodeEnd =
-  /** Its BMC says so, here and in the next case. */
+  /** The node is silent, and its BMC reports it as off (`off`) or as still on (`has-power`). */
   | 'off'
   | 'has-power'
+  /** The node accepted the command and has stopped responding. */
   | 'silent'
-  /** It has the command, and the node through which Quorum saw it is off. */
+  /** The node accepted the command, but we could only reach it through another node, which is now off. */
   | 'unseen'
+  /** The node is silent, but never confirmed the command. */
   | 'unknown'
   | 'still-on'
   | 'not-commanded'
   | 'booted'
-  /** It was outside the cluster and got no command, here and in the next two cases. */
+  /** In these three cases the node was missing from the cluster, so we didn't send it a command. */
   | 'absent'
   | 'absent-on'
   | 'absent-off'
 
 const maxCommandAttempts = 3
-/** A node that has the command answers until its HA service has ended its round. */
+/** How long a command may take to show an effect. A node keeps responding until its HA service finishes its round. */
 const appearTimeoutMs = 30_000
 const firstWaveTimeoutMs = 90_000
 const downTimeoutMs = 300_000
-/** A busy node misses a request, and one whose API is ending resets it. */
+/** We need several silent probes in a row, since a busy node can miss a request and a stopping API resets it. */
 const silentProbesNeeded = 3
 const intervalMs = 500
-/** The iteration of the step `nodes` that stores which nodes are still exposed. It is above those of the nodes. */
+/**
+ * The number under which the `nodes` step stores which nodes their watchdog may still reset ("exposed" nodes). It is
+ * higher than the numbers used for the nodes' commands.
+ */
 const exposedIteration = 1000
 
 async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: ProbeOptions): Promise<NodeAnswer> {
   const options = { ...route, wait: 'probe' } as const
   try {
-    // In this order, the time between the two reads cannot look like a boot.
+    // Read the time before the uptime, so that the delay between the two requests can't look like a reboot.
     const nowSeconds = await sendProbe((request) => proxmox.nodeTime(node.name, request), options)
     const { uptime } = await sendProbe((request) => proxmox.hostStatus(node.name, request), options)
     return uptime + 1 < nowSeconds - node.atSeconds ? 'booted' : 'running'
@@ -79,14 +94,14 @@ async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Pr
   }
 }
 
-/** @throws EndedEarly if a node has booted since it was seen */
+/** Throws `EndedEarly` if any of the nodes has rebooted since it was seen. */
 export async function requireSameBoot(context: ShutdownContext, nodes: readonly SeenNode[]): Promise<void> {
   const answers = await Promise.all(nodes.map((node) => probeNode(context, node, { prefer: node.name })))
   if (answers.includes('booted')) throw new EndedEarly('stale')
 }
 
 export class NodeStopper {
-  /** When the last node fell silent or was reported off, if this process has watched that. */
+  /** When the last node went silent or was reported off. Undefined unless this process saw it happen. */
   downSinceMs: number | undefined
   readonly #shutdown: ShutdownJob
   readonly #nodes: readonly SeenNode[]
@@ -101,7 +116,10 @@ export class NodeStopper {
     this.#exposedNodes = plan.watchdogs?.exposedNodes ?? []
   }
 
-  /** @param mayFence HA is armed, so the nodes of later waves must not be left waiting without quorum */
+  /**
+   * Sends the shutdown command to all nodes, in the order of the plan.
+   * @param mayFence whether HA is armed, in which case later waves must not be left waiting without quorum
+   */
   async commandAll({ mayFence }: { mayFence: boolean }): Promise<void> {
     const shutdown = this.#shutdown
     const { record } = shutdown
@@ -127,7 +145,7 @@ export class NodeStopper {
 
   async #commandWave(wave: readonly string[], nowSeconds: number): Promise<void> {
     const { context, record } = this.#shutdown
-    // A cancelled job sends no further command, so the record must not list one.
+    // Check for a cancellation first. A cancelled job sends no more commands, so the record must not list any.
     const isNewWave = record.nodes.some(({ name, commandedAtMs }) => wave.includes(name) && commandedAtMs === undefined)
     if (isNewWave && (await context.readStopRequest())) throw new Cancelled(context.job.id)
 
@@ -144,14 +162,19 @@ export class NodeStopper {
     await Promise.all(nodes.map((node) => this.#command(node)))
   }
 
-  /** @returns the nodes that are exposed afterwards. HA may have given them the guests of those that have left. */
+  /**
+   * Waits for the first nodes to leave while the others still provide quorum. Returns the nodes that their watchdog may
+   * reset now, which can have changed because HA may have moved guests to them.
+   */
   async #keepQuorumFor(firstNodes: readonly string[]): Promise<string[]> {
     const gone = await this.#waitUntilGone(firstNodes, downTimeoutMs)
     const remaining = this.#nodes.map(({ name }) => name).filter((name) => !gone.includes(name))
     return (await readWatchdogs(this.#shutdown, remaining, this.#exposedNodes)).exposedNodes
   }
 
-  /** The nodes that their watchdog may reset. Silence does not rule that out, since a node is also silent while it boots. */
+  /**
+   * Returns the nodes that their watchdog may reset. Silence doesn't rule that out, since a booting node is silent too.
+   */
   listResettingNodes(ends: Record<string, NodeEnd>): string[] {
     const armedNodes = this.#plan.watchdogs?.armedNodes ?? []
     const mayReset = ([name, end]: [string, NodeEnd]): boolean => {
@@ -163,7 +186,7 @@ export class NodeStopper {
       .map(([name]) => name)
   }
 
-  /** Waits until no node shows life, and says what is known of each. */
+  /** Waits until the nodes have stopped responding, or the timeout, and returns the final state of each. */
   async readEnds(absentNodes: readonly string[]): Promise<Record<string, NodeEnd>> {
     const answers = await this.#waitForSilence()
     const ends = [
@@ -207,10 +230,10 @@ export class NodeStopper {
     return this.#plan.indirectNodes.includes(name) ? 'unseen' : 'silent'
   }
 
-  /** A node that has only lost corosync still runs its guests. */
+  /** Checks a node that was missing from the cluster. If it only lost corosync, it is still running its guests. */
   async #readAbsentEnd(name: string): Promise<NodeEnd> {
     const { context } = this.#shutdown
-    const answer = await askNode(context.proxmox, name, this.#aimAt(name))
+    const answer = await askNode(context.proxmox, name, this.#probeOptionsFor(name))
     if (isAlive(judgeLiveness(answer))) return 'absent-on'
 
     const power = await waitForPowerOff(context, name, 0)
@@ -223,14 +246,14 @@ export class NodeStopper {
   }
 
   #probe(node: SeenNode): Promise<NodeAnswer> {
-    return probeNode(this.#shutdown.context, node, this.#aimAt(this.#findGateway(node.name) ?? node.name))
+    return probeNode(this.#shutdown.context, node, this.#probeOptionsFor(this.#findGateway(node.name) ?? node.name))
   }
 
-  #aimAt(onlyNode: string): ProbeOptions {
+  #probeOptionsFor(onlyNode: string): ProbeOptions {
     return { onlyNode, wait: 'probe', isHurried: this.#shutdown.battery !== undefined }
   }
 
-  /** Each node has two iterations of the step `nodes`: its command, and the result of that. */
+  /** Sends a node its command, once. The `nodes` step stores the command and its result under two numbers per node. */
   async #command(node: SeenNode): Promise<void> {
     const iteration = 2 * this.#nodes.indexOf(node) + 2
     const delivery = await this.#shutdown.context.runStep('nodes', () => this.#deliver(node, iteration), iteration + 1)
@@ -239,14 +262,15 @@ export class NodeStopper {
 
   async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
     const { proxmox, applyOnce, job } = this.#shutdown.context
-    // A node that is left behind without quorum may reset itself after a minute, so one slow call must not hold up the others.
+    // Keep the timeout short. A node left without quorum may reset after a minute, so one slow request must not hold up
+    // the others.
     const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, wait: 'routine' }
     let isAnswerLost = false
 
     const command = {
       call: `POST /nodes/${node.name}/status`,
       id: `shutdown ${node.name}`,
-      // After a crash, a node gets its command only if it has certainly been running all the time.
+      // After a crash, only send the command if we are sure that the node has been running the whole time.
       isDone: async () => isAnswerLost || (job.mayHaveActed && (await this.#probe(node)) !== 'running'),
       send: () =>
         proxmox.hostPower(node.name, 'shutdown', options).catch((error: unknown) => {
@@ -268,7 +292,10 @@ export class NodeStopper {
     return 'failed'
   }
 
-  /** Only a first wave without monitors is waited for, and only if that puts no other node at risk. */
+  /**
+   * Returns whether to wait for the first wave to leave before sending the next. We only do so if the cluster has Ceph
+   * monitors and none is in this wave, and if waiting doesn't put the remaining nodes at risk.
+   */
   async #shouldWaitFor(wave: readonly string[], { mayFence }: { mayFence: boolean }): Promise<boolean> {
     const { record, battery, context } = this.#shutdown
     const monitors = record.nodes.filter(({ isCephMonitor }) => isCephMonitor)
@@ -281,11 +308,12 @@ export class NodeStopper {
 
     const laterNodes = this.#plan.waves.slice(1).flat()
     const staying = votes.value.filter(({ name }) => laterNodes.includes(name))
-    // The extra vote is that of a QDevice, which may be gone with the mains.
+    // The remaining nodes need a majority even with one extra vote in the total, for a QDevice that may have lost
+    // power.
     return 2 * sumVotes(staying) > sumVotes(votes.value) + 1
   }
 
-  /** @returns the nodes that were seen to leave the cluster before the time or the battery ran out */
+  /** Waits for the nodes to leave the cluster, and returns those that did before the timeout or the battery ran out. */
   async #waitUntilGone(wave: readonly string[], timeoutMs: number): Promise<string[]> {
     const shutdown = this.#shutdown
     const { proxmox, pollUntil } = shutdown.context

@@ -1,3 +1,7 @@
+/**
+ * The texts of the `cluster shutdown` job: the labels of its steps, its progress and result messages, the question
+ * about guests that won't shut down, and its errors. The confirmation that precedes the job is in `plan-texts.ts`.
+ */
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
@@ -236,7 +240,6 @@ const es = defineTranslation(en, {
   },
 })
 
-/** The texts of the worker. */
 export const shutdownTexts = defineTexts({ en, es })
 
 export const shutdownError = createErrorFactory(en.errors)

@@ -1,37 +1,36 @@
 /**
- * Finds the nodes that would reset themselves during a cluster shutdown, and decides which of them can go before the
- * others.
+ * Finds the nodes that would reset instead of powering off during a cluster shutdown, and decides which of them can
+ * shut down before the others.
  *
- * The HA service of a node (its LRM, local resource manager) feeds a watchdog only while the node has quorum, the
- * majority of the cluster's votes. After a minute without that, the watchdog resets the node. At a shutdown the LRM
- * closes the watchdog, but only after the guests outside HA have stopped, and without quorum only if it has no active
- * service (HA guest).
+ * A node's HA service (the LRM, or local resource manager) only feeds its watchdog while the node has quorum. After a
+ * minute without that, the watchdog resets the node. During a shutdown the LRM closes the watchdog, but only after the
+ * guests outside HA have stopped. Without quorum, it only does so if it has no active HA guest ("service").
  *
- * The last nodes of a shutdown always lose quorum. So a node with an active service, or with slow guests, is "exposed":
- * it should leave while the others still provide quorum.
+ * The last nodes of a shutdown always lose quorum. So we call a node "exposed" if it has an active service or slow
+ * guests, and try to shut it down while the others still provide quorum.
  */
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { hasEachNodeMajority, type Voters } from '../../../cluster/hosts/quorum.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 
 export interface Watchdogs {
-  /** These reset if they stay on without quorum. */
+  /** Nodes that will reset if they stay on without quorum. */
   armedNodes: string[]
-  /** These may reset although they have their command, unless quorum lasts until they have left. */
+  /** Nodes that may reset even after being told to shut down, unless quorum lasts until they have left. */
   exposedNodes: string[]
 }
 
 interface HaFacts {
   entries: readonly HaEntry[]
-  /** `max_workers` of the datacenter. */
+  /** The datacenter's `max_workers` option. */
   maxWorkers?: number | undefined
-  /** The nodes that have guests left to stop, which can take minutes. */
+  /** The nodes that still have guests to stop, which can take minutes. */
   slowNodes: readonly string[]
 }
 
 const inactiveStates = ['stopped', 'freeze', 'error']
 const defaultMaxWorkers = 4
-/** An LRM starts its workers once a second, for eight seconds of each round. */
+/** An LRM starts its workers once a second during eight seconds of each round. */
 const startsPerWorkerAndRound = 8
 
 export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchdogs {
@@ -41,7 +40,8 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
   const hasActiveService = (node: string): boolean => listStates(node).some((state) => !inactiveStates.includes(state))
 
   if (findArming(entries).state === 'disarmed') {
-    // With quorum and an active service, the LRM opens its watchdog again at the shutdown, and stops each service once more.
+    // Even when HA is disarmed, an LRM with quorum and an active service reopens its watchdog during the shutdown and
+    // stops each service again. That is a risk if it has too many services for one round.
     const isQuorate = entries.every(({ quorate }) => quorate !== false)
     const needsSecondRound = (node: string): boolean => listStates(node).length > maxWorkers * startsPerWorkerAndRound
     return {
@@ -50,7 +50,7 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
     }
   }
 
-  // An LRM keeps its watchdog for ten minutes after its last service.
+  // Count LRMs that aren't idle too, because an LRM keeps its watchdog open for ten minutes after its last service.
   const busyLrms = entries.filter(({ type, status }) => type === 'lrm' && !status?.includes('(idle'))
   const armedNodes = nodes.filter((node) => hasActiveService(node) || busyLrms.some((lrm) => lrm.node === node))
   return { armedNodes, exposedNodes: armedNodes.filter((node) => hasActiveService(node) || slowNodes.includes(node)) }
@@ -63,9 +63,9 @@ export function keepsQuorumWithout(leaving: readonly string[], voters: Voters): 
 }
 
 /**
- * The exposed nodes that go first. Of three nodes two can, since quorum ends only when the second has left. If all three are exposed,
- * only one can.
- * @param neededNodes these must stay, to command the others
+ * Chooses the exposed nodes that shut down first. In a cluster of three, two exposed nodes can go together, since
+ * quorum only ends once the second has left. If all three are exposed, only one can go first.
+ * @param neededNodes nodes that must stay on so that we can send commands to the others
  */
 export function chooseFirstNodes(exposed: readonly string[], neededNodes: readonly string[], voters: Voters): string[] {
   const candidates = exposed.filter((node) => !neededNodes.includes(node))

@@ -1,12 +1,11 @@
 /**
- * The Ceph step of `cluster start`: waits until Ceph serves its data again, and clears the flags that the shutdown has
- * set.
+ * The Ceph step of `cluster start`. Waits until Ceph serves data again, and clears the flags that the shutdown set.
  *
- * A VM that is started on a Ceph that does not serve looks alive but never boots, so this comes before the guests. Ceph
- * serves when all its placement groups (the units in which it stores data) are active. The flag `noout` stays set while
- * a node and some OSDs (disk daemons) are missing, because Ceph would otherwise copy their data to the other nodes.
+ * This runs before we start the guests, because a VM whose Ceph isn't serving looks alive but never boots. Ceph is
+ * serving once all of its placement groups are active. We leave the `noout` flag set while a node and some OSDs are
+ * missing, because Ceph would otherwise copy their data to the other nodes.
  *
- * The result of the wait is stored, so after a crash the same flags are cleared, each only if it is still set.
+ * The job stores the result of the wait, so after a crash it clears the same flags, each only if it is still set.
  */
 import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
@@ -22,11 +21,11 @@ export interface CephResult {
 
 export const waitForCephMinutes = 10
 
-/** Iterations of the step `ceph`. The first one stores its result. */
+/** The numbers under which the `ceph` step stores its parts. Number 1 is the step's overall result. */
 const waitIteration = 2
 const firstFlagIteration = 3
 
-/** Ceph's health is of no use here, because the flags alone keep it at HEALTH_WARN. */
+/** Returns whether Ceph can serve all its data. Its health status is no help: our flags keep it at `HEALTH_WARN`. */
 function isServing({ hasActiveManager, pgStates, pgCount, upOsdCount }: CephStatus): boolean {
   const areAllActive = pgStates.every(({ states }) => states.includes('active') && !states.includes('stale'))
   return hasActiveManager && areAllActive && (pgCount === 0 || upOsdCount > 0)
@@ -40,11 +39,11 @@ export async function restoreCeph(
   const usesCeph = cephFlags.length > 0 || nodes.some(({ isCephMonitor }) => isCephMonitor)
   if (!usesCeph) return { state: 'not-used', clearedFlags: [], keptFlags: [] }
 
-  // The status is stored, so that the flags are decided once.
+  // Store the result of the wait, so that a resumed job makes the same decision about the flags.
   const ceph = await context.runStep('ceph', () => waitForCeph(context), waitIteration)
   if (ceph === 'not-serving') return { state: ceph, clearedFlags: [], keptFlags: cephFlags }
 
-  // Without noout, Ceph would copy all data of a missing node to the others after ten minutes.
+  // Without `noout`, Ceph would start copying a missing node's data to the others after ten minutes.
   const keepsNoout = missingNodes.length > 0 && ceph === 'lacks-osds'
   const keptFlags = cephFlags.filter((flag) => flag === 'noout' && keepsNoout)
   const clearedFlags = cephFlags.filter((flag) => !keptFlags.includes(flag))

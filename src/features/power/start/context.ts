@@ -1,9 +1,9 @@
 /**
- * The context of a `cluster start` job, and the waits that its steps use.
+ * The context type of the `cluster start` job, and the helpers that its steps use to wait.
  *
- * A start can wait for a long time, and holds the lock that a shutdown needs too. If the power fails again meanwhile,
- * the UPS rule could not shut the cluster down. So every wait here also reads the UPS, and fails the job with
- * `on-battery` when the battery needs the cluster to go down.
+ * A start can wait for a long time, and it holds the same lock that a shutdown needs. If the power fails again in that
+ * time, the automatic shutdown on battery (the "UPS rule") would be blocked. So every wait here also reads the UPS, and
+ * fails the job with `on-battery` if the cluster needs to go down.
  */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
@@ -19,7 +19,10 @@ export type StartContext = RunContext<z.output<typeof StartPayload>, typeof star
 export const pollIntervalMs = 2000
 const maxTaskMs = 24 * 3600_000
 
-/** A person may start a cluster on battery, but not keep the UPS rule from shutting it down: both jobs need the same lock. */
+/**
+ * Returns whether the start must stop because of a power cut. An automatic start stops as soon as the UPS is on
+ * battery. A user's start may continue on battery, but only until the UPS rule needs to shut the cluster down.
+ */
 async function mustYieldToBattery({ payload, power, job }: StartContext): Promise<boolean> {
   const rule = power.findUpsRule(job.cluster)
   if (payload.orderedBy === 'person' && !rule) return false
@@ -32,7 +35,7 @@ async function mustYieldToBattery({ payload, power, job }: StartContext): Promis
   return rule !== undefined && ups.runtimeSeconds !== undefined && ups.runtimeSeconds * 1000 <= rule.runtimeLeftMs
 }
 
-/** @throws UserError `on-battery` */
+/** Throws the user error `on-battery` if the start must stop because of a power cut. */
 export async function requirePower(context: StartContext): Promise<void> {
   if (!(await mustYieldToBattery(context))) return
 
@@ -42,7 +45,10 @@ export async function requirePower(context: StartContext): Promise<void> {
 
 export const isOnBattery = (error: unknown): boolean => error instanceof UserError && error.code === 'on-battery'
 
-/** Whether the condition was met in time. @throws UserError `on-battery` */
+/**
+ * Polls `isMet` while watching the UPS, and returns whether it became true before the timeout.
+ * @throws UserError `on-battery`
+ */
 export async function waitUntil(
   context: StartContext,
   isMet: () => Promise<boolean>,
@@ -55,7 +61,10 @@ export async function waitUntil(
   return (await context.pollUntil(check, { intervalMs: pollIntervalMs, timeoutMs })) === 'met'
 }
 
-/** Follows a task to its end. On battery it is left running. @throws UserError `on-battery`, or why the task has failed */
+/**
+ * Waits for a Proxmox task to finish while watching the UPS. In a power cut, the task is left running.
+ * @throws UserError `on-battery`, or the task's error
+ */
 export async function followTask(context: StartContext, step: 'guests' | 'stop', upid: string): Promise<void> {
   let hasEnded = false
   const taskEnd = context.waitForTask(step, upid).finally(() => {
@@ -64,7 +73,10 @@ export async function followTask(context: StartContext, step: 'guests' | 'stop',
   await Promise.race([taskEnd, waitUntil(context, async () => hasEnded, maxTaskMs).then(() => taskEnd)])
 }
 
-/** Takes out of the record what has been put back, so that a later start does not undo what people have changed since. */
+/**
+ * Applies a change to the stored shutdown record. Steps use this to remove what they have restored, so that a later
+ * start doesn't undo what users have changed since.
+ */
 export async function updateRecord(
   { power, job }: StartContext,
   change: (record: ShutdownRecord) => Partial<ShutdownRecord>,

@@ -1,11 +1,11 @@
 /**
- * Moves guests back that HA has given to other nodes while the cluster was off or booting.
+ * Moves guests back to their original node if HA reassigned them while the cluster was off or booting.
  *
- * If HA stays armed through a shutdown, it takes a node that boots a minute later than the others for failed, and
- * assigns that node's stopped guests to them. `cluster start` moves those guests back before it starts them, which
- * copies no memory.
+ * If HA stays armed during a shutdown, it treats a node that boots a minute later than the others as failed, and
+ * assigns that node's stopped guests to other nodes. `cluster start` moves those guests back before starting them, when
+ * there is no memory to copy.
  *
- * After a crash, a move is requested again only if HA does not show the guest on, or on its way to, its original node.
+ * After a crash, we only request a move again if HA doesn't show the guest on its original node or on its way there.
  */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { readHaPlace } from '../../../cluster/ha/place.ts'
@@ -18,12 +18,15 @@ import { concernsOneGuest, findGuestIteration } from './guest-power.ts'
 
 const movingStates = ['fence', 'recovery', 'migrate', 'relocate']
 
-/** After a boot, the HA manager may wait two minutes for its lock, and as long again for that of a node that it fences. */
+/** After a boot, the HA manager may wait two minutes for its own lock, and two more for that of a node it fences. */
 const settleTimeoutMs = 5 * 60_000
-/** HA reads requests in its rounds, and one that it drops leaves no trace. */
+/** How long we wait for a requested move. HA handles requests in rounds, and gives no sign if it drops one. */
 const beginTimeoutMs = 60_000
 
-/** The guests that only HA can have moved: their node went off with the shutdown and is back, and nobody has run the cluster since. */
+/**
+ * Returns the guests that, if they have moved, can only have been moved by HA: their node went down in the shutdown and
+ * is back, and nobody has been using the cluster since.
+ */
 export function listGuestsOfReturnedNodes(record: ShutdownRecord, missingNodes: readonly string[]): RecordedGuest[] {
   if (record.haChange !== 'guests-stopped' || !isStillOwed(record)) return []
 
@@ -32,7 +35,7 @@ export function listGuestsOfReturnedNodes(record: ShutdownRecord, missingNodes: 
   return record.guests.filter(({ isHaManaged, node }) => isHaManaged && returned.includes(node))
 }
 
-/** A guest that cannot be moved starts where it is, and the last card names it. */
+/** Moves the guests back. One that can't be moved will start where it is, and the final report mentions that. */
 export async function returnDisplacedGuests(context: StartContext, guests: readonly RecordedGuest[]): Promise<void> {
   if (guests.length === 0) return
   const { proxmox } = context

@@ -1,10 +1,10 @@
 /**
- * Starts or shuts down one guest during `cluster start`, and decides which errors concern only that guest, so that the
- * job can go on with the others.
+ * Starts or shuts down individual guests during `cluster start`, and decides which errors only affect one guest, so
+ * that the job can continue with the others.
  *
- * Guests are shut down here too, because a node that boots starts every guest with `onboot`, including those that were
- * off before the cluster's shutdown. The list of those guests is stored as a step. Each start or shutdown has its own
- * iteration, so after a crash its task is found again and not sent twice.
+ * A start also has to shut guests down, because a booting node starts every guest with `onboot`, including those that
+ * were off before the cluster shut down. The job stores the list of those guests. It also stores each request under its
+ * own number (`iteration`), so that after a crash it finds the existing task instead of sending the request twice.
  */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import {
@@ -21,10 +21,13 @@ import { toMessageError } from '../../../syntax/error-message.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 
-/** The search shares the label of the step `stop`, and needs a stored id of its own. */
+/** The number under which the `stop` step stores the list of guests to shut down, apart from its own result. */
 const searchIteration = 2
 
-/** Each guest has two iterations of the step `guests`. A VMID is at least 100, so the lowest ones are free for the step itself. */
+/**
+ * Returns the number under which the `guests` step stores a guest's move or start. VMIDs begin at 100, so the low
+ * numbers stay free for the step itself.
+ */
 export const findGuestIteration = (vmid: number, change: 'move' | 'start'): number =>
   2 * vmid + Number(change === 'start')
 
@@ -36,7 +39,10 @@ export async function startGuest(context: StartContext, { node, kind, vmid }: Gu
   await followTask(context, 'guests', await context.startTaskOnce('guests', task, findGuestIteration(vmid, 'start')))
 }
 
-/** @returns the guests that were asked to shut down. The last step reads whether they have. */
+/**
+ * Shuts down the guests that were off before but were started at boot, and returns them. The job's last step checks
+ * whether they have stopped.
+ */
 export async function stopGuestsStartedAtBoot(context: StartContext, record: ShutdownRecord): Promise<UnwantedGuest[]> {
   const undo: BootUndo = {
     proxmox: context.proxmox,
@@ -64,13 +70,16 @@ async function shutDownGuest(
 
 type GuestError = PveError | UserError | Unavailable
 
-/** Any other error ends the job or its attempt: a cancel, the battery, a cluster that does not answer. */
+/**
+ * Returns whether the error only affects one guest. Others, such as a cancellation, a power cut or an unresponsive
+ * cluster, end the job or its current attempt.
+ */
 export function concernsOneGuest(error: unknown): error is GuestError {
   if (error instanceof Unavailable) return concernsOneCall(error)
   return error instanceof PveError || (error instanceof UserError && !isOnBattery(error))
 }
 
-/** Proxmox's own line, where there is one. */
+/** Returns Proxmox's original error message if there is one, and otherwise ours. */
 export function describeGuestError({ strings, job }: StartContext, error: GuestError): string {
   if (error instanceof PveError) return redact(error.text)
 

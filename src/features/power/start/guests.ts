@@ -1,12 +1,12 @@
 /**
- * Starts the guests that ran before a cluster shutdown, in their start order across all nodes.
+ * Starts the guests that were running before a cluster shutdown, in their start order across all nodes.
  *
- * Proxmox applies the option `startup` only within one node. Here, guests with the same order form a group wherever
+ * Proxmox only applies the `startup` option within each node. Here, guests with the same order form a group wherever
  * they are, and the next group waits for their `up` delay. Booting nodes start their `onboot` guests at the same time,
- * so running start tasks are awaited and each guest is read again right before its start.
+ * so we wait for running start tasks and check each guest again right before starting it.
  *
- * A guest that cannot start does not fail the job: the reason is returned as a `StartObstacle`. After a crash all groups
- * are gone through again; guests that run are skipped, and a start task that was already sent is found again.
+ * A guest that can't start doesn't fail the job. We return the reason as a `StartObstacle` instead. After a crash we go
+ * through all groups again, skipping guests that are running and reusing start tasks that were already sent.
  */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { hasProcess, isStartTask, isStopTask, readGuests } from '../../../cluster/guests/guest-states.ts'
@@ -24,8 +24,8 @@ import { concernsOneGuest, describeGuestError, startGuest } from './guest-power.
 import { type FindMissingStorage, watchStorages } from './storages.ts'
 
 /**
- * Why a guest was not started. `gone`: it was deleted, and its VMID may be another guest's by now. `kept-off`: somebody has
- * told HA since to keep it off.
+ * Why a guest wasn't started. `gone` means that it was deleted, and its VMID may now belong to another guest.
+ * `kept-off` means that someone has since told HA to keep it off.
  */
 export type StartObstacle =
   | { vmid: number; kind: 'gone' | 'kept-off' }
@@ -37,11 +37,13 @@ interface StartRun {
   context: StartContext
   missingNodes: readonly string[]
   findMissingStorage: FindMissingStorage
-  /** HA was told to stop these, and stops even one that still runs until it is told otherwise. */
+  /**
+   * The guests that the shutdown stopped through HA. Even if one is still running, HA stops it until told otherwise.
+   */
   stoppedByHa: ReadonlySet<number>
 }
 
-/** HA works in rounds of 10 s, and after a boot it may wait two minutes for its locks. */
+/** How long we wait for guests to run. HA works in 10-second rounds, and may wait two minutes for its locks. */
 const runningTimeoutMs = 5 * 60_000
 const taskTimeoutMs = 5 * 60_000
 
@@ -73,6 +75,7 @@ export async function startGuests(
   return obstacles
 }
 
+/** Returns the VMIDs of the recorded guests that have since been deleted or replaced by another guest. */
 export async function findGoneGuests(
   proxmox: Proxmox,
   { guests, seenAtSeconds }: ShutdownRecord,
@@ -86,7 +89,7 @@ export async function findGoneGuests(
   return new Set(listVmids(guests.filter((guest) => !isSame(guest))))
 }
 
-/** Finds the guests that somebody has since told HA to keep off. Starting one would overwrite that with `started`. */
+/** Finds the guests that someone has since told HA to keep off. Starting one would reset its state to `started`. */
 async function readKeptOff(proxmox: Proxmox, { ignoredSids = [] }: ShutdownRecord): Promise<Set<number>> {
   if (ignoredSids.length === 0) return new Set()
 
@@ -96,7 +99,7 @@ async function readKeptOff(proxmox: Proxmox, { ignoredSids = [] }: ShutdownRecor
 
 export const listVmids = (guests: readonly { vmid: number }[]): number[] => guests.map(({ vmid }) => vmid)
 
-/** The guests that a shutdown through HA has left in the HA state `stopped`. */
+/** Returns the VMIDs that are in the HA state `stopped`, if the shutdown stopped guests through HA. */
 export async function readStoppedByHa(proxmox: Proxmox, { haChange }: ShutdownRecord): Promise<Set<number>> {
   if (haChange !== 'guests-stopped') return new Set()
 
@@ -113,7 +116,7 @@ async function startGroup(start: StartRun, group: readonly RecordedGuest[]): Pro
   const results = await requestEach(vmids, (vmid) => tryToStart(start, vmid, guests.get(vmid)))
   const obstacles = results.filter((result) => result !== 'started')
 
-  // A start fails if the node has begun its own in the same moment.
+  // Our start fails if the node began its own at the same moment, so wait for that one to finish.
   if (obstacles.some(({ kind }) => kind === 'failed')) await waitForPowerTasks(context, vmids)
 
   const leftToHa = vmids.filter((vmid, index) => results[index] === 'started' && start.stoppedByHa.has(vmid))
@@ -126,7 +129,10 @@ async function hasHaStarted(proxmox: Proxmox, vmids: readonly number[]): Promise
   return [...guests.values()].every((guest) => hasProcess(guest) || guest.haState === 'error')
 }
 
-/** A node may be starting one of these guests itself, and a shutdown that was cancelled may still be stopping one. */
+/**
+ * Waits for running start and stop tasks of these guests. A node may be starting one itself, and a cancelled shutdown
+ * may still be stopping one.
+ */
 async function waitForPowerTasks(context: StartContext, vmids: readonly number[]): Promise<void> {
   const vmidSet = new Set(vmids)
   const areTasksOver = async (): Promise<boolean> => {
@@ -149,7 +155,7 @@ async function tryToStart(start: StartRun, vmid: number, guest: Guest | undefine
     const storage = await findMissingStorage(guest)
     if (storage !== undefined) return { vmid, kind: 'no-storage', storage }
 
-    // Its node may have started it meanwhile.
+    // Check again, since its node may have started it while we waited for the storage.
     const needsStart = stoppedByHa.has(vmid) || !hasProcess(await context.proxmox.guestState(guest))
     if (needsStart) await startGuest(context, guest)
     return 'started'
@@ -159,7 +165,7 @@ async function tryToStart(start: StartRun, vmid: number, guest: Guest | undefine
   }
 }
 
-/** The `up` of a guest counts from its start, also if its node has started it. */
+/** Waits for the guests' `up` delays. We go by their uptime, so this also works if the node started them. */
 async function waitForUpDelays(context: StartContext, group: readonly RecordedGuest[]): Promise<void> {
   const delayed = group.filter(({ startup }) => startup.upSeconds)
   if (delayed.length === 0) return
