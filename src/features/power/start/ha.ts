@@ -1,11 +1,11 @@
 /**
- * Gives the guests back to Proxmox HA at the end of `cluster start`.
+ * Hands the guests back to Proxmox HA at the end of `cluster start`.
  *
- * The shutdown has set their HA resources to `ignored`, and has usually disarmed HA. Both are undone only after the
- * guests were started, because HA ignores the start order and would recover the guests of a node that is merely late. A
- * guest whose storage is missing stays ignored, since HA would fail to start it and put it into the state `error`.
+ * The shutdown set their HA resources to `ignored`, and usually disarmed HA. We only undo that after starting the
+ * guests, because HA doesn't follow the start order and would recover the guests of a node that is merely late. A guest
+ * whose storage is missing stays ignored, since HA would fail to start it and put it in the `error` state.
  *
- * After a crash the states are read again, and only the changes that are still missing are sent.
+ * After a crash we read the states again, and only send the changes that are still missing.
  */
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, findArming, readArming } from '../../../cluster/ha/arming.ts'
@@ -16,14 +16,19 @@ import { concernsOneGuest } from './guest-power.ts'
 import { listVmids, readStoppedByHa, type StartObstacle } from './guests.ts'
 
 /**
- * `untouched`: the shutdown has not changed it, or somebody has disarmed it again. `restored`: it stayed armed, and its guests are to run again.
- * `held`: it is left as it is, because it would put guests without their storage into the state `error`.
+ * What the start did about HA:
+ *
+ * - `untouched`: the shutdown didn't change HA, or someone has since disarmed it with the mode `freeze`.
+ * - `armed`: we armed HA.
+ * - `not-armed-yet`: we asked HA to arm, but it didn't do so in time.
+ * - `restored`: HA didn't need arming, and we told it to run its guests again.
+ * - `held`: we left HA disarmed, because it would put guests without their storage in the `error` state.
  */
 export type HaResult = 'untouched' | 'armed' | 'not-armed-yet' | 'restored' | 'held'
 
 /** After a boot, the HA manager may wait two minutes for its lock. */
 const armTimeoutMs = 4 * 60_000
-/** The iteration of the step `ha` that arms HA. The change of a resource uses its VMID. */
+/** The number under which the `ha` step stores the request to arm HA. A change to a resource uses its VMID. */
 const armIteration = 2
 
 export async function restoreHa(
@@ -56,7 +61,7 @@ export async function restoreHa(
   return (await waitUntil(context, effect.isDone, armTimeoutMs)) ? 'armed' : 'not-armed-yet'
 }
 
-/** The ignored resources of the record, without those whose guest has one of these obstacles. */
+/** Returns the HA resources that the shutdown set to `ignored`, except those whose guest has one of these obstacles. */
 function listSidsWithout(
   { ignoredSids = [] }: ShutdownRecord,
   obstacles: readonly StartObstacle[],
@@ -66,7 +71,7 @@ function listSidsWithout(
   return ignoredSids.filter((sid) => !vmids.has(vmidOfSid(sid)))
 }
 
-/** A resource that somebody has removed, or set to another state, stays as it is. */
+/** Sets the ignored resources back to `started`. Skips any that someone has removed or set to another state. */
 async function endIgnoring(
   context: StartContext,
   record: ShutdownRecord,
@@ -84,7 +89,7 @@ async function endIgnoring(
   }
 }
 
-/** Waits until the manager has taken up the resources again. @returns those that are still ignored, or that it has not taken up */
+/** Waits until the HA manager has picked up the resources again. Returns those that are still ignored or queued. */
 export async function readUnmanagedSids(
   context: StartContext,
   record: ShutdownRecord,
@@ -98,7 +103,7 @@ export async function readUnmanagedSids(
     const entries = await context.proxmox.haStatus()
     const recordedEntries = entries.filter(({ sid = '' }) => sids.has(sid))
     const ignored = recordedEntries.filter(({ requestState }) => requestState === 'ignored')
-    // A disarmed manager takes up nothing.
+    // A disarmed manager picks up nothing, so there is no point in waiting for it.
     const isArmed = findArming(entries).mode === undefined
     const queued = recordedEntries.filter(({ state }) => isArmed && state === 'queued')
 
@@ -109,7 +114,7 @@ export async function readUnmanagedSids(
   return unmanaged
 }
 
-/** A guest cannot be started through a node that is off, but HA can be told to run it. */
+/** Tells HA to start these guests. We can't start them ourselves, because their node is off. */
 async function requestStarts(
   { proxmox, applyOnce }: StartContext,
   record: ShutdownRecord,

@@ -1,14 +1,13 @@
 /**
- * Brings the nodes back for `cluster start`: powers them on, asks a person for those that it cannot, and waits for
- * quorum.
+ * Brings the nodes back for `cluster start`: powers them on, asks a user to do so where we can't, and waits for quorum.
  *
- * A node is powered on by its power device, or by Wake-on-LAN, for which another node must already run to send the
- * packet. The job waits up to 30 minutes for quorum (the majority of the votes, without which Proxmox starts no guest),
- * and then up to 5 for the remaining nodes. It goes on without those that are still missing, but waits for one that
- * has voted and is booting.
+ * We power a node on through its power device or with Wake-on-LAN, which needs another running node to send the packet.
+ * The job waits up to 30 minutes for quorum, without which Proxmox won't start guests, and then up to 5 minutes for the
+ * remaining nodes. It continues without any that are still missing, but waits for one that has joined the cluster and
+ * is still booting.
  *
- * After a crash the waits begin again. Nodes that are back by then are left alone, and the request to a person is
- * edited, not posted again.
+ * After a crash the waits start over. Nodes that are back by then are left alone, and the message asking a user for
+ * help is edited rather than posted again.
  */
 import { waitForBoot } from '../../../cluster/nodes/boot.ts'
 import { bootLimitMs } from '../../../core/evidence/node-boot.ts'
@@ -22,21 +21,24 @@ import { type NodeForPerson, PowerRequest } from './power-request.ts'
 import { type ClusterReturn, readClusterReturn } from './returned-nodes.ts'
 import { startError } from './texts.ts'
 
-/** Silent nodes are powered on again this often. All other times in this file are counted in these intervals. */
+/** How often we try again to power on the silent nodes. The waits in this file count time in these intervals. */
 const retryIntervalMs = 10_000
-/** A power device may need this long to boot, since it has only just got power itself. */
+/** How long a power device may need to boot, since it has only just got power back itself. */
 const deviceBootMs = 2 * 60_000
 export const waitForQuorumMinutes = 30
 export const waitForOthersMinutes = 5
 
-/** Iteration 1 of the step `nodes` stores its result, and iteration 2 the request to a person. */
+/**
+ * The `nodes` step stores each node's power-on request under its own number, starting with this one. Number 1 is the
+ * step's result and 2 is the message to the user.
+ */
 const firstSwitchIteration = 3
 
 type PowerOnResults = Map<string, PowerOnResult>
 
 /**
- * @returns the nodes that have stayed off although the cluster has quorum
- * @throws UserError `no-quorum-yet`, `on-battery`
+ * Powers on the nodes and waits for quorum. Returns the nodes that are still missing.
+ * @throws UserError `no-quorum-yet` or `on-battery`
  */
 export async function bringNodesBack(context: StartContext, record: ShutdownRecord): Promise<string[]> {
   await updateRecord(context, () => ({ phase: 'starting' }))
@@ -44,6 +46,7 @@ export async function bringNodesBack(context: StartContext, record: ShutdownReco
   const request = new PowerRequest(context)
   const cluster = await waitForNodes(context, record, request)
   const missing = listAbsent(cluster)
+  // Remove the shutdown times of the nodes that are back, so that only missing nodes still count as shut down.
   await updateRecord(context, ({ nodes }) => ({
     nodes: nodes.map((node) =>
       missing.includes(node.name) ? node : { name: node.name, isCephMonitor: node.isCephMonitor },
@@ -87,7 +90,7 @@ async function waitForNodes(
     await waitUntil(context, readAgain, retryIntervalMs)
 
     waitedMs += retryIntervalMs
-    // Nodes that are still going down have quorum too.
+    // Don't count the time while nodes are still shutting down, because they provide quorum too.
     const isQuorateAgain = cluster.quorum === 'quorate' && cluster.nodes.every(({ state }) => state !== 'going-down')
     quorateMs = isQuorateAgain ? quorateMs + retryIntervalMs : 0
   }
@@ -98,8 +101,9 @@ async function waitForNodes(
 }
 
 /**
- * The job does not wait for `startall`, which may need a guest of another node first. It also goes on if a boot stalls:
- * the other nodes' guests must start, and the watcher reports the stall.
+ * Waits until the nodes have booted far enough to run their HA services. We don't wait for their `startall` task, which
+ * may need a guest on another node first. We also continue if a boot stalls, because the other nodes' guests must
+ * start, and the cluster watcher reports the stall.
  */
 async function waitForHaServices(context: StartContext, { nodes }: ClusterReturn): Promise<void> {
   const pollUntil = (read: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) =>
@@ -119,7 +123,7 @@ function createSwitches(context: StartContext, record: ShutdownRecord): Map<stri
   return new Map(entries)
 }
 
-/** Ceph's monitors come first, because nothing else of Ceph works without them. */
+/** Powers on the nodes that don't respond. Ceph monitors go first, because the rest of Ceph needs them. */
 async function powerOnSilentNodes(switches: Map<string, NodeSwitch>, cluster: ClusterReturn): Promise<PowerOnResults> {
   for (const { name, state } of cluster.nodes) {
     if (state !== 'silent') switches.get(name)!.noteAwake()
@@ -139,11 +143,12 @@ async function powerOnSilentNodes(switches: Map<string, NodeSwitch>, cluster: Cl
 
 interface Situation {
   waitedMs: number
-  /** These are known to have no Wake-on-LAN address. */
+  /** The nodes that are known to have neither a power device nor a Wake-on-LAN address. */
   manualNodes: readonly string[]
   seen: ClusterReturn
 }
 
+/** Returns the nodes that a user has to power on or check, each with the reason to show. */
 function listNodesForPerson(
   { translate }: StartContext,
   results: PowerOnResults,
@@ -151,6 +156,7 @@ function listNodesForPerson(
 ): NodeForPerson[] {
   const states = [...results.values()].map(({ state }) => state)
   const isDeviceBooting = waitedMs < deviceBootMs && states.includes('device-failed')
+  // Wake-on-LAN needs a running node to send the packet, so check whether there is one or will be soon.
   const isSenderComing = cluster.quorum !== 'no-answer' || states.includes('on-its-way') || isDeviceBooting
 
   const findReason = (node: string, result: PowerOnResult): string | undefined => {

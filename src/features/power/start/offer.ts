@@ -1,10 +1,10 @@
 /**
- * Offers `cluster start` in the chat when nodes come back from a shutdown without it, as when somebody presses their
- * power buttons.
+ * Suggests `cluster start` in the chat when nodes come back from a shutdown without that command, for example because
+ * someone pressed their power buttons.
  *
- * Such a cluster looks healthy, but only its `onboot` guests run, and HA and Ceph's flags are still as the shutdown
- * left them. The key of the offer is a hash of the shutdown and its nodes, so repeated calls, from any process, post it
- * once.
+ * Such a cluster looks healthy, but only its `onboot` guests are running, and HA and Ceph's flags are still as the
+ * shutdown left them. The message's key is a hash of the shutdown and its nodes, so it is posted only once, however
+ * often and from whichever process this is called.
  */
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
 import { defineTexts, interpolate } from '../../../core/language.ts'
@@ -34,7 +34,7 @@ const offerTexts = defineTexts({
 type Services = Pick<DispatchServices, 'power' | 'jobs' | 'work' | 'outbox' | 'clusters' | 'hash'>
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>
 
-/** Posts the offer once, if it is due. Proxmox is asked only while the watcher sees a node that Quorum has shut down. */
+/** Posts the suggestion if it is due. Only queries Proxmox if the cluster watcher sees a node that we shut down. */
 export async function suggestStart(cluster: string, watch: Watch, services: Services): Promise<void> {
   const record = await services.power.readShutdown(cluster)
   if (!record || record.phase === 'started') return
@@ -42,7 +42,7 @@ export async function suggestStart(cluster: string, watch: Watch, services: Serv
   const shutDown = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
   if (shutDown.length === 0) return
 
-  // A start takes the nodes that are back out of this list, so a node that returns after it gets an offer of its own.
+  // A start removes the nodes that are back from `shutDown`, so a node that returns later gets a new message.
   const key = `o-${services.hash({ record: record.id, shutDown })}`
   if (await services.outbox.find(key)) return
   if (!(await isAnySeen(shutDown, watch))) return
@@ -58,6 +58,7 @@ export async function suggestStart(cluster: string, watch: Watch, services: Serv
   await services.outbox.put(card)
 }
 
+/** Returns whether the cluster watcher's stored state shows any of the nodes as up. */
 async function isAnySeen(nodes: readonly RecordedNode[], watch: Watch): Promise<boolean> {
   const view = await watch.view()
   if (!view || view.state === 'unseen') return false
@@ -68,7 +69,10 @@ async function isAnySeen(nodes: readonly RecordedNode[], watch: Watch): Promise<
   return nodes.some(({ name }) => state?.nodes[name]?.isOnline)
 }
 
-/** The UPS rule starts what it has shut down, unless its UPS has stopped answering. */
+/**
+ * Returns whether a start or shutdown job is pending, or an automatic start will follow. That is the case after an
+ * automatic shutdown on battery, unless the UPS has stopped responding.
+ */
 async function isSomebodyElseStarting(
   cluster: string,
   record: ShutdownRecord,

@@ -1,9 +1,9 @@
 /**
- * Powers on one node of a cluster that was shut down: by its BMC (management controller, through Redfish), by a
- * webhook, or by Wake-on-LAN from another node.
+ * Powers on one node of a cluster that was shut down, through its BMC (management controller, using Redfish), a
+ * webhook, or Wake-on-LAN from another node.
  *
- * A node that is still shutting down ignores the request, so it is repeated while the node does not answer. A
- * webhook is the exception, and webhook-switch.ts has its rule.
+ * A node that is still shutting down ignores the request, so we repeat it for as long as the node doesn't respond.
+ * Webhooks are the exception, and have their own rules in `webhook-switch.ts`.
  */
 import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
 import { WebhookSwitch } from '../../../cluster/nodes/webhook-switch.ts'
@@ -15,8 +15,12 @@ import type { StartContext } from './context.ts'
 import type { ClusterReturn } from './returned-nodes.ts'
 
 /**
- * `on-its-way`: it has power, or will get it once it is off. `needs-sender`: another node must run to send its Wake-on-LAN packet.
- * `by-hand`: Quorum cannot power it on, or has not shut it down.
+ * The result of trying to power on a node:
+ *
+ * - `on-its-way`: the node has power, or will get it once it has finished shutting down.
+ * - `needs-sender`: another node must be running to send the Wake-on-LAN packet.
+ * - `by-hand`: we can't power it on, or we weren't the ones who shut it down.
+ * - `device-failed`: its power device returned an error.
  */
 export type PowerOnResult =
   | { state: 'on-its-way' | 'needs-sender' | 'by-hand' }
@@ -31,7 +35,10 @@ export class NodeSwitch {
   #lastSeenAtMs: number
   #isAudited = false
 
-  /** `iteration` is that of the step `nodes`. `isAwake` says whether the cluster sees the node. */
+  /**
+   * @param options.iteration the number under which the job's `nodes` step stores the request
+   * @param options.isAwake returns whether the cluster sees the node
+   */
   constructor(context: StartContext, node: RecordedNode, options: { iteration: number; isAwake(): Promise<boolean> }) {
     this.#context = context
     this.#node = node
@@ -43,12 +50,12 @@ export class NodeSwitch {
     this.#lastSeenAtMs = steadyNow() - sinceCommandMs
   }
 
-  /** Notes that the node has not finished its shutdown. */
+  /** Records that the node has just been seen, so it hasn't finished shutting down yet. */
   noteAwake(): void {
     this.#lastSeenAtMs = steadyNow()
   }
 
-  /** Called again and again while the node is silent: one that was still shutting down has ignored the first time. */
+  /** Tries to power on the node. Call this repeatedly while it is silent, in case it was still shutting down. */
   async powerOn({ quorum }: ClusterReturn): Promise<PowerOnResult> {
     const { powerDevices, strings } = this.#context
     const { name, commandedAtMs } = this.#node
@@ -76,7 +83,10 @@ export class NodeSwitch {
     })
   }
 
-  /** A BMC, the lab and Wake-on-LAN do nothing to a node that is on. The audit trail has the first time. */
+  /**
+   * Sends a request that is safe to repeat: a BMC, the lab (the simulated cluster) and Wake-on-LAN do nothing to a node
+   * that is on. Only the first request goes through `applyOnce`, which writes it to the audit trail.
+   */
   async #sendRepeatably(): Promise<void> {
     if (this.#isAudited) return this.#send()
 
@@ -92,14 +102,14 @@ export class NodeSwitch {
     const { powerDevices, proxmox } = this.#context
     const { name } = this.#node
 
-    // The lab has a switch for every node, and often no node that could send a packet.
+    // In the lab every node has a switch, and there is often no running node that could send a packet.
     if (powerDevices.powerControl(name).canCutPower) await switchOnByDevice(this.#context, name)
     else await proxmox.wakeHost(name, { avoid: [name] })
   }
 }
 
 function describeFailure(error: unknown): PowerOnResult {
-  // The node that was to send the packet has not answered.
+  // The node that should have sent the Wake-on-LAN packet didn't respond.
   if (error instanceof Unavailable || error instanceof OutcomeUnknown) return { state: 'needs-sender' }
   if (error instanceof PveError) return { state: 'by-hand' }
   if (!(error instanceof UserError)) throw error

@@ -1,18 +1,19 @@
 /**
- * Asks a person to press the power buttons of the nodes that `cluster start` cannot power on.
+ * Asks a user to press the power buttons of the nodes that `cluster start` can't power on itself.
  *
- * The request is one message in the job's thread, which notifies once and is edited as the nodes appear. A step stores
- * that it was posted, so that a job which resumes after a crash with all nodes on still marks it as done.
+ * The request is a single message in the job's thread, such as "Please power on pve2, pve3". It notifies users once,
+ * and is edited as the nodes come back. The job stores the fact that it was posted, so that it can still mark the
+ * message as done if it resumes after a crash and finds all nodes on.
  */
 import type { StartContext } from './context.ts'
 
-/** A node that a person has to power on, and why. */
+/** A node that a user has to power on, and why. */
 export interface NodeForPerson {
   node: string
   reason: string
 }
 
-/** The iteration of the step `nodes` that stores whether the request was posted. */
+/** The number under which the job's `nodes` step stores whether the request was posted. */
 const postedIteration = 2
 
 export class PowerRequest {
@@ -38,9 +39,10 @@ export class PowerRequest {
     await postInThread('person', { title, state: 'waiting', text: [...reasons, translate('goesOn')].join('\n') })
   }
 
-  /** Says that nothing is left to do, if this run or one before a crash has asked. */
+  /** Changes the message to "All nodes are on", if this run or one before a crash has posted it. */
   async withdraw(): Promise<void> {
     const { runStep, postInThread, translate } = this.#context
+    // `runStep` returns the stored value if there is one, so this is true if an earlier run asked.
     const wasPosted = await runStep('nodes', async () => this.#isPosted, postedIteration)
     if (wasPosted || this.#isPosted) await postInThread('person', { title: translate('allOn'), state: 'ok' })
   }

@@ -1,10 +1,11 @@
 /**
- * The last step of `cluster start`: reads back which guests run, measures their downtime, and works out what is left to
- * do.
+ * The last step of `cluster start`. Checks which guests are running, measures their downtime, and works out what is
+ * left to do.
  *
- * A start that Proxmox has accepted proves little: a VM whose storage hangs is listed as running although it never
- * boots. So the guests are read again until their states have settled. What is not restored stays in the shutdown
- * record, where the next `cluster start` finds it. This file only reads, so a crash simply repeats it.
+ * That Proxmox accepted a start proves little: a VM whose storage hangs is listed as running even though it never
+ * boots. So we keep reading the guests until their states have settled. Anything that wasn't restored stays in the
+ * shutdown record, for the next `cluster start` to finish. This file only reads, so it can simply run again after a
+ * crash.
  */
 import {
   hasProcess,
@@ -30,34 +31,38 @@ export interface StepResults {
   missingNodes: string[]
   ceph: CephResult
   obstacles: StartObstacle[]
+  /** The guests that were off before the shutdown, but that their node started at boot. */
   unwanted: UnwantedGuest[]
   ha: HaResult
 }
 
 export interface StartedGuest extends RecordedGuest {
-  /** From the beginning of its shutdown to the end of its start. The boot of its operating system comes on top. */
+  /** From the beginning of the guest's shutdown to the end of its start, not counting its operating system's boot. */
   downtimeSeconds: number | 'unknown' | 'never-stopped'
 }
 
 export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' | 'ha'> {
   running: StartedGuest[]
-  /** Without an obstacle, a guest was started and does not run. */
+  /** Guests that should be running but aren't. If `obstacle` is undefined, we saw no problem when starting it. */
   notRunning: (RecordedGuest & { obstacle: StartObstacle | undefined; seen?: JudgedGuest | undefined })[]
+  /** Guests that were deleted or replaced since the shutdown. */
   gone: RecordedGuest[]
+  /** Guests that someone has since told HA to keep off. */
   keptOff: RecordedGuest[]
-  /** The resources that the shutdown has set to `ignored`, and that HA does not manage again yet. */
+  /** The HA resources that the shutdown set to `ignored` and that HA hasn't picked up again yet. */
   unmanagedSids: string[]
-  /** These run on another node than before the shutdown. */
+  /** Guests that now run on a different node than before the shutdown. */
   moved: { name: string; node: string }[]
+  /** The `unwanted` guests that we have shut down again. The ones that kept running are in `stillRunning`. */
   stoppedAgain: UnwantedGuest[]
   stillRunning: UnwantedGuest[]
-  /** These were off, and their node has booted and does not report them. */
+  /** Guests that were off before, and whose state is unknown even though their node has booted. */
   unread: Guest[]
-  /** These were off, on nodes that have not booted yet. */
+  /** Guests that were off before, on nodes that haven't booted yet. */
   offVmidsOfMissingNodes: number[]
 }
 
-/** A start that hangs on its storage fails within this time. */
+/** How long we wait for the guests' states to settle. A start that hangs on its storage fails within this time. */
 const settleTimeoutMs = 2 * 60_000
 
 export async function readStartReport(
@@ -133,7 +138,7 @@ async function addDowntimes(
   return guests.map((guest) => ({ ...guest, downtimeSeconds: measureDowntime(guest) }))
 }
 
-/** When each guest was started after its last stop. Further starts belong to migrations. */
+/** Returns when each guest was first started after its last stop. Any later start tasks belong to migrations. */
 async function readStartTimes(proxmox: Proxmox, nodes: string[], sinceSeconds: number): Promise<Map<number, number>> {
   const lists = await requestEach(nodes, (node) =>
     bestEffort(readTasksSince(proxmox, node, sinceSeconds), 'the downtime is shown as unknown'),
@@ -151,7 +156,7 @@ async function readStartTimes(proxmox: Proxmox, nodes: string[], sinceSeconds: n
 
 const isHaPending = (ha: HaResult): boolean => ha === 'held' || ha === 'not-armed-yet'
 
-/** What a later `cluster start` has to finish. */
+/** Returns the changes that reduce the shutdown record to what a later `cluster start` still has to do. */
 export function findRemainingWork(record: ShutdownRecord, report: StartReport): Partial<ShutdownRecord> {
   const owedVmids = new Set(listVmids(report.notRunning))
   const guests = record.guests.filter(({ vmid }) => owedVmids.has(vmid))

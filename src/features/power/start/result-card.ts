@@ -1,8 +1,9 @@
 /**
- * Builds the last card of `cluster start`: the verdict, what is still wrong, and the downtime of each guest.
+ * Builds the final chat message of `cluster start`: the overall result, what is still wrong, and each guest's downtime.
  *
- * A cluster can have hundreds of guests, so the table lists only the 20 longest downtimes, and guests that do not run
- * are grouped by reason. If work is left, a button runs `cluster start` again, which does only that work.
+ * A cluster can have hundreds of guests, so the table only lists the 20 longest downtimes, and guests that aren't
+ * running are grouped by reason. If work is left, a button runs `cluster start` again, which only does the remaining
+ * work.
  */
 import { joinGuestNames } from '../../../cluster/guests/selection.ts'
 import { commandButton, type Field, optionalField, type Table } from '../../../core/message.ts'
@@ -63,7 +64,7 @@ function describeRestored({ ceph, ha }: StartReport, { translate }: TextContext)
   return fields
 }
 
-/** Guests with the same reason share one warning. */
+/** Returns the warnings about guests. Guests that aren't running for the same reason share one warning. */
 function listGuestWarnings(
   { notRunning, gone, stillRunning, unread, ha }: StartReport,
   { translate, strings }: TextContext,
@@ -121,7 +122,7 @@ function listClusterWarnings(
   return warnings
 }
 
-/** The longest downtime comes first, and those that were not measured last. */
+/** Sorts by downtime, longest first. Guests without a measured downtime come last. */
 function sortByDowntime(guests: readonly StartedGuest[]): StartedGuest[] {
   const rank = ({ downtimeSeconds }: StartedGuest) => (typeof downtimeSeconds === 'number' ? downtimeSeconds : -1)
   return guests.toSorted((a, b) => rank(b) - rank(a))
@@ -138,7 +139,7 @@ function tabulateDowntimes(guests: readonly StartedGuest[], { translate }: TextC
   return tableOf([translate('guest'), translate('downtime')], rows)
 }
 
-/** Sums up the guests that the table has no room for. */
+/** Summarizes the downtimes that don't fit in the table. */
 function describeDowntimes(guests: readonly StartedGuest[], { translate }: TextContext): Field[] {
   const others = sortByDowntime(guests).slice(maxRowCount)
   if (others.length === 0) return []

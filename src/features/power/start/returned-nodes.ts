@@ -1,9 +1,9 @@
 /**
  * Finds out which nodes have come back from a cluster shutdown.
  *
- * An answer from a node is not enough: a node keeps answering for a while after it was told to shut down, and the power
- * may return in that time. So a node counts as back only if it has booted since its command, or if it still runs five
- * minutes later and so has evidently missed the command.
+ * It isn't enough that a node responds. A node keeps responding for a while after it is told to shut down, and the
+ * power may return in that time. So a node only counts as back if it has booted since its shutdown command, or if it is
+ * still running five minutes later and so must have missed the command.
  */
 import { isCertificateError } from '../../../cluster/hosts/node-probe.ts'
 import { readBoot } from '../../../cluster/nodes/boot.ts'
@@ -12,24 +12,27 @@ import { requestEach } from '../../../core/parallel.ts'
 import type { ClusterStatus, Proxmox } from '../../../proxmox/port.ts'
 import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
 
-/** `without-api`: the cluster sees it, so it boots or shuts down. `silent`: nothing is seen of it. */
+/**
+ * The state of a node. `without-api` means that the cluster sees it but its API doesn't respond, so it is booting or
+ * shutting down. `silent` means that there is no sign of it.
+ */
 export type NodeReturn = 'back' | 'going-down' | 'without-api' | 'silent'
 
 export interface ClusterReturn {
-  /** `no-answer`: no node answers at all. */
+  /** `no-answer` means that no node responds at all. */
   quorum: 'quorate' | 'not-quorate' | 'no-answer'
-  /** In the order of the record. A node that was removed from the cluster is left out. */
+  /** In the same order as in the shutdown record, without nodes that were removed from the cluster. */
   nodes: (RecordedNode & { state: NodeReturn })[]
 }
 
-/** A node that still answers this long after its command has never got it. Its last guest gets three minutes to stop. */
+/** A node that still responds this long after its command never got it. Its last guest only gets 3 minutes to stop. */
 const downTimeoutMs = 5 * 60_000
 
 export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord): Promise<ClusterReturn> {
   const status = await readBestStatus(proxmox).catch(ignoreSilence)
   if (!status) return { quorum: 'no-answer', nodes: record.nodes.map((node) => ({ ...node, state: 'silent' })) }
 
-  // For a moment after its boot, a member of a cluster answers as if it were alone.
+  // A cluster member briefly responds like a standalone node after booting, so only trust that if it is one.
   const isQuorate = status.cluster?.quorate ?? record.nodes.length === 1
   const upNodes = listUpNodes(status.members)
   const members = record.nodes.filter(({ name }) => !isQuorate || status.members.some((member) => member.name === name))
@@ -41,7 +44,10 @@ export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord
   return { quorum: isQuorate ? 'quorate' : 'not-quorate', nodes }
 }
 
-/** The first node to answer may have booted without its cluster network, while the others have quorum. */
+/**
+ * Returns the cluster status, preferring that of a node with quorum. The first node to respond may have booted without
+ * its cluster network, while the others have quorum.
+ */
 async function readBestStatus(proxmox: Proxmox): Promise<ClusterStatus> {
   const first = await proxmox.clusterStatus()
   if (first.cluster?.quorate !== false) return first
@@ -61,7 +67,9 @@ async function readOnlineNode(proxmox: Proxmox, node: RecordedNode, record: Shut
   return hasBooted || hasMissedCommand ? 'back' : 'going-down'
 }
 
-/** A node with a wrong certificate has answered, and waiting does not fix that. */
+/**
+ * Turns an error into `undefined`. Rethrows certificate errors, because the node did respond and waiting won't help.
+ */
 function ignoreSilence(error: unknown): undefined {
   if (isCertificateError(error)) throw error
   return undefined

@@ -1,9 +1,9 @@
 /**
- * Waits for the storages of a guest right before `cluster start` starts it.
+ * Waits for a guest's storages to become available, right before `cluster start` starts that guest.
  *
- * The storages are not awaited all at once, because a guest earlier in the start order may be their server, such as a
- * VM that exports NFS. Each storage gets five minutes on each node. A guest whose storage does not come is reported
- * instead of started.
+ * We don't wait for all storages up front, because a guest earlier in the start order may be the one that provides
+ * them, such as a VM that exports NFS. Each storage gets five minutes per node. If it doesn't appear, we report the
+ * guest instead of starting it.
  */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
@@ -12,13 +12,13 @@ import type { GuestRef } from '../../../proxmox/port.ts'
 import type { CephResult } from './ceph.ts'
 import { type StartContext, waitUntil } from './context.ts'
 
-/** A NAS that has lost power too may boot more slowly than the nodes. */
+/** Generous, because a NAS that also lost power may boot more slowly than the nodes. */
 const waitForStorageMs = 5 * 60_000
 
-/** Resolves with a storage of the guest that has not become available, if there is one. */
+/** Waits for a guest's storages. Resolves with the first that didn't become available, or `undefined` if all did. */
 export type FindMissingStorage = (guest: GuestRef) => Promise<string | undefined>
 
-/** Each storage of a node is waited for once, however many guests need it. */
+/** Creates a `FindMissingStorage` that waits only once per node and storage, however many guests need it. */
 export async function watchStorages(context: StartContext, ceph: CephResult): Promise<FindMissingStorage> {
   const { proxmox } = context
   const [configured, { storages: listed }] = await Promise.all([proxmox.storageConfig(), proxmox.resources()])
@@ -29,7 +29,7 @@ export async function watchStorages(context: StartContext, ceph: CephResult): Pr
   const isAvailable = async (node: string, storage: string): Promise<boolean> => {
     if (ceph.state === 'not-serving' && onOwnCeph.includes(storage)) return false
 
-    // Waiting does not bring a storage that the node does not have. The start then fails with Proxmox's reason.
+    // Don't wait for a storage that the node doesn't have. The start will fail with Proxmox's own error.
     const key = `${node}/${storage}`
     if (!listedKeys.has(key)) return true
 

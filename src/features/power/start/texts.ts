@@ -1,3 +1,7 @@
+/**
+ * The texts of the `cluster start` job, which brings a cluster back after a shutdown: the labels of its steps, the
+ * request to power on nodes by hand, the final report, and its errors.
+ */
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 

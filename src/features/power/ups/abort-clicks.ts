@@ -1,10 +1,10 @@
 /**
- * Handles the button Abort, which stops the countdown to an automatic shutdown during a power cut.
+ * Handles the Abort button, which stops the countdown to an automatic shutdown during a power cut.
  *
- * The button is on the card of the incident, on its pages to the people on call, and on the notice about the countdown.
- * Each of them names its outage by the time at which that began, so a button of an earlier outage cannot abort the
- * present one. The person needs the role `operator`; for an incident, having it in one of the incident's channels is
- * enough.
+ * The button appears on the incident's message, on the direct messages to the people on call, and on the countdown
+ * notice. Each of them identifies its outage by start time, so a button from an earlier outage can't abort the current
+ * one. The user must have the `operator` role. For an incident's message, having it in any of the incident's channels
+ * is enough.
  */
 
 import { replyCardKey } from '../../../core/cards/card-keys.ts'
@@ -17,6 +17,7 @@ import { parseIncidentId } from '../../incidents/cards/post-incident.ts'
 import { newestEvent } from '../../incidents/outage.ts'
 import { parseOutageCard } from './ups-cards.ts'
 
+/** Returns the handler for a click on Abort, or `undefined` for any other click. */
 export const abortClicks: CardClicks = async (clicked, { language }, services) => {
   const beganAtMs = clicked.action === 'cancel' ? await findOutageOfCard(clicked, services) : undefined
   if (beganAtMs === undefined) return undefined
@@ -42,7 +43,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
   return { line: 'cancel', isRepeatable: true, take }
 }
 
-/** When the outage on a card began, if the card is about one. */
+/** Returns the start time of the outage that the clicked message is about, or `undefined` if it isn't about one. */
 async function findOutageOfCard({ card }: Click, { incidents }: DispatchServices): Promise<number | undefined> {
   const incident = await incidents.ofCard(card)
   const cut = incident && newestEvent(incident, 'ups.on-battery')

@@ -1,10 +1,11 @@
 /**
- * Aborts the countdown to an automatic shutdown on battery, for the button Abort and for `cluster abort`. Both check
- * the role first.
+ * Aborts the countdown to an automatic shutdown on battery. Used by the Abort button and `cluster abort`, which both
+ * check the user's role first.
  *
- * An abort races with the UPS monitors of all workers, which may order the shutdown at the same moment. So it is
- * written to the audit trail first, and then decided again inside an atomic update of the stored state. If it comes too
- * late, the audit trail gets a second entry, and the answer offers to cancel the shutdown job if that still runs.
+ * An abort races with the UPS monitor in each worker process, which may start the shutdown at the same moment. So we
+ * write it to the audit trail first, and then check again inside an atomic update of the stored state. If it turns out
+ * to be too late, we add a second audit entry, and the reply offers to cancel the shutdown job if that is still
+ * running.
  */
 import type { WriteAudit } from '../../../core/audit.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -18,18 +19,18 @@ import type { UpsStore } from './ups-store.ts'
 
 interface AbortRequest {
   cluster: string
-  /** It names the outage, so that an old card aborts no later countdown. */
+  /** The outage's start time, which identifies it so that an old message can't abort a later countdown. */
   beganAtMs: number
   who: Identity
   target: Target
-  /** The card whose button was pressed. */
+  /** The key of the chat message whose button was pressed, if any. */
   card?: string
 }
 
 export interface Countdowns {
-  /** When the present outage began, if it has come to a countdown. */
+  /** Returns the start time of the current outage, or `undefined` if there is none or it hasn't had a countdown. */
   findOutage(cluster: string): Promise<number | undefined>
-  /** Returns the answer for the person, also if it is too late. */
+  /** Tries to abort the countdown, and returns the reply for the user, even if it was too late. */
   abort(request: AbortRequest, language: Language): Promise<Message>
 }
 
@@ -67,11 +68,12 @@ async function abortCountdown(
   const entry = { ...request, action: 'cancel', line: 'abort cluster shutdown', path: 'cluster shutdown' }
 
   let state = await store.read(cluster)
+  // `abort` is a pure function, so this is a dry run that changes nothing.
   let { result } = abort(state, beganAtMs, who)
 
   if (result === 'aborted') {
     await audit({ kind: 'rejected', ...entry })
-    // The countdown may have ended since it was read.
+    // Check again atomically, because the countdown may have ended since we read it.
     state = await store.update(cluster, (current) => {
       const aborted = abort(current, beganAtMs, who)
       result = aborted.result

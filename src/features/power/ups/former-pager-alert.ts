@@ -1,7 +1,7 @@
 /**
- * Closes a pager alert that an older release of Quorum has opened for a power cut.
+ * Resolves a pager alert that an older release of Quorum opened for a power cut.
  *
- * Up to format 3 of the data in Redis, an outage was not an incident and had a pager alert of its own. If Quorum is
+ * Up to version 3 of our data format in Redis, an outage wasn't an incident and had its own pager alert. If Quorum is
  * upgraded during an outage, nothing else would ever resolve that alert.
  */
 import { type PagerEvent, PagerRefused } from '../../incidents/oncall/pagerduty.ts'
@@ -11,14 +11,14 @@ import type { UpsStore } from './ups-store.ts'
 interface Dependencies {
   cluster: string
   store: Pick<UpsStore, 'read' | 'update'>
-  /** See `pagerClient`. */
+  /** Sends an event to the pager. Created by `pagerClient`. */
   send(event: PagerEvent): Promise<void>
   onRefused(error: PagerRefused): void
 }
 
 /**
- * Resolves the alert once its outage is over.
- * @throws PagerUnavailable, after which the next call tries again
+ * Resolves the stored alert, if there is one and its outage is over.
+ * @throws PagerUnavailable if the pager can't be reached. The next call tries again.
  */
 export async function resolveFormerPagerAlert({ cluster, store, send, onRefused }: Dependencies): Promise<void> {
   const { outage, pagerAlert } = await store.read(cluster)
@@ -38,7 +38,7 @@ export async function resolveFormerPagerAlert({ cluster, store, send, onRefused 
       class: 'ups.on-battery',
     })
   } catch (error) {
-    // Sending it again would change nothing, so it counts as sent.
+    // The pager would reject a retry too, so treat the event as sent.
     if (error instanceof PagerRefused) onRefused(error)
     else throw error
   }

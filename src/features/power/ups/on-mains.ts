@@ -1,10 +1,10 @@
 /**
- * The UPS rule once the mains are back: decides when the outage is over, and when the cluster is started again.
+ * Decides, on each poll after mains power has returned, when the outage is over and when to start the cluster again.
+ * This is one half of the automatic "UPS rule", and `on-battery.ts` is the other. Nothing here does I/O.
  *
- * The rule starts only a cluster that it has shut down itself. It waits until the mains have been stable for
- * `stableFor` and the battery has recharged, since the power often fails again. It then places an "order": a stored
- * decision, for which the monitor queues the job. A failed start is tried once more after a minute. Nothing here does
- * I/O.
+ * We only start a cluster that the rule itself shut down. Since the power often fails again, we first wait until it has
+ * been stable for the configured `stableFor` and the battery has recharged. We then place an "order": a stored
+ * decision, for which the UPS monitor queues the job. A failed start is retried once, after a minute.
  */
 import { hasWarning } from '../nut/status.ts'
 import type { UpsRule } from '../power.ts'
@@ -18,25 +18,26 @@ import {
   type UpsPoll,
 } from './outage.ts'
 
-/** The return of the mains is announced after this time, so that a flicker announces nothing. */
+/** How long mains power must be back before we announce it, so that a flicker doesn't cause a message. */
 const announceAfterMs = 10_000
 
 const maxStartAttempts = 2
 const retryAfterMs = 60_000
 
-/** Changes the outage, which is the caller's own copy, and returns its stage. */
-export function decideOnMains(outage: Outage, facts: UpsPoll, flag: ForcedFlag | undefined): OutageStage {
-  const { rule, record, nowMs } = facts
+/** Returns the outage's next stage. Mutates `outage`, which must be the caller's own copy. */
+export function decideOnMains(outage: Outage, poll: UpsPoll, flag: ForcedFlag | undefined): OutageStage {
+  const { rule, record, nowMs } = poll
   const { order } = outage
   pauseCountdown(outage, nowMs)
 
-  // Only a fresh reading shows that the mains are still there.
-  const stableMs = facts.reading.state === 'read' ? nowMs - (outage.stableSinceMs ?? nowMs) : -1
+  // Only a fresh reading proves that mains power is still there. Without one, -1 fails every check below.
+  const stableMs = poll.reading.state === 'read' ? nowMs - (outage.stableSinceMs ?? nowMs) : -1
   const isStable = stableMs >= (rule?.stableForMs ?? defaultStableForMs)
   const shouldAnnounce = !outage.isOrderedOnMains && (isStable || stableMs >= announceAfterMs)
   if (shouldAnnounce) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
   if (isStable && outage.notices['mains-lost-again']) outage.notices['mains-stable'] ??= { atMs: nowMs }
 
+  // A job that we ordered is still pending or running.
   if (order && !order.end) return order.kind === 'start' ? 'starting' : 'awaits-job'
 
   const isWorkLeft = record !== undefined && record.phase !== 'started'
@@ -44,12 +45,14 @@ export function decideOnMains(outage: Outage, facts: UpsPoll, flag: ForcedFlag |
   if (startEnd && !isWorkLeft) return 'started'
 
   const isStartOwed = isWorkLeft && outage.owesStart && record.orderedBy === 'ups'
+  // If we don't have to start the cluster, the outage simply ends once the power is stable.
   if (!isStartOwed || !rule) {
     if (!isStable && !outage.isOrderedOnMains) return 'mains-back'
-    return record?.phase === 'down' && facts.clusterSeenAtMs === undefined ? 'left-to-person' : 'over'
+    return record?.phase === 'down' && poll.clusterSeenAtMs === undefined ? 'left-to-person' : 'over'
   }
 
-  if (facts.runningJob) return 'awaits-job'
+  // We have to start the cluster. Wait for other jobs, the retry delay, stable power and the battery, in that order.
+  if (poll.runningJob) return 'awaits-job'
 
   if (startEnd) {
     const mayRepeat = startEnd.state === 'failed' && outage.tryCount < maxStartAttempts
@@ -72,13 +75,14 @@ function giveUpStart(outage: Outage, nowMs: number): OutageStage {
 }
 
 /**
- * A cluster that starts on an empty battery would crash with the next failure. After a forced shutdown, the UPS cuts its output even with
- * the mains back; that restarts `upsd` and clears the flag.
+ * Returns whether the UPS isn't ready for a start yet. A cluster that starts on an empty battery would crash in the
+ * next power cut. And after a forced shutdown, the UPS cuts its output even if mains power is back, which restarts
+ * NUT's server and clears the `FSD` flag.
  */
 function mustWaitForUps({ status }: Outage, rule: UpsRule, stableMs: number, flag: ForcedFlag | undefined): boolean {
   if (hasWarning(status, 'output-off') || (status.isBatteryLow && status.chargePercent !== 100)) return true
 
-  // Some models call a full battery low, and a flag can stay for ever.
+  // Limit this wait, because some models report a full battery as low, and the flag can stay set forever.
   const isInDoubt = isDepleted(status, rule) || flag === 'settled'
   return isInDoubt && stableMs < rule.stableForMs + chargeWaitMs
 }

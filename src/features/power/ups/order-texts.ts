@@ -1,6 +1,7 @@
 /**
- * NUT's forced shutdown (FSD) on mains goes through the stages of an outage. These texts replace those that say that
- * the power failed.
+ * Alternative texts for a shutdown that someone requested through NUT (Network UPS Tools) while mains power was fine,
+ * by setting its forced shutdown flag (FSD). Such a shutdown goes through the same stages as a power cut, so these
+ * texts replace the ones that would say that the power has failed.
  */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import type { Outage } from './outage.ts'
@@ -73,6 +74,7 @@ const orderTexts = defineTexts({
   },
 })
 
+/** Returns the usual texts for a power cut, with the overrides above applied if NUT requested the shutdown. */
 export function chooseOutageTexts({ isOrderedOnMains }: Outage, language: Language): (typeof upsTexts)['es'] {
   const usual = upsTexts[language]
   if (!isOrderedOnMains) return usual

@@ -1,9 +1,9 @@
 /**
- * Builds the card of a power cut: its stage, what Quorum does next, and what a person can do.
+ * Builds the chat message for a power cut: its current stage, what Quorum will do next, and what a user can do.
  *
- * The card is edited as the outage goes through its stages, such as `watching`, `counting` (the countdown to the
- * shutdown), `down` and `starting`. Each stage has a title, a state and buttons in the table below. A second table
- * applies while the UPS gives no status, so that the card does not present an old reading as current.
+ * The message is edited as the outage moves through stages such as `watching`, `counting` (down to the shutdown),
+ * `down` and `starting`. `appearances` gives each stage a title, a state and buttons. `silentAppearances` overrides it
+ * while the UPS isn't responding, so that we don't present an old reading as current.
  */
 import { shortJobId } from '../../../core/job-id.ts'
 import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
@@ -21,11 +21,12 @@ import type { upsTexts } from './texts.ts'
 export interface OutageContext {
   cluster: string
   rule: UpsRule | undefined
-  /** The id of the rule's newest job. */
+  /** The ID of the latest automatic shutdown or start job. */
   job: string | undefined
+  /** Whether the UPS has stopped reporting its status. */
   isSilent: boolean
   forcedFlag: ForcedFlag | undefined
-  /** The rule runs in real time, while the cards of a lab show the simulated clock. */
+  /** Converts a real time to the clock shown in messages. They differ in the lab, whose clock is simulated. */
   toCardTime(ms: number): number
 }
 
@@ -61,7 +62,7 @@ const appearances: Record<OutageStage, Appearance> = {
   interrupted: { title: 'interrupted', state: 'warning', buttons: [] },
 }
 
-/** The stages that only a reading can end, as they look while there is none. */
+/** Overrides for the stages that can only end with a new reading, used while the UPS isn't responding. */
 const silentAppearances: Partial<Record<OutageStage, Appearance>> = {
   'no-rule': { title: 'silent', state: 'failed', buttons: ['shutdown'] },
   watching: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
@@ -72,7 +73,7 @@ const silentAppearances: Partial<Record<OutageStage, Appearance>> = {
   'awaits-charge': { title: 'mainsSilent', state: 'warning', buttons: ['start'] },
 }
 
-/** When the shutdown begins, while the countdown runs. */
+/** Returns when the shutdown will begin, or `undefined` unless the countdown is running. */
 export const findDeadlineMs = ({ stage, countdown }: Outage): number | undefined =>
   stage === 'counting' && countdown?.state === 'running' ? countdown.endsAtMs : undefined
 
@@ -91,20 +92,21 @@ export function buildOutageMessage(outage: Outage, context: OutageContext, rende
   const { status } = outage.shown
   if (status.isForcedShutdown && !outage.isOrderedOnMains)
     sentences.unshift(describeUpsSource(status, renderContext.language))
-  // A push notification has the text and no buttons.
+  // Also explain in words how to abort, because a push notification shows the text but not the buttons.
   if (buttons.includes('abort')) sentences.push(texts.howToAbort)
   const values = buildPlaceholderValues(outage, context, renderContext)
 
   return {
     title: interpolate(texts.titles[title], { cluster: context.cluster }),
     state,
-    // The stored outage has only the values that the sentences of its stage need.
+    // Skip the placeholder check, since the outage only has the values that its current stage's sentences need.
     text: interpolateUnchecked(sentences.join(' '), values),
     fields: listFields(outage, context, renderContext),
     actions: buttons.map((button) => createButton(button, context, texts)),
   }
 }
 
+/** Returns the text templates for the stage. Some situations replace its usual sentence, and others add to it. */
 function chooseSentences(outage: Outage, context: OutageContext, texts: Texts): string[] {
   const { stage, shown, countdown, order, owesStart, abortedBy, isOrderedOnMains } = outage
   const isPaused = countdown?.state === 'paused' && countdown.leftMs > 0 && abortedBy === undefined

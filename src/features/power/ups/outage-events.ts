@@ -1,8 +1,9 @@
 /**
- * Finds the events that the incident of an outage still lacks. It compares two stored states and needs no memory, so
- * whichever worker comes next makes up for one that was killed.
+ * Works out which events still need to be reported to a power cut's incident. It compares the stored outage with the
+ * stored incident and keeps no state of its own, so any worker can catch up after another was killed.
  *
- * A long cut gives: `ups.on-battery` at once, `ups.still-on-battery` after 30 s, `ups.countdown`, and `ups.back`.
+ * A long power cut produces `ups.on-battery` immediately, `ups.still-on-battery` after 30 seconds, then
+ * `ups.countdown`, and finally `ups.back`.
  */
 import type { EventKind } from '../../../core/cluster-events.ts'
 import type { Incident } from '../../incidents/incidents.ts'
@@ -12,10 +13,10 @@ import { hasEnded, type Outage, type OutageStage } from './outage.ts'
 
 export interface OutageFacts {
   outage: Outage
-  /** When the mains last failed. */
+  /** When mains power last failed. */
   failedAtMs: number
   isSilent: boolean
-  /** It was shut down in this incident, and has not been started. */
+  /** Whether the cluster was shut down during this incident and hasn't been started yet. */
   isClusterOff: boolean
 }
 
@@ -24,17 +25,18 @@ interface OutageEvent {
   atMs: number
 }
 
-/** Reclosers and generators bring the power back sooner than this. */
+/** When a power cut counts as lasting. Automatic reclosers and generators restore power sooner than this. */
 const lastingAfterMs = 30_000
-/** A low battery may not last that long. */
+/** The same for a low battery, which may not last 30 seconds. */
 const lastingWhenLowAfterMs = 6000
-/** A shorter return of the mains ends nothing. */
+/** How long mains power must be back before the power cut counts as over. */
 const backAfterMs = 10_000
 
 const shutdownStages: readonly OutageStage[] = ['counting', 'shutting-down', 'shutdown-retry', 'shutdown-failed']
 
 export function listMissingEvents(incident: Incident | undefined, facts: OutageFacts): OutageEvent[] {
   const { beganAtMs, mainsBackAtMs, readAtMs } = facts.outage
+  // `isKnown`: the incident already has this outage. `isActive`: it still considers the power to be out.
   const isKnown = incident !== undefined && coversOutage(incident, beganAtMs)
   const isActive = isKnown && hasProblem(incident, 'power')
   if (isKnown && !isActive && mainsBackAtMs !== undefined) return []
@@ -52,15 +54,16 @@ export function listMissingEvents(incident: Incident | undefined, facts: OutageF
   return events
 }
 
+/** Returns the event that describes how serious the ongoing power cut is, or `undefined` if none is due. */
 function findAlarm({ outage, failedAtMs, isSilent }: OutageFacts, reported: readonly string[]): EventKind | undefined {
   const { stage, status, readAtMs, owesStart } = outage
   if (hasEnded(outage)) return undefined
   if (shutdownStages.includes(stage) || (stage === 'down' && owesStart)) return 'ups.countdown'
 
-  // The silence begins the countdown with the next poll, and one page is enough.
+  // Don't report the silence. It will start the countdown on the next poll, and one alert is enough.
   if (isSilent && stage === 'watching' && !outage.isStatusOutdated) return undefined
 
-  // The server of NUT often goes down with the cluster.
+  // NUT's server, which we read the UPS through, often goes down with the cluster.
   const isSilenceExpected = stage === 'down' || stage === 'person-shuts-down'
   if (isSilent && !isSilenceExpected) return 'ups.silent'
 
@@ -68,7 +71,7 @@ function findAlarm({ outage, failedAtMs, isSilent }: OutageFacts, reported: read
   return hasLasted && reported.length === 0 ? 'ups.still-on-battery' : undefined
 }
 
-/** Only the time between readings of the mains counts, so silence ends nothing. */
+/** Returns whether the power cut is over. Only time between actual readings counts, so silence can't end it. */
 function isOver({ outage, isClusterOff }: OutageFacts): boolean {
   const { stage, readAtMs, stableSinceMs = readAtMs } = outage
   if (isClusterOff) return false
