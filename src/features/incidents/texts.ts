@@ -1,10 +1,14 @@
+/**
+ * The English and Spanish texts of incidents: their titles, the replies in their chat threads, advice and button
+ * labels. Where an entry is a pair, the first text is the singular and the second the plural.
+ */
 import { defineTranslation } from '../../core/language.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { faultTexts } from './faults/texts.ts'
 import { powerEventTexts } from './power-cut.ts'
 
 export const incidentsEn = {
-  /** For each kind of event; with two texts, the second is for many events in one line. */
+  /** The text for each kind of event. In a pair, the second text is for many events that share one message. */
   lines: {
     'quorum.lost': 'Cluster {cluster} lost quorum: it is read-only',
     'quorum.back': 'Cluster {cluster} has quorum again',
@@ -59,13 +63,13 @@ export const incidentsEn = {
     'drill.started': 'Drill started: {node}',
     'drill.ended': 'Drill ended: {node}',
   },
-  /** The same where a job has announced the event. */
+  /** Replacements for `lines` when a job was expected to cause the event. */
   expected: {
     'quorum.lost': 'As planned, cluster {cluster} is read-only for now',
     'quorum.back': 'Cluster {cluster} accepts changes again',
     'cluster.unseen': 'As planned, cluster {cluster} does not respond for now',
   },
-  /** The same where the event says more. */
+  /** Variants of `lines` for events that have more specific details. */
   more: {
     backupJob: 'A backup job failed on {node}',
     backups: 'Backup of {guests} failed on {node}',
@@ -85,7 +89,7 @@ export const incidentsEn = {
     others: '{line}, and {count} more',
     times: '{line}, {count} times',
   },
-  /** What happens next by itself, and what to do, by the kind of event that began the incident. */
+  /** What happens next automatically and what the user should do, by the kind of event that opened the incident. */
   advice: {
     'probes.silent': {
       next: 'Proxmox lists their guests as running. No further probe opens an incident until one answers again.',
@@ -175,7 +179,7 @@ export const incidentsEn = {
       action: 'Correct the cause and run the backup again.',
     },
   },
-  /** What to do when the nodes answer and Quorum still cannot read them. */
+  /** What to do when the nodes respond but Quorum still can't read them. */
   errors: {
     'token-refused':
       'In Proxmox, check Datacenter → Permissions → API Tokens. If the token was deleted, give Quorum a new one and restart it. Then: `doctor`',
@@ -183,7 +187,7 @@ export const incidentsEn = {
     'certificate-refused':
       'If the certificate was renewed, put its fingerprint or its CA into the configuration of Quorum. `doctor` shows the certificate.',
   },
-  /** The cluster has lost quorum, or no node answers. */
+  /** For a cluster that has lost quorum, or in which no node responds. */
   outage: {
     missing: ['Node {nodes} is off or unreachable.', 'Nodes {nodes} are off or unreachable.'],
     split: 'The nodes that respond do not all reach each other.',
@@ -207,7 +211,7 @@ export const incidentsEn = {
     repairNetwork: 'Check the cluster network (cables, switch) and the service corosync on each node.',
     resolved: 'Resolved: cluster {cluster} had no quorum for {time}',
   },
-  /** Likely causes, by code. */
+  /** The likely causes, keyed by an event's `cause`. */
   causes: {
     'boot-ha': 'Its HA service, which starts after its API, does not run.',
     'boot-guests': 'Its task `startall`, the last stage of a boot, has not begun or does not end.',
@@ -240,11 +244,12 @@ export const incidentsEn = {
     frozen: 'It is frozen and its node does not come back.',
     stopping: 'It does not stop.',
   },
-  /** A job was changing the cluster at that time. */
+  /** Added to an event that a job didn't predict, or whose problem lasted longer than the job predicted. */
   beyond: {
     other: 'Job {job} was changing the cluster at that time and had not predicted this.',
     late: 'Job {job} caused this on purpose. It lasts longer than predicted.',
   },
+  /** The timeline entries for what was done to the incident. */
   acts: {
     ack: 'Acknowledged by {who} until {until}',
     take: 'Taken over from {from} by {who} until {until}',
@@ -257,7 +262,7 @@ export const incidentsEn = {
     expired: 'The acknowledgement by {who} has expired',
     recovered: 'Resolved automatically',
   },
-  /** Who was notified, and how that went. */
+  /** Who was notified, and whether that worked. Scripts read these texts, and `toldPlainly` has the ones for users. */
   told: {
     delivered: 'Notified: {to} ({how})',
     failed: 'NOT notified: {to} ({how})',
@@ -288,7 +293,7 @@ export const incidentsEn = {
     mtta: 'Time to acknowledge',
     mttr: 'Time to resolve',
   },
-  /** Titles about a node; `{node}` is its line, `Node pve1 offline`. */
+  /** Parts of the title of a node's incident. The counts are appended to a text such as `Node pve1 offline`. */
   node: {
     online: 'Node {node} is online again',
     resolved: 'Resolved: node {node} was offline for {time}',
@@ -299,7 +304,7 @@ export const incidentsEn = {
     recovered: '{count} recovered',
     recoveredElsewhere: '{guests} recovered elsewhere',
   },
-  /** How many guests: VMs, containers, or both. */
+  /** A number of guests. `guests` is for a mix of VMs and containers. */
   counts: {
     vm: ['1 VM', '{count} VMs'],
     ct: ['1 container', '{count} containers'],
@@ -329,7 +334,7 @@ export const incidentsEn = {
   hiddenGuests: 'Guests that are hidden from Quorum may be down: {reason}',
   askWhy: '`why {vmid}` shows what holds up {guest}.',
   checkToken: 'Check with `doctor` that the token may see all guests. If it may, resolve the incident.',
-  /** `{place}`: `pve2`, or for a single guest `pve2 (downtime 2 min)`. */
+  /** `{place}` is a node such as `pve2` or, for a single guest, `pve2 (downtime 2 min)`. */
   runningNow: {
     running: ['{guests} runs on {place}.', '{guests} run on {place}.'],
     started: ['{guests} has started on {place}.', '{guests} have started on {place}.'],
@@ -339,7 +344,7 @@ export const incidentsEn = {
       '{guests} have started on {place}, but their guest agents do not answer.',
     ],
   },
-  /** `{guests}`: `web1 (downtime 2 min)`. */
+  /** Adds a downtime to a guest's or node's name, as in `web1 (downtime 2 min)`. */
   withDowntime: '{guest} (downtime {down})',
   startsAtBoot: [
     '{guests} starts now only if it is set to start at boot.',
@@ -361,7 +366,7 @@ export const incidentsEn = {
   downtimes: 'Downtime: {guests}.',
   ackedAfter: 'Acknowledged after {time} by {who}.',
   leftDown: 'Not seen running: {guests}.',
-  /** Asked before a failure that goes on is resolved. */
+  /** The confirmation for resolving an incident whose failure is still going on. */
   resolveAsk: 'Resolve: {title}?',
   resolveBroken: 'It is not over. If you resolve it, nobody is alerted about it any more.',
   resolveCancelled: 'Not resolved',

@@ -1,41 +1,45 @@
 /**
- * The timeline of an incident: its events, what people did, and who was notified. Each entry has a line in the chat
- * thread.
+ * Appends to an incident's timeline, which records its events, what users did and who was notified. Each entry is shown
+ * as a message, called a line, in the incident's chat thread.
  *
- * A node with a hundred guests must not flood that thread, so similar events beyond the eighth within five minutes
- * share one line, which is edited as its count grows. The timeline itself keeps its first and last 150 entries.
+ * A failed node with a hundred guests mustn't flood that thread. So after eight events of the same kind within five
+ * minutes, further ones share one line, which is edited as its count grows. The timeline itself only keeps its first
+ * and last 150 entries.
  */
 import type { Incident, TimelineEntry } from './incidents.ts'
 
 export const msBetween = (from: string, to: string): number => Date.parse(to) - Date.parse(from)
 export const later = (a: string, b: string): string => (msBetween(a, b) > 0 ? b : a)
 
-/** A longer timeline loses its middle. */
+/** A timeline that is longer than these two together loses entries from its middle. */
 const keptHeadEntries = 150
 const keptTailEntries = 150
-/** After this many events of one kind within this time, the others share a line in the thread. */
+/** How many events of one kind get their own line within `sharedLineWindowMs`. Any others share a line. */
 export const maxOwnLines = 8
 const sharedLineWindowMs = 5 * 60_000
 
 type NewEntry = Pick<TimelineEntry, 'at' | 'event' | 'act' | 'told' | 'verdictIndex'>
 
 export interface AppendOptions {
-  /** Many events of this kind come at once: they share a line, so that they do not flood the channel. */
+  /** Makes the event share a line right away. Use this when many of its kind arrive at once. */
   sharesLine?: boolean
 }
 
 export function appendToTimeline(incident: Incident, entry: NewEntry, options: AppendOptions = {}): Incident {
   const { timeline } = incident
   const seq = (timeline.at(-1)?.seq ?? 0) + 1
-  const all = [...timeline, { seq, line: seq, ...entry, ...findSharedLine(timeline, entry, seq, options) }]
-  if (all.length <= keptHeadEntries + keptTailEntries) return { ...incident, timeline: all }
+  const extended = [...timeline, { seq, line: seq, ...entry, ...findSharedLine(timeline, entry, seq, options) }]
+  if (extended.length <= keptHeadEntries + keptTailEntries) return { ...incident, timeline: extended }
 
-  const shortened = [...all.slice(0, keptHeadEntries), ...all.slice(-keptTailEntries)]
-  const omittedCount = all.length - shortened.length
+  const shortened = [...extended.slice(0, keptHeadEntries), ...extended.slice(-keptTailEntries)]
+  const omittedCount = extended.length - shortened.length
   return { ...incident, timeline: shortened, left: (incident.left ?? 0) + omittedCount }
 }
 
-/** The line that the entry shares with others, if it does. `crowd` counts the entries on that line so far. */
+/**
+ * Returns the line that the entry shares with similar events, or `undefined` if it gets its own. `crowd` is the number
+ * of entries on that line so far.
+ */
 function findSharedLine(
   timeline: readonly TimelineEntry[],
   { event, at }: NewEntry,
@@ -54,5 +58,5 @@ function findSharedLine(
   return beginsSharedLine ? { line: seq, crowd: 1 } : undefined
 }
 
-/** For every stored change; see `Incident.version`. */
+/** Increments the version, which every stored change must do. See `Incident.version`. */
 export const raiseVersion = (incident: Incident): Incident => ({ ...incident, version: incident.version + 1 })

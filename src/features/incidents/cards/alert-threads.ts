@@ -1,8 +1,8 @@
 /**
- * Finds the incident that a conversation is about, so that people need not type its id.
+ * Finds the incident that a conversation is about, so that users don't have to type its ID.
  *
- * An incident is shown as a card in each channel of its cluster, and in direct messages to the people who were paged. A
- * reply below any of these belongs to that incident.
+ * An incident is shown as a chat message (a card) in each of its cluster's channels, and in direct messages to the
+ * users who were paged. A reply below any of these belongs to that incident.
  */
 
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -15,16 +15,17 @@ import { cardKey, parseIncidentId } from './post-incident.ts'
 
 interface Options {
   incidents: Pick<Incidents, 'list' | 'ofCard'>
+  /** Returns the direct messages that show this incident to paged users. */
   pageCards(incident: string): Promise<PageCard[]>
-  /** What `thread` is in a line that is typed below this card. Undefined while the card is not posted. */
+  /** Returns the `thread` value of messages that are typed below this card, or `undefined` if it isn't posted yet. */
   threadBelow(card: string): Promise<string | undefined>
-  /** The clock of incidents, in milliseconds. */
+  /** The clock that incidents use, in milliseconds. */
   now(): number
 }
 
-/** A thread is searched among this many of the newest incidents. */
+/** How many of the newest incidents we search. */
 const maxSearched = 200
-/** What people do this soon after the end of an incident, such as moving guests back, still belongs to it. */
+/** For this long after an incident ends, changes such as moving guests back still belong to it. */
 const aftermathMs = 3600_000
 
 export class AlertThreads {
@@ -34,40 +35,44 @@ export class AlertThreads {
     this.#options = options
   }
 
-  /** The incident in whose thread somebody writes: below its card in a channel, or below their own direct message. */
+  /** Returns the incident in whose thread the user is writing, either in a channel or in their direct messages. */
   async incidentOfThread(conversation: Conversation): Promise<Incident | undefined> {
     const { incidents } = this.#options
     const { thread } = conversation
     if (thread === undefined) return undefined
     if (parseIncidentId(thread) !== undefined) return incidents.ofCard(thread)
 
-    // Slack and Discord name a thread by their own id of its first message.
+    // Slack and Discord identify a thread by their own ID for its first message, so we have to search for it.
     const newest = await incidents.list({ limit: maxSearched })
     const threads = await Promise.all(newest.map((incident) => this.#listThreads(incident, conversation)))
     return newest.find((_, index) => threads[index]!.includes(thread))
   }
 
-  /** The unresolved incidents about which this account has got a direct message, the newest first. */
+  /** Returns the unresolved incidents about which this account has received a direct message, newest first. */
   async alerting(speaker: Speaker): Promise<Incident[]> {
     const open = await this.#options.incidents.list({ live: true, limit: maxSearched })
     const pages = await Promise.all(open.map((incident) => this.#listPages(incident, speaker)))
     return open.filter((_, index) => pages[index]!.length > 0)
   }
 
-  /** See `Alerts`. */
+  /**
+   * Returns the nodes and guests of the incidents that the user may be replying to. In a thread, that is the thread's
+   * incident. Otherwise it is the open incidents that were sent to this user or channel.
+   */
   async subjectsAbove(conversation: Conversation, channels: DispatchServices['channels']): Promise<AlertSubject[]> {
     const { incidents, now } = this.#options
-    let above: Incident[]
-    if (conversation.thread !== undefined) above = [(await this.incidentOfThread(conversation)) ?? []].flat()
-    else if (isDirectMessage(conversation)) above = await this.alerting(conversation)
+    let candidates: Incident[]
+    if (conversation.thread !== undefined) candidates = [(await this.incidentOfThread(conversation)) ?? []].flat()
+    else if (isDirectMessage(conversation)) candidates = await this.alerting(conversation)
     else {
       const open = await incidents.list({ live: true, limit: maxSearched })
-      above = open.filter(({ cluster }) => channels.posts(cluster).includes(conversation.target))
+      candidates = open.filter(({ cluster }) => channels.posts(cluster).includes(conversation.target))
     }
 
-    return above.map(({ cluster, node, affected, problems, openedAt, alertedAt }) => {
+    return candidates.map(({ cluster, node, affected, problems, openedAt, alertedAt }) => {
       const sids = [
         ...affected.map(({ guest }) => guest),
+        // Problem keys such as `died vm:100` end with a guest's ID.
         ...problems.flatMap(({ key }) => /\b(?:vm|ct):\d+$/.exec(key)?.[0] ?? []),
       ]
       const vmids = [...new Set(sids.map(vmidOfSid))]
@@ -76,8 +81,8 @@ export class AlertThreads {
   }
 
   /**
-   * The incident that a change in a cluster belongs to: that of its thread, else the newest that the person is being alerted
-   * about, else the newest open one, else one that has just ended.
+   * Returns the incident that a change in a cluster belongs to. In order of preference, that is the thread's incident,
+   * the newest one that the user is being alerted about, the newest open one, or one that has recently ended.
    */
   async incidentOfChange(cluster: string, conversation: Conversation): Promise<Incident | undefined> {
     const { incidents, now } = this.#options
@@ -97,7 +102,7 @@ export class AlertThreads {
     return Promise.all(cards.map((card) => this.#options.threadBelow(card)))
   }
 
-  /** The keys of the cards that show an incident where somebody writes. */
+  /** Returns the keys of the cards that may show the incident in the place where the user is writing. */
   async #listCardKeys(incident: Incident, speaker: Speaker): Promise<string[]> {
     const pages = isDirectMessage(speaker) ? await this.#listPages(incident, speaker) : []
     return [cardKey(incident.id, speaker.target), ...pages.map(({ key }) => key)]

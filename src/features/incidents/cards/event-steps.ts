@@ -1,11 +1,14 @@
 /**
- * Says which events are steps of one thing, and so share a reply in the thread of an incident or a job. See
- * core/cards/replies.ts.
+ * Pairs up events that are the beginning and end of one process, so that they share a reply in the chat thread of an
+ * incident or job.
+ *
+ * For example, "Node pve1 is fenced" replaces "HA is fencing node pve1" instead of being posted below it. See
+ * core/cards/replies.ts for how the replies are merged.
  */
 import type { IncidentEvent, TimelineEntry } from '../incidents.ts'
 
 interface EventStep {
-  /** The same for the beginning and the end. */
+  /** Identifies the process. It is the same for the beginning and the end. */
   subject: string
   isEnd: boolean
 }
@@ -19,26 +22,30 @@ export function findStep({ kind, node, guest, to }: IncidentEvent): EventStep | 
 }
 
 /**
- * The line of the thread at which the thing began that `entry` is a step of. If something else has happened to its guest in
- * between, such as an error, the end gets a reply of its own, so that the thread does not end with the error.
+ * Returns the thread line (reply number) at which the entry's process began, or `undefined` if the entry needs its own
+ * reply. An end also gets its own reply if something else has happened to its guest in between, such as an error, so
+ * that the error isn't the last thing in the thread.
  */
 export function findFirstLine(entry: TimelineEntry, timeline: readonly TimelineEntry[]): number | undefined {
-  const step = findOwnStep(entry)
+  const step = findUnsharedStep(entry)
   if (!step) return undefined
   if (!step.isEnd) return entry.line
 
   const guest = entry.event?.guest
   const isRelated = (other: TimelineEntry): boolean =>
-    guest === undefined ? findOwnStep(other)?.subject === step.subject : other.event?.guest === guest
+    guest === undefined ? findUnsharedStep(other)?.subject === step.subject : other.event?.guest === guest
   const previous = timeline.findLast((other) => other.seq < entry.seq && isRelated(other))
-  const previousStep = previous && findOwnStep(previous)
+  const previousStep = previous && findUnsharedStep(previous)
   return previousStep?.subject === step.subject && !previousStep.isEnd ? previous?.line : undefined
 }
 
-/** A line that many guests share is not replaced by news of one. */
-const findOwnStep = ({ event, crowd }: TimelineEntry): EventStep | undefined =>
+/** Like `findStep`, but ignores a line that many events share, which news about one guest mustn't replace. */
+const findUnsharedStep = ({ event, crowd }: TimelineEntry): EventStep | undefined =>
   event && crowd === undefined ? findStep(event) : undefined
 
-/** A vote is back because its node or QDevice is, which has a reply of its own. */
+/**
+ * Returns whether another reply makes this event redundant. A spare vote only comes back because a node or the QDevice
+ * did, and that has its own reply.
+ */
 export const isImplied = ({ kind, values }: IncidentEvent): boolean =>
   kind === 'quorum.margin' && Number(values?.margin) > 0

@@ -1,17 +1,18 @@
+/** Lists the guests whose backups have failed in an incident, for its title, chat message and "Back up" buttons. */
 import { shortenList } from '../../../core/cards/name-list.ts'
 import type { Incident } from '../incidents.ts'
 import { hasProblem } from '../outage.ts'
 import { affectedTitle, type RenderContext } from './incident-lines.ts'
 
 interface FailedBackup {
-  /** `vm:100`. */
+  /** The guest's ID, such as `vm:100`. */
   guest: string
   name: string | undefined
-  /** Proxmox's own words. */
+  /** The error text from Proxmox. */
   reason: string
 }
 
-/** The guests of an incident whose last backup has failed. */
+/** Returns the incident's guests whose backup has failed and hasn't succeeded since. */
 export function failedBackupsOf(incident: Incident): FailedBackup[] {
   const newestByGuest = new Map<string, FailedBackup>()
   for (const { event } of incident.timeline) {
@@ -28,7 +29,7 @@ export function failedBackupsOf(incident: Incident): FailedBackup[] {
 const maxLines = 8
 const maxReasonLength = 200
 
-/** A line for each guest with its reason; empty if no backup has failed. */
+/** Returns one line per guest with the reason for its failure, or an empty string if no backup has failed. */
 export function describeFailedBackups(incident: Incident, { language }: RenderContext): string {
   const failed = failedBackupsOf(incident)
   const lines = failed.map((backup) => `${affectedTitle(backup)}: ${backup.reason.slice(0, maxReasonLength)}`)

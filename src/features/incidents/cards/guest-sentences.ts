@@ -1,8 +1,9 @@
 /**
- * Sentences about the guests of an incident, for its chat card.
+ * Builds the sentences about an incident's guests for its chat message, such as "web1 is not running. db1 has started
+ * on pve2 (downtime 2 min 56 s)." Guests in the same situation share a sentence.
  *
- * They claim only what was seen. A guest is called stopped only if its node has said so; a guest on a node that does
- * not answer is called unreachable, since it may still be running. Guests in the same situation share a sentence.
+ * We only claim what we have seen. A guest is only described as not running if its node has said so. A guest on an
+ * unresponsive node is "down or unreachable", since it may still be running.
  */
 
 import { joinInSentence } from '../../../core/cards/name-list.ts'
@@ -16,12 +17,13 @@ import { affectedTitle, plural, type RenderContext } from './incident-lines.ts'
 
 export const getGuestName = (guest: Pick<AffectedGuest, 'guest' | 'name'>): string => guest.name ?? affectedTitle(guest)
 
-/** A text whose `{guests}` is filled in already. */
+/** The type of a text template whose `{guests}` placeholder has already been filled in. */
 type WithoutGuests<Text> = Template<Exclude<Placeholders<Text>, 'guests'>> | Unchecked<Text>
 
 /**
- * A sentence about some guests; empty if there are none.
- * @param texts the text for one guest, and the one for several
+ * Builds a sentence about some guests, or returns an empty string if there are none.
+ *
+ * @param texts The text for one guest, followed by the text for several.
  */
 export function formatGuestSentence<Text extends string>(
   texts: readonly Text[],
@@ -37,15 +39,15 @@ export function formatGuestSentence<Text extends string>(
 export const joinSentences = (sentences: readonly (string | false | undefined)[]): string =>
   sentences.filter(Boolean).join(' ')
 
-/** Which guests of an incident are stopped, which cannot be reached, and which run. */
+/** Describes which of an incident's guests are stopped, not working, unreachable or running. */
 export function describeGuests(incident: Incident, context: RenderContext): string {
   const { notRunning, stillRunning } = context.strings.incidents
   const down = guestsStillDown(incident)
   const stopped = down.filter(isKnownStopped)
-  const runningOn = down.filter(({ cutOff }) => cutOff === 'runs')
+  const runningOnCutOffNode = down.filter(({ cutOff }) => cutOff === 'runs')
   const unknown = down.filter((guest) => !isKnownStopped(guest) && !guest.trouble && guest.cutOff !== 'runs')
   return joinSentences([
-    formatGuestSentence(stillRunning, runningOn, context),
+    formatGuestSentence(stillRunning, runningOnCutOffNode, context),
     formatGuestSentence(notRunning, stopped, context),
     ...describeTroubles(down, context),
     ...describeUnreachable(unknown, incident, context),
@@ -53,6 +55,7 @@ export function describeGuests(incident: Incident, context: RenderContext): stri
   ])
 }
 
+/** Returns one sentence for each distinct reason why guests that aren't stopped count as down. */
 function describeTroubles(guests: readonly AffectedGuest[], context: RenderContext): string[] {
   const { troubles } = context.strings.incidents
   const distinct = new Map(guests.map(({ trouble }) => [JSON.stringify(trouble), trouble]))
@@ -66,7 +69,7 @@ function describeTroubles(guests: readonly AffectedGuest[], context: RenderConte
 
 const isoMinuteLength = '2026-01-01T00:00'.length
 
-/** One sentence for each minute in which guests went down, the earliest first. */
+/** Returns one sentence for each minute in which guests went down, earliest first. */
 function describeUnreachable(guests: readonly AffectedGuest[], incident: Incident, context: RenderContext): string[] {
   const { openedAt } = incident
   const toDownMinute = ({ downSince = openedAt }: AffectedGuest): string => downSince.slice(0, isoMinuteLength)
@@ -84,14 +87,19 @@ export const isKnownStopped = ({ isSeenStopped, stopped }: AffectedGuest): boole
 
 const sightings = ['answers', 'started', 'running', 'agentSilent'] as const
 
-/** What was seen of a guest that has a process. After a downtime, only an answer shows more than that it has started. */
+/**
+ * Returns how much we know about a running guest. After a downtime, we only claim that it has `started` unless its
+ * agent or probe has responded.
+ */
 export function findSighting({ signal, downSeconds }: AffectedGuest): (typeof sightings)[number] {
   if (signal === 'agent-silent') return 'agentSilent'
   if (downSeconds === undefined) return 'running'
   return signal === 'answers' ? 'answers' : 'started'
 }
 
-/** One sentence for each node and sighting: `web1 has started on pve2 (downtime 2 min 56 s).` */
+/**
+ * Returns one sentence per node and `findSighting` result, such as `web1 has started on pve2 (downtime 2 min 56 s).`
+ */
 function describeRunning(incident: Incident, context: RenderContext): string[] {
   const { mayHang, runningNow, withDowntime } = context.strings.incidents
   const running = incident.affected.filter(({ state, node }) => state === 'running' && node !== undefined)
@@ -106,6 +114,7 @@ function describeRunning(incident: Incident, context: RenderContext): string[] {
     const [first, second] = guests
     if (!first) return ''
 
+    // With several guests, each name gets its own downtime. With one, the downtime follows the node's name.
     const names = guests.map((guest) => (second ? addDowntime(getGuestName(guest), guest) : getGuestName(guest)))
     const place = second ? node : addDowntime(node, first)
     return interpolate(plural(runningNow[sighting], guests.length), {

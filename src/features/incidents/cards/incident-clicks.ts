@@ -1,10 +1,12 @@
 /**
- * Handles the buttons on an incident's card: Acknowledge, Note, Resolve, Hand over, Take over, and suggested commands
- * such as starting a guest.
+ * Handles the buttons on an incident's chat message (its card): Acknowledge, Note, Resolve, Hand over, Take over, and
+ * suggested commands such as starting a guest.
  *
- * The card changes while people look at it, so a click may be outdated. A suggested command runs only if the incident
- * still suggests it, and a double click on Acknowledge does not press the button that takes its place. Each change
- * carries the id of the chat event, so a click that is delivered again after a crash is applied once.
+ * The card changes while users look at it, so a click may be out of date. We only run a suggested command if the
+ * incident still suggests it, and we make sure that a double click on Acknowledge doesn't press the button that takes
+ * its place.
+ *
+ * Each change carries the ID of the chat event, so a click that is redelivered after a crash is only applied once.
  */
 
 import { isOrderCardKey } from '../../../core/cards/card-keys.ts'
@@ -30,8 +32,8 @@ import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-questi
 const noteField = 'text'
 
 /**
- * The channels whose roles count for a click. For a click on a direct message from on-call these are also the channels of
- * the incident, because the person would see the same card there.
+ * Returns the channels in which we look up the user's role for a click. For a click on the user's own direct message
+ * from on-call, these include the incident's channels (`posts`), because they would see the same card there.
  */
 export function channelsOf(
   { card, identity, target }: Pick<Click, 'card' | 'identity' | 'target'>,
@@ -42,20 +44,24 @@ export function channelsOf(
   return isOwnDirectMessage ? [target, ...posts] : [target]
 }
 
-/** Handles the buttons of an incident's card. The result is not answered: the card itself changes in every channel. */
+/**
+ * Returns the handler for a click on an incident's card, or `undefined` if the click is handled elsewhere. A change
+ * needs no reply, because the card itself is updated in every channel.
+ */
 export const incidentClicks: CardClicks = async (click, locale, services) => {
   const { card, action, identity, event, target, values } = click
   const incident = await services.incidents.ofCard(card)
   if (!incident) return undefined
 
-  // The log's button is an ordinary command button, which viewers may press too.
+  // "Show log" is handled as an ordinary command button, since viewers may press it too.
   if (lineOfAction(action) === toShowLine(incident)) return undefined
 
   const { id } = incident
-  const ownLine = findOwnLine(action, id)
-  const command = ownLine === undefined ? lineOfAction(action) : undefined
+  const ownershipCommand = findOwnershipCommand(action, id)
+  // The command line of a suggested command's button. Undefined for the incident's own buttons.
+  const command = ownershipCommand === undefined ? lineOfAction(action) : undefined
 
-  // On a power cut's card, Abort and the commands belong to the automatic shutdown and are handled elsewhere.
+  // On a power cut's card, Abort and the command buttons belong to the automatic shutdown, which handles them.
   const isAbort = action === 'cancel' && !isResolveQuestion(click)
   if (isPowerCut(incident) && (isAbort || command !== undefined)) return undefined
 
@@ -70,7 +76,7 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
   }
 
   return {
-    line: ownLine ?? command ?? `${toCommandPath(action)} ${id}`,
+    line: ownershipCommand ?? command ?? `${toCommandPath(action)} ${id}`,
     isRepeatable: command !== undefined || action === handOverAction,
     async take() {
       await checkRole(click, incident, locale, services)
@@ -92,7 +98,7 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
         case 'ack':
           return change({ kind: 'ack' })
         case 'note':
-          // Without a text, the `incident note` command asks for one.
+          // Without a text, run the `incident note` command, which asks for one.
           return text ? change({ kind: 'note', text }) : executeLine(`incident note ${id}`, click, locale, services)
         case 'resolve':
           return isOngoing(incident) ? askToResolve(click, incident, locale, services) : change({ kind: 'resolve' })
@@ -105,8 +111,8 @@ export const incidentClicks: CardClicks = async (click, locale, services) => {
 
 const toHandoverLine = (incident: string): string => `page handover:true incident:${incident}`
 
-/** Returns the equivalent command of a button that changes who has the incident. Other buttons have none. */
-function findOwnLine(action: Click['action'], incident: string): string | undefined {
+/** Returns the command that is equivalent to a button that changes who owns the incident, or `undefined` for others. */
+function findOwnershipCommand(action: Click['action'], incident: string): string | undefined {
   if (action === handOverAction) return toHandoverLine(incident)
   return action === takeOverAction || action === acceptHandoverAction ? `incident take ${incident}` : undefined
 }
@@ -117,7 +123,10 @@ function toCommandPath(action: Click['action']): string {
   return lineOfAction(action) ?? `incident ${action}`
 }
 
-/** A VMID on the card means the guest that had it when the incident learnt of it, in the cluster of the incident. */
+/**
+ * Runs a suggested command in the incident's cluster. We pass on when the incident saw the guest, so that the command
+ * is rejected if the VMID now belongs to a newer guest.
+ */
 function runCommand(
   command: string,
   click: Click,
@@ -127,13 +136,14 @@ function runCommand(
 ): Promise<void> {
   const line = services.clusterNames.length > 1 ? `${command} cluster:${cluster}` : command
 
+  // The command's last word is the VMID, so `vm start 100` matches `vm:100` and `died vm:100`.
   const isSubject = (name: string): boolean => name.endsWith(`:${command.split(' ').at(-1)}`)
   const downSince = affected.find(({ guest }) => isSubject(guest))?.downSince
   const seenAt = downSince ?? problems.findLast(({ key }) => isSubject(key))?.at ?? openedAt
   return executeLine(line, click, locale, services, Math.floor(Date.parse(seenAt) / 1000))
 }
 
-/** The answer to "Resolve although the problem is not over?". */
+/** Handles the user's answer to the question whether to resolve an incident whose problem isn't over. */
 async function answerQuestion(
   click: Click,
   resolve: () => Promise<void>,
@@ -152,13 +162,13 @@ async function answerQuestion(
 
 const isOperator = (role: Role | undefined) => isRoleAtLeast(role, 'operator')
 
-/** The person's role in the channel of the click, then in the others that count for it. */
+/** Returns the user's role in each channel from `channelsOf`, starting with the channel of the click. */
 function readRoles(click: NoteClick, { id, cluster }: Incident, { access, channels }: DispatchServices) {
   const roleChannels = channelsOf(click, id, channels.posts(cluster))
   return Promise.all(roleChannels.map((channel) => access.roleOf(click.identity, { cluster, channel })))
 }
 
-/** @throws UserError `not-allowed` unless the person is an operator of the incident's cluster */
+/** @throws UserError `not-allowed` unless the user is an operator of the incident's cluster. */
 async function checkRole(click: Click, incident: Incident, { language }: Locale, services: DispatchServices) {
   const { action, identity, target } = click
   const roles = await readRoles(click, incident, services)
@@ -171,7 +181,7 @@ async function checkRole(click: Click, incident: Incident, { language }: Locale,
   )
 }
 
-/** Whether the card still suggests this command. */
+/** Returns whether the card still suggests this command. */
 function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
   if (incident.state === 'resolved') return command === failbackLineOf(incident)
 
@@ -179,18 +189,18 @@ function isCommandOffered(command: string, incident: Incident, locale: Locale, s
   return commands.some(({ line }) => line === command)
 }
 
-/** The time between the clicks of a double click is shorter than this. */
+/** Two clicks within this time count as a double click. */
 const doubleClickMs = 2000
 
 /**
- * After Acknowledge the card changes, and the second click of a double click may hit the button that took its place. So a
- * click by the same person on another button is ignored for a moment.
+ * Returns whether this click is probably the second half of a double click on Acknowledge. The card changes after the
+ * first click, so the second may hit the button that took its place.
  */
 function isDoubleClickOnNextButton({ timeline }: Incident, { identity, action, event }: Click, now: number): boolean {
   const lastOwnEntry = timeline.findLast(({ act }) => act?.by === identity)
   if (lastOwnEntry?.act?.kind !== 'ack' || action === 'ack' || lastOwnEntry.act.once === event) return false
 
-  // A typed acknowledgement has the key of the card that answered it.
+  // Only a click can be part of a double click. A typed acknowledgement has the key of its reply's card as its ID.
   const wasTyped = isOrderCardKey(lastOwnEntry.act.once ?? '')
   return !wasTyped && Math.abs(now - Date.parse(lastOwnEntry.at)) < doubleClickMs
 }
@@ -200,8 +210,8 @@ type NoteClick = Pick<Click, 'card' | 'identity' | 'target' | 'locales'>
 export type NoteForm = (click: NoteClick) => Promise<OpenForm | undefined>
 
 /**
- * The dialog that asks for the text of a note. There is none if the incident is unknown or the person may not write notes.
- * The click is then handled like any other, and its answer says why.
+ * Builds the dialog that asks for the text of a note. Returns `undefined` if the incident is unknown or the user may
+ * not write notes. The click is then handled like any other, and the reply to it explains why.
  */
 export async function noteForm(click: NoteClick, services: DispatchServices): Promise<OpenForm | undefined> {
   const { access, incidents, strings } = services

@@ -1,9 +1,9 @@
 /**
- * Turns the entries of an incident's timeline into text: the replies in the thread below its chat card, and parts of
- * the card itself.
+ * Turns the entries of an incident's timeline into text, for the replies in its chat thread (its "lines") and for parts
+ * of its main chat message (its card).
  *
- * An entry is an event of the cluster, a person's action, a notification, or a verdict on why a node went down. Many
- * similar events share one reply, which then shows their count and lists them as a log.
+ * An entry is a cluster event ("Node pve1 offline"), a user's action ("Resolved by ana"), a notification, or a verdict
+ * on why a node went down. When many similar events share one reply, it shows their count and lists them as a log.
  */
 import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/describe-verdict.ts'
 import { andMore } from '../../../core/cards/name-list.ts'
@@ -25,12 +25,12 @@ import type {
 import { describePush } from '../oncall/push/describe-push.ts'
 import { isPushService } from '../oncall/push/push.ts'
 
-/** Language and time zone of the channel or person that a card is for. */
+/** The texts, language and time zone of the channel or user that a message is for. */
 export interface RenderContext {
   strings: Strings
   language: Language
   tz: string
-  /** The name of a person, as cards show it. */
+  /** Returns a user's display name. */
   nameOf(identity: Identity): string
 }
 
@@ -45,41 +45,42 @@ export const createRenderContext = (
   nameOf: (identity) => access.nameOf(identity),
 })
 
-/** `VM 100 (web1)`, `CT 101 (dns)`. */
+/** Formats a guest for display, such as `VM 100 (web1)` or `CT 101 (dns)`. */
 export function affectedTitle({ guest, name }: Pick<AffectedGuest, 'guest' | 'name'>): string {
   const [type, vmid] = guest.split(':')
-  const number = `${type!.toUpperCase()} ${vmid}`
-  return name === undefined || name === number ? number : `${number} (${name})`
+  const idLabel = `${type!.toUpperCase()} ${vmid}`
+  return name === undefined || name === idLabel ? idLabel : `${idLabel} (${name})`
 }
 
-/** Of two texts, the one for a single thing or the one for several. */
+/** Picks the singular or plural from a pair of texts. */
 export const plural = <Text extends string>([one, many]: readonly Text[], count: number): Text =>
   count === 1 ? one! : many!
 
-/** An ISO 8601 time, shown in each reader's time zone. */
+/** Formats an ISO 8601 time so that each reader sees it in their own time zone. */
 export const formatIsoTime = (at: string, context: RenderContext): string => timestampMarkup(Date.parse(at), context)
 
 const maxLogLines = 50
 
 /**
- * The lines of the thread in which `entries` appear. An entry may share its line with earlier ones, so `line` identifies it
- * and posting it again updates it.
+ * Builds the thread replies in which `entries` appear. An entry may share its reply with earlier entries, so `line`
+ * identifies the reply, and posting the same `line` again updates it.
  */
 export function threadLines(
   incident: Incident,
   entries: readonly TimelineEntry[],
   context: RenderContext,
 ): { line: number; message: Message; order: number }[] {
-  const numbers = [...new Set(entries.map(({ line }) => line))]
-  return numbers.flatMap((line) => {
+  const lineNumbers = [...new Set(entries.map(({ line }) => line))]
+  return lineNumbers.flatMap((line) => {
     const lineEntries = incident.timeline.filter((entry) => entry.line === line)
     const newest = lineEntries.at(-1)
-    // The card of a notice already shows its first event.
+    // Skip the first event of a notice (a card for events that need no action), since the card already shows it.
     if (!newest || (incident.isNotice && newest.seq === 1)) return []
     return [{ line, message: buildLineMessage(incident, lineEntries, context), order: newest.seq }]
   })
 }
 
+/** Builds one reply from the entries that share it, which is usually just one. */
 function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[], context: RenderContext): Message {
   const { beyond } = context.strings.incidents
   const first = entries[0]!
@@ -112,7 +113,7 @@ function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[],
   return message
 }
 
-/** The likely cause of an event, where it is known. */
+/** Returns the text for an event's likely cause, if we know it. */
 export const causeText = (event: IncidentEvent | undefined, { strings }: RenderContext): string | undefined =>
   (strings.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
@@ -124,7 +125,7 @@ function chooseLineState(event: IncidentEvent): State {
   return event.severity === 'critical' ? 'failed' : 'warning'
 }
 
-/** Kinds that the contract of `Message.event` does not include; messages have only a text for them. */
+/** The event kinds that aren't part of the API contract for `Message.event`, so their messages only have a text. */
 const textOnlyKinds: ReadonlySet<string> = new Set([
   'guest.running',
   'guest.unmanaged',
@@ -137,7 +138,9 @@ const textOnlyKinds: ReadonlySet<string> = new Set([
   'replication.done',
 ])
 
-/** `Message.event`, as the contract defines it. */
+/**
+ * Builds a message's machine-readable `event` property. Returns `{}` for kinds that the API contract doesn't include.
+ */
 export function toMessageEvent(event: IncidentEvent): Pick<Message, 'event'> {
   const { kind, cluster, severity, node, guest, from, to, at } = event
   if (textOnlyKinds.has(kind)) return {}
@@ -145,14 +148,17 @@ export function toMessageEvent(event: IncidentEvent): Pick<Message, 'event'> {
   return { event: { kind, cluster, ...Object.fromEntries(fields) } }
 }
 
-/** The card of a single event that belongs to no incident. */
+/** Builds the message for a single event that doesn't belong to an incident. */
 export const eventCard = (event: IncidentEvent, context: RenderContext): Message => ({
   title: eventText(event, { affected: [] }, context),
   state: 'info',
   ...toMessageEvent({ ...event, severity: 'info' }),
 })
 
-/** An event that a job has announced. A join takes the quorum away for seconds, which must not read like a failure. */
+/**
+ * Builds the message for an event that a job was expected to cause. Some get a calmer text. For example, joining a node
+ * costs the cluster its quorum for a few seconds, which shouldn't read like a failure.
+ */
 export function expectedEventCard(event: IncidentEvent, context: RenderContext): Message {
   const card = eventCard(event, context)
   const expected: Partial<Record<string, Template<'cluster'>>> = context.strings.incidents.expected
@@ -163,7 +169,7 @@ export function expectedEventCard(event: IncidentEvent, context: RenderContext):
 const findVerdict = ({ verdictIndex }: TimelineEntry, { verdicts }: Incident): IncidentVerdict | undefined =>
   verdictIndex === undefined ? undefined : verdicts?.[verdictIndex]
 
-/** What one entry of the timeline says, without its time. */
+/** Returns the text of a timeline entry, without its time. */
 export function entryText(entry: TimelineEntry, incident: Incident, context: RenderContext): string {
   const { event, act, told: notification } = entry
   const verdict = findVerdict(entry, incident)
@@ -173,7 +179,10 @@ export function entryText(entry: TimelineEntry, incident: Incident, context: Ren
   return notification ? notificationText(notification, context) : ''
 }
 
-/** What an event says in words. The incident names the guests, and the node to which one fails back. */
+/**
+ * Returns the text of an event, including any downtime. The incident provides the guests' names, and its node tells us
+ * whether a migration is a failback.
+ */
 export function eventText(
   event: IncidentEvent,
   incident: Pick<Incident, 'node' | 'affected'>,
@@ -192,6 +201,7 @@ export function eventText(
   return interpolate(more.downAbout, { ...values, uncertainty: uncertaintySeconds })
 }
 
+/** Picks a more specific text if the event's details call for one, and otherwise the default text for its kind. */
 function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, { incidents }: Strings): string {
   const { kind, planned, cause, values, to, guest } = event
   const { more } = incidents
@@ -212,11 +222,11 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
   return findTemplates(event, incidents)[0]!
 }
 
-/** The text for one event of this kind, and the one for many if there is one. */
+/** Returns the text for one event of this kind, followed by the text for many if there is one. */
 const findTemplates = ({ kind, cause }: IncidentEvent, { lines }: Strings['incidents']): readonly string[] =>
   [(lines as Record<string, string | readonly string[]>)[cause === 'failed-start' ? cause : kind] ?? kind].flat()
 
-/** What the templates of lines and advice may name. */
+/** Returns the placeholder values for the texts and advice about an event. */
 export function getEventTemplateValues(
   event: IncidentEvent,
   { affected }: Pick<Incident, 'affected'>,
@@ -265,7 +275,10 @@ function describeAct({ kind, by, from, to = '', handover, text, until }: Act, co
 
 const chatNames: Readonly<Record<string, string>> = { slack: 'Slack', discord: 'Discord' }
 
-/** Words a notification for people. Fields and exports keep the wording of `notificationText`, which programs read. */
+/**
+ * Describes a notification in wording meant for users. Message fields and exports keep using `notificationText`,
+ * because scripts parse them.
+ */
 export function plainNotificationText(
   notification: Notification,
   context: Pick<RenderContext, 'strings' | 'language'> & Partial<Pick<RenderContext, 'nameOf'>>,
@@ -274,13 +287,13 @@ export function plainNotificationText(
   const texts = context.strings.incidents.toldPlainly
 
   if (how === 'pager' && result === 'delivered') {
-    // The detail of such a delivery is the action that was sent.
+    // For a delivery to the pager, `detail` is the action that we sent.
     if (detail === 'acknowledge') return texts.pagerAcknowledged
     return detail === 'resolve' ? texts.pagerResolved : texts.pager
   }
   if (how !== 'person' || detail !== undefined) return notificationText(notification, context)
 
-  // A delivery is stored as `ana (slack)`, and a person without a name as their account.
+  // Split a recipient such as `ana (slack)` into name and platform. A user without a name is stored as their account.
   const [, person = to, platform] = /^(.*) \((slack|discord|web)\)$/.exec(to) ?? []
   const who = context.nameOf?.(person) ?? person
   if (result === 'failed') return interpolate(texts.failed, { who })

@@ -1,10 +1,11 @@
 /**
- * Writes the "outlook" on the chat card of an open incident: what is broken, what happens next, and what people should
- * do.
+ * Builds the "outlook" in an open incident's chat message: what is broken, what happens next, and what users should do.
+ * `describeIncidentOutlook` picks the variant for a power cut, Ceph, a guest fault, a cluster outage, a failed node or
+ * anything else.
  *
- * The answer depends on what Proxmox does by itself. After a node failure, high availability (HA) fences the node,
- * which means waiting until it must be off, and restarts its HA guests elsewhere. Other guests stay down until the node
- * is back. Without quorum (a majority of votes) HA recovers nothing, and nodes that run HA guests reset themselves.
+ * The text depends on what Proxmox does automatically. After a node fails, HA fences it (waits until it must be off)
+ * and restarts its HA guests elsewhere. Other guests stay down until the node is back. Without quorum, HA recovers
+ * nothing, and the nodes that run HA guests reset themselves.
  */
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -35,15 +36,15 @@ import { describeStorageLoss } from './storage-loss.ts'
 
 const fencingWaitSeconds = 60
 
-/** What an incident means for people, in this order. Empty parts are left out. */
+/** What an incident means for users. The parts are shown in this order, and empty ones are left out. */
 export interface IncidentOutlook {
   /** What is broken for users. */
   broken: string
-  /** What happens next by itself, and when. */
+  /** What happens next automatically, and when. */
   next: string
-  /** What people should do. */
+  /** What users should do. */
   action: string
-  /** Commands that do what `action` says, each with the label of its button. */
+  /** The commands that carry out `action`, each with the label for its button. */
   commands: { line: string; label: string }[]
 }
 
@@ -54,11 +55,15 @@ export function describeIncidentOutlook(incident: Incident, context: RenderConte
   if (isFaultIncident(incident)) return faultIncidentOutlook(incident, context)
 
   const outlook = isOutage(incident) ? describeOutage(incident, context) : describeFailure(incident, context)
+  // Add buttons that show the screens of VMs that may not have booted properly.
   const screens = listScreenCommands(listGuestsToLookAt(incident), context.language, incident.affected.length)
   return { ...outlook, commands: [...outlook.commands, ...screens] }
 }
 
-/** The guests with a process, except those that an outage has not touched or that are known to answer. */
+/**
+ * Returns the guests that have a process but may not be working. After a node or cluster failure, we leave out those
+ * that had no downtime or are known to respond.
+ */
 function listGuestsToLookAt(incident: Incident): AffectedGuest[] {
   if (incident.staleSince !== undefined || hasProblem(incident, 'unseen')) return []
 
@@ -69,7 +74,7 @@ function listGuestsToLookAt(incident: Incident): AffectedGuest[] {
 }
 
 function describeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
-  // A node that was removed from the cluster cannot be powered on.
+  // Don't give the advice for a lost node if it has been removed from the cluster, since it can't be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
   return isNodeLost
@@ -84,6 +89,7 @@ const nodeStates = {
   'node.back': 'online',
 } as const
 
+/** Derives the state of the incident's node from its timeline, as input for predicting what HA does next. */
 export function describeFailedNode(incident: Incident): OutlookNode {
   const { node, timeline, overdue } = incident
   const lost = mainEvent(incident)
@@ -91,7 +97,7 @@ export function describeFailedNode(incident: Incident): OutlookNode {
   const state = nodeStates[newest?.kind as keyof typeof nodeStates] ?? 'offline'
 
   const seconds = lost && newest ? Math.round((Date.parse(newest.at) - Date.parse(lost.at)) / 1000) : 0
-  // A node that was shut down gives its HA lock back, which saves the minute that fencing waits for it.
+  // A node that was shut down releases its HA lock, which saves the minute that fencing would wait for it.
   const wasShutDown = lost?.planned === true
   const savedSeconds = wasShutDown ? fencingWaitSeconds : 0
   const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + savedSeconds
@@ -105,7 +111,7 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
   const isOnline = node.state === 'online'
   const outlook = describeGuestsWithQuorum(incident, isOnline ? [] : [node], context)
 
-  // What HA does next depends on quorum, which another incident is about.
+  // Without quorum we can't say what HA does next, and a separate incident covers that.
   if (incident.staleSince !== undefined) return { ...outlook, next: '', action: ha.outlook.restoreQuorum }
 
   const values = { node: node.name }
@@ -122,7 +128,14 @@ function describeNodeFailure(incident: Incident, context: RenderContext): Incide
   return isAllRunning && canFailBack ? { ...outlook, next: interpolate(incidents.failingBack, values) } : outlook
 }
 
-/** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */
+/**
+ * Builds the outlook for a cluster that has quorum, covering each offline node and each node with guests that are down.
+ * The guests that are down fall into these groups:
+ *
+ * - `troubled`: not stopped, but not working either.
+ * - `starting`: not managed by HA and on an online node, so they may still start as it boots.
+ * - `waiting`: stopped or on an offline node. `describeNodes` predicts what happens to them.
+ */
 function describeGuestsWithQuorum(
   incident: Incident,
   offline: readonly OutlookNode[],
@@ -135,7 +148,7 @@ function describeGuestsWithQuorum(
   const troubled = guestsStillDown(incident).filter(({ trouble }) => trouble)
   const down = guestsStillDown(incident).filter(({ trouble }) => !trouble)
   const starting = down.filter(mayStartAtBoot)
-  // If the node to which a guest went has failed as well, the incident of that node says what happens next.
+  // Leave out a guest that moved to a node that has failed too. That node's incident says what happens next.
   const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOnOfflineNode(guest) || isKnownStopped(guest)))
   const booting = (incident.awaitedBoots ?? []).filter((node) => !offline.some(({ name }) => name === node))
   const outlooks = describeNodes(offline, waiting, incident, context)
@@ -168,6 +181,7 @@ function adviseOn(guest: AffectedGuest, { strings }: RenderContext): string {
   return interpolate(askWhy, { guest: getGuestName(guest), vmid: vmidOfSid(guest.guest) })
 }
 
+/** Returns an outlook for each offline node, and for each other node that has waiting guests. */
 function describeNodes(
   offline: readonly OutlookNode[],
   waiting: readonly AffectedGuest[],
@@ -215,7 +229,7 @@ function describeOutage(incident: Incident, context: RenderContext): IncidentOut
   return withCeph(describeGuestsWithQuorum(incident, offline, context), incident, context)
 }
 
-/** It has no buttons, because every command needs a node that answers. */
+/** Builds the outlook for a cluster that we can't read. It has no buttons, because commands need a responding node. */
 function describeUnreachableCluster(incident: Incident, context: RenderContext): IncidentOutlook {
   const { advice, errors, outage } = context.strings.incidents
   const { next, action } = advice['cluster.unseen']
@@ -225,14 +239,14 @@ function describeUnreachableCluster(incident: Incident, context: RenderContext):
     return { broken: '', next, action: describeTokenRepair(String(values.token), context.language), commands: [] }
   }
 
-  const refusal = (errors as Record<string, string>)[cause]
-  if (refusal !== undefined) return { broken: '', next, action: refusal, commands: [] }
+  const errorAdvice = (errors as Record<string, string>)[cause]
+  if (errorAdvice !== undefined) return { broken: '', next, action: errorAdvice, commands: [] }
 
   const nodes = (incident.outage?.nodes ?? []).map(({ name }) => name)
-  const reset = hasProblem(incident, 'quorum') ? findResetNodes(incident) : []
+  const resetNodes = hasProblem(incident, 'quorum') ? findResetNodes(incident) : []
   const broken = joinSentences([
     formatNodeSentence(outage.missing, nodes, context),
-    formatNodeSentence(outage.reset, reset, context),
+    formatNodeSentence(outage.reset, resetNodes, context),
     describeGuests(incident, context),
   ])
   return { broken, next, action, commands: [] }
@@ -248,7 +262,7 @@ function describeLostQuorum(incident: Incident, missing: readonly string[], cont
     describeGuests(incident, context),
   ])
 
-  // A node that runs HA guests resets itself when it has no quorum, which stops all its guests.
+  // Without quorum, a node that runs HA guests resets itself, which stops all of its guests.
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
   const next = joinSentences([
     formatNodeSentence(outage.resetting, resetting, context),
@@ -271,7 +285,7 @@ function describeLostQuorum(incident: Incident, missing: readonly string[], cont
   return { broken, next, action: action || advice['quorum.lost'].action, commands }
 }
 
-/** A sentence about some nodes; empty if there are none. */
+/** Builds a sentence about some nodes, or returns an empty string if there are none. */
 const formatNodeSentence = (
   texts: readonly Template<'nodes'>[],
   nodes: readonly string[],
@@ -279,7 +293,7 @@ const formatNodeSentence = (
 ): string =>
   nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: joinInSentence(nodes, context.language) })
 
-/** Only commands that do no harm get a button; the text shows the others. */
+/** Returns a button for a harmless command: `wake`, `recover` or `start`. Other commands only appear in the text. */
 function createButton(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {
   const { start, powerOn, staysDown } = strings.incidents
   const [type, verb, subject = ''] = line.split(' ')
@@ -292,7 +306,7 @@ function createButton(line: string, { affected }: Incident, { strings }: RenderC
   return [{ line, label: interpolate(start, { guest: getGuestName(guest) }) }]
 }
 
-/** An incident that is not about a failed node gets the standard advice for the kind of its first event. */
+/** Builds the outlook for any other incident, using the standard advice for the kind of its first event. */
 function describeStandardAdvice(incident: Incident, context: RenderContext): IncidentOutlook {
   const event = mainEvent(incident)
   const topic = (event?.kind === 'qdevice.lost' && event.cause) || incident.kind
@@ -305,7 +319,7 @@ function describeStandardAdvice(incident: Incident, context: RenderContext): Inc
     label: interpolate(context.strings.incidents.backUp, { guest: getGuestName(backup) }),
   }))
 
-  // The title names only the first of several guests.
+  // List the guests if there are several, because the title only mentions the first.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
   const guests = isSeveral ? formatGuestSentence(context.strings.incidents.affected, incident.affected, context) : ''
   const broken = describeStorageLoss(incident, context)?.text ?? guests

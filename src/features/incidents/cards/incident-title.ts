@@ -1,4 +1,9 @@
-/** Words an incident in one line, for its card, for lists and for the pager. The title follows the incident's state. */
+/**
+ * Builds the one-line title of an incident, for its chat message, for lists and for the pager.
+ *
+ * The title changes with the incident's state. For example, "Node pve1 offline: 2 VMs affected" may become "Node pve1
+ * is online again: 1 VM still stopped", and finally a title that begins with "Resolved:".
+ */
 import { joinInSentence } from '../../../core/cards/name-list.ts'
 import { interpolate } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
@@ -12,13 +17,16 @@ import { affectedTitle, eventText, plural, type RenderContext } from './incident
 import { describeFailedNode } from './incident-outlook.ts'
 import { describeStorageLoss } from './storage-loss.ts'
 
-/** What and on what: `Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere`. */
+/** Returns the title, such as `Node pve1 offline: 1 VM affected, 1 VM recovered elsewhere`. */
 export function incidentTitle(incident: Incident, context: RenderContext): string {
   const guests = countGuests(listRecovered(incident), context)
   return buildTitle(incident, interpolate(context.strings.incidents.node.recoveredElsewhere, { guests }), context)
 }
 
-/** For the card, and for lists that have no other place for the state. Colleagues see at once that somebody is on it. */
+/**
+ * Returns the title plus who has acknowledged the incident, so that colleagues see immediately that someone is on it.
+ * Used for the chat message, and for lists that have no other place for the state.
+ */
 export function titleWithAck(incident: Incident, context: RenderContext): string {
   const { state, ack } = incident
   const title = incidentTitle(incident, context)
@@ -26,7 +34,10 @@ export function titleWithAck(incident: Incident, context: RenderContext): string
   return interpolate(context.strings.incidents.titleWithAck, { title, who: context.nameOf(ack.by) })
 }
 
-/** The rules of a pager may match this title, so it keeps its released words: `Node pve1 offline: 1 recovered`. */
+/**
+ * Returns the title for the pager, such as `Node pve1 offline: 1 recovered`. It keeps the wording of earlier releases,
+ * because pager rules may match it.
+ */
 export function titleForPager(incident: Incident, context: RenderContext): string {
   const count = listRecovered(incident).length
   return buildTitle(incident, interpolate(context.strings.incidents.node.recovered, { count }), context)
@@ -40,7 +51,7 @@ function buildTitle(incident: Incident, recoveredText: string, context: RenderCo
   const eventLine = event ? eventText(event, incident, context) : incident.subject
   const line = describeStorageLoss(incident, context)?.title ?? eventLine
 
-  // A notice collects events that need no action. It is stored as resolved, so it must come before that case.
+  // Handle notices, which collect events that need no action, before resolved incidents. They are stored as resolved.
   if (incident.isNotice) {
     const { timeline, left: omittedEntries = 0 } = incident
     const otherEvents = timeline.length + omittedEntries - 1
@@ -75,7 +86,10 @@ function buildResolvedTitle(incident: Incident, line: string, context: RenderCon
   return interpolate(texts.resolvedTitle, { line })
 }
 
-/** The cluster has lost quorum or does not answer. One can turn into the other, so the current event gives the title. */
+/**
+ * Builds the title for a cluster that has lost quorum or doesn't respond. One can turn into the other, so we use the
+ * event that describes the current state.
+ */
 function buildOutageTitle(incident: Incident, context: RenderContext): string {
   const event = findCurrentOutageEvent(incident)
   const line = event ? eventText(event, incident, context) : incident.subject
@@ -84,7 +98,9 @@ function buildOutageTitle(incident: Incident, context: RenderContext): string {
   return `${line}; ${interpolate(context.strings.incidents.node.affected, { guests: countGuests(down, context) })}`
 }
 
-/** A node that is only cut off is "offline" here too, because the rules of a pager may match this title. */
+/**
+ * Builds the title for a lost node. Even one that is merely cut off is "offline", because pager rules may match that.
+ */
 function buildNodeTitle(
   incident: Incident,
   offlineTitle: string,
@@ -96,12 +112,12 @@ function buildNodeTitle(
   const guests = countGuests(down, context)
 
   const node = describeFailedNode(incident)
-  // The incident can stay open after its node is back, as for guests that are down. "Offline" would then be wrong.
+  // The incident can stay open after its node is back, for example while guests are down. Don't say "offline" then.
   if (node.state === 'online') {
     const online = interpolate(titles.online, { node: node.name })
     if (cephOutageOf(incident)) return `${online}: ${titles.cephUnavailable}`
 
-    // `stopped` means that Proxmox will no longer start the guest at boot. Other guests may still come up by themselves.
+    // `stopped` means that Proxmox is no longer going to start the guest at boot. Other guests may still come up.
     const template = down.every(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
     return down.length === 0 ? online : `${online}: ${interpolate(template, { guests })}`
   }
@@ -113,20 +129,24 @@ function buildNodeTitle(
   return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
 }
 
-/** How long a problem lasted, over all the times that it returned. Only a problem that has ended has a duration. */
+/**
+ * Formats how long a problem lasted in total, over all the times that it occurred. Returns `undefined` if it never
+ * occurred or is still active.
+ */
 export function formatProblemDuration({ timeline, problems }: Incident, problemKey: string): string | undefined {
   const periods = problems.filter(({ key }) => key === problemKey)
   if (periods.length === 0 || periods.some(isActive)) return undefined
 
   let totalMs = 0
   for (const { kind, at, over = at } of periods) {
-    // An event has a `since` if its problem began before it could be reported.
+    // Prefer the event's `since`, which is set if the problem began before it could be reported.
     const since = timeline.find(({ event }) => event?.kind === kind && event.at === at)?.event?.since
     totalMs += Date.parse(over) - Date.parse(since ?? at)
   }
   return formatSpan(totalMs / 1000, { at: periods[0]!.at, over: periods.at(-1)!.over }, { timeline })
 }
 
+/** Formats a number of guests as `2 VMs`, `1 container` or, for a mix of both, `3 guests`. */
 function countGuests(guests: readonly AffectedGuest[], { strings }: RenderContext): string {
   const { vm, ct, guests: mixed } = strings.incidents.counts
   const types = new Set(guests.map(({ guest }) => guest.split(':')[0]))
