@@ -1,8 +1,11 @@
 /**
- * Builds the cards that answer a line which is no exact command.
+ * Builds the chat cards that reply to a free-text message such as "please bounce web1".
  *
- * A question is answered at once, with the exact command below the answer so that people learn it. A change is only
- * offered: the card shows its plan and its command, and nothing runs until the person agrees.
+ * A read-only question is answered immediately, with the exact command below the answer so that users can learn it. A
+ * change is only proposed: the card (an "offer") shows the plan and the command, and nothing runs until the user
+ * agrees. If we can't account for part of the message, the card asks about it instead.
+ *
+ * Offers and questions have the state `refused`, which tells API clients that nothing was done.
  */
 
 import { amendButtons, amendText } from '../../core/cards/amend.ts'
@@ -36,27 +39,29 @@ import type { Candidate } from './reading.ts'
 import { resolverTexts } from './texts.ts'
 import { isDottedNumber, looksLikeName, quoteWords } from './words.ts'
 
+/** A preview of a command that the user may have meant, and that wasn't rejected. */
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 
 export const buttonOf = ({ candidate: { line } }: Offer): Action => commandButton(line, line)
 
-/** A command without arguments has no form. */
+/** Returns an Edit button that opens the command's form, or no button if the command has no arguments. */
 export const editButtons = ({ line, entry }: Candidate, language: Language): Action[] =>
   Object.keys(entry.command.args.shape).length === 0 ? [] : [formButton(line, resolverTexts[language].edit)]
 
-/** Names the words that had no effect. An answer to only a part of the question is not green. */
+/** Adds a note listing the words that we ignored, and marks the answer as partial so that it isn't shown in green. */
 export function withUnused(card: Message, words: string, language: Language): Message {
   if (words === '') return card
   const note = interpolate(resolverTexts[language].unused, { words })
   return amendText({ ...card, isPartlyUnknown: true }, (text) => `${text}\n${note}`)
 }
 
-/** An answer with the line that asks for it exactly. */
+/** Adds the equivalent exact command to an answer, along with a note on any ignored words. */
 export function withExactLine(answer: Answer, { unused }: Candidate, { line, language }: Order): Answer {
   const note = interpolate(resolverTexts[language].exactLine, { line })
   return amendText(withUnused({ state: 'info', ...answer }, unused, language), (text) => `${text}\n${note}`)
 }
 
+/** Adds a button for each offer to an answer, unless the answer already has that button. */
 export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
   const add = (existing: Action[]): Action[] => [
     ...existing,
@@ -65,19 +70,22 @@ export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
   return offers.length === 0 ? answer : amendButtons({ state: 'info', ...answer }, add)
 }
 
-/** Asks before anything runs. A program that reads the card sees a refusal, since nothing was done. */
+/**
+ * Builds the card that asks before anything runs. It either proposes a single change, or lists several commands and
+ * asks which one was meant.
+ */
 export function offerCard(offers: readonly Offer[], { clusterArgument, locale, services }: InexactLine): Message {
   const { language } = locale
   const texts = resolverTexts[language]
   const commands = offers.map(({ candidate }) => candidate.line + clusterArgument)
-  const [only, ...others] = offers
+  const [first, ...others] = offers
 
-  // A question that fits less well than the change only gets a button.
-  if (only?.candidate.isChange && only.kind !== 'answer' && !others.some(({ candidate }) => candidate.isChange)) {
-    const { question, says, label } = phraseOffer(only.order)
-    const button = commandButton(only.candidate.line, only.kind === 'form' ? texts.openForm : label)
-    // The title of some plans is a question already.
-    const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
+  // Propose the best match if it is the only change. Read-only alternatives just get a button each.
+  if (first?.candidate.isChange && first.kind !== 'answer' && !others.some(({ candidate }) => candidate.isChange)) {
+    const { question, says, label } = phraseOffer(first.order)
+    const button = commandButton(first.candidate.line, first.kind === 'form' ? texts.openForm : label)
+    // Some plan titles are already questions, so strip their question marks.
+    const title = shortTitle(first.title).replace(/^¿|\?$/g, '')
     const card: Message = {
       title: interpolate(question, { title }),
       state: 'refused',
@@ -85,10 +93,10 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
       actions: [{ ...button, style: 'primary' }, ...others.map(buttonOf)],
     }
 
-    const missing = listMissingArguments(only.order, only.candidate.entry.command)
-    if (missing.length > 0) card.text = `${describeMissing(only.order, missing, services)} ${texts.typeMissing}`
-    if (only.kind === 'ready') card.actions!.push(...editButtons(only.candidate, language))
-    return only.kind === 'planned' ? withPlan(card, only, services) : card
+    const missing = listMissingArguments(first.order, first.candidate.entry.command)
+    if (missing.length > 0) card.text = `${describeMissing(first.order, missing, services)} ${texts.typeMissing}`
+    if (first.kind === 'ready') card.actions!.push(...editButtons(first.candidate, language))
+    return first.kind === 'planned' ? withPlan(card, first, services) : card
   }
 
   const rows = offers.map(
@@ -102,7 +110,10 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
   }
 }
 
-/** People see the plan with one button that agrees to it. Programs also find the line's own button, after which the command asks for its confirmation. */
+/**
+ * Adds the plan to an offer, with a button that confirms it. Chat users see the `abridged` version. API clients also
+ * get the button that just runs the command, which then asks for confirmation.
+ */
 function withPlan(
   card: Message,
   { order, plan, candidate }: Extract<Offer, { kind: 'planned' }>,
@@ -110,7 +121,8 @@ function withPlan(
 ): Message {
   const strings = services.strings[order.language]
   const confirm = confirmButton(order, plan, services)
-  // Only a risky change is confirmed. Any other is run or scheduled, and so is one whose next card asks for a name.
+  // Keep the confirm label only for a risky change. Say "run" or "schedule" otherwise, and also if the next card will
+  // ask the user to type a name.
   if (approvalClasses(candidate.entry.command, plan).length === 0 || needsTypedName(order, plan, services))
     confirm.label = phraseOffer(order).label
   const actions: Action[] = [
@@ -123,18 +135,21 @@ function withPlan(
   const notes = optionalField(texts.next, candidate.next.join(', '))
   const fields = [...planFields(plan, strings), ...notes]
   const summary = abridgeQuestion(order, plan, services)
-  const shown = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
+  const abridgedContent = summary ? { ...summary, fields: [...summary.fields, ...notes] } : { fields }
   return {
     ...card,
-    // People read the unused words in the text. Programs of earlier releases look for this field.
+    // Chat users see the ignored words in the card's text, but API clients written for earlier releases expect this
+    // field.
     fields: [...fields, ...optionalField(texts.reason, candidate.unused)],
     actions: [...(card.actions ?? []), ...actions],
-    abridged: { ...shown, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
+    abridged: { ...abridgedContent, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
   }
 }
 
+/** Builds the offer for the next command of a request that consists of several, such as "join pve2 and pve3". */
 export function nextCard(line: string, language: Language): Message {
   const texts = resolverTexts[language]
+  // The third word is the command's first argument, as in `cluster join pve3`.
   const name = line.split(' ')[2]
   return {
     title: name ? interpolate(texts.nextQuestion, { name }) : texts.alsoAcknowledge,
@@ -144,14 +159,18 @@ export function nextCard(line: string, language: Language): Message {
   }
 }
 
-/** Asks what a part of the line means. Nothing is planned. */
+/** Builds a card that asks the user to clarify their message, without proposing a command. */
 export const questionCard = (title: string, says: string, hint: string): Message => ({
   title: shortTitle(title),
   state: 'refused',
   error: { code: questionCode, says, hint, commands: [] },
 })
 
-/** Asks about the words that a change would drop. */
+/**
+ * Builds a card that asks about the words that a change would ignore. It picks the most specific question: about a
+ * condition or exception, a name that is already taken, an invalid address, an unknown name, or else the words in
+ * general.
+ */
 export function unaccountedCard(
   { blocked: candidate, unaccounted = [] }: Interpretation,
   inventory: Inventory | undefined,
@@ -165,8 +184,9 @@ export function unaccountedCard(
   if (hasLimit(unaccounted))
     return questionCard(interpolate(texts.checkLimit, { words }), texts.unchanged, texts.checkForm)
 
-  const taken = unaccounted.find(({ text, thing }) => thing?.guest && text === candidate!.values.name)?.text
-  if (taken !== undefined) return questionCard(interpolate(texts.nameTaken, { name: taken }), says, texts.typeOtherName)
+  const takenName = unaccounted.find(({ text, thing }) => thing?.guest && text === candidate!.values.name)?.text
+  if (takenName !== undefined)
+    return questionCard(interpolate(texts.nameTaken, { name: takenName }), says, texts.typeOtherName)
 
   for (const word of unaccounted) {
     const kind = findRefusingArgument(word, candidate!)
@@ -187,7 +207,7 @@ export function unaccountedCard(
   return questionCard(interpolate(texts.unused, { words }), says, texts.sayAgain)
 }
 
-/** The offer of a change for later says when that is. */
+/** Returns the texts for an offer. If the change is scheduled for later, they say when. */
 function phraseOffer({ dueAtMs, language, tz }: Order): { question: Template<'title'>; says: string; label: string } {
   const texts = resolverTexts[language]
   if (dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }

@@ -1,4 +1,8 @@
-/** Finds the ISO image or template that some words describe, since nobody types `ubuntu-24.04-live-server-amd64.iso`. */
+/**
+ * Finds the ISO image or template that a user describes loosely, since no one types
+ * `ubuntu-24.04-live-server-amd64.iso`. In "create a vm from the ubuntu iso", for example, we match "ubuntu" against
+ * the names of the cluster's ISO images.
+ */
 import type { Command } from '../../core/command.ts'
 import type { Inventory } from '../../core/conversation.ts'
 import { describeArg } from '../../core/values/args.ts'
@@ -6,53 +10,67 @@ import type { Sentence } from './sentence.ts'
 import type { WordPool } from './word-pool.ts'
 import { isUnknown, type Word } from './words.ts'
 
+/** Splits text into runs of letters and of digits, so that `Win11.iso` becomes `win`, `11` and `iso`. */
 const splitIntoParts = (text: string): string[] =>
   text
     .toLowerCase()
     .replace('windows', 'win')
     .match(/[a-z]+|\d+/g) ?? []
 
-/** The names that fit the words best, and those words. Each part of a word must be in the name: "windows 11" fits `Win11.iso`. */
+/**
+ * Returns the names that match the most words, and those words. A word matches if all of its parts occur in the name,
+ * so "windows 11" matches `Win11.iso`.
+ */
 export function findDescribed(words: readonly Word[], names: readonly string[]): { names: string[]; words: Word[] } {
-  const isTelling = (word: Word): boolean =>
+  // At least one distinctive word must match, such as an OS name or a year. A version alone only narrows the choice.
+  const isDistinctive = (word: Word): boolean =>
     ['system', 'iso'].includes(word.thing?.kind ?? '') || /^20\d\d$/.test(word.text) || isUnknown(word)
   const isVersion = (word: Word): boolean => word.thing?.kind === 'number' || /^(?:server|live)$/i.test(word.text)
-  const candidates = words.filter((word) => !word.isNewName && (isTelling(word) || isVersion(word)))
+  const candidates = words.filter((word) => !word.isNewName && (isDistinctive(word) || isVersion(word)))
 
   const fits = names.map((name) => {
     const parts = splitIntoParts(name)
     const fitting = candidates.filter(({ text, thing }) =>
       splitIntoParts(thing?.kind === 'system' ? thing.value : text).every((part) => parts.includes(part)),
     )
-    return { name, words: fitting.some((word) => isTelling(word) && word.text.length > 2) ? fitting : [] }
+    return { name, words: fitting.some((word) => isDistinctive(word) && word.text.length > 2) ? fitting : [] }
   })
-  const most = Math.max(1, ...fits.map((fit) => fit.words.length))
-  const best = fits.filter((fit) => fit.words.length === most)
+  const maxMatchedWords = Math.max(1, ...fits.map((fit) => fit.words.length))
+  const best = fits.filter((fit) => fit.words.length === maxMatchedWords)
   return { names: best.map(({ name }) => name), words: best[0]?.words ?? [] }
 }
 
 export const listTemplates = ({ guests }: Inventory): string[] =>
   guests.filter(({ template }) => template).map(({ name }) => name)
 
-/** "Turn web into a template" has no source. */
+/** Matches "turn web into a template", where the template is the result and not a source. */
 const conversionPattern = /(?:into|(?<!basad[oa] )en) (?:a |una )?(?:template|plantilla)/i
 
-/** The argument for "the debian iso" or "the template", if only one fits. A template comes before an ISO image that fits no better. */
+/**
+ * Returns the argument for a phrase such as "the debian iso" or "the template", and marks its words as used. Returns an
+ * empty object unless exactly one source fits. If a template and an ISO image match equally well, the template wins.
+ */
 export function takeSource(
   { args: { shape } }: Command,
   pool: WordPool,
   { sentence, inventory }: { sentence: Sentence; inventory: Inventory },
 ): Record<string, string> {
-  const says = (kind: string): boolean => pool.words.some(({ term, thing }) => term === kind || thing?.kind === kind)
-  const template = ['template', 'source'].find((name) => name in shape && describeArg(shape[name]).kind === 'guest')
-  const isNamed = pool.listEntities(template === 'source' ? ['guest', 'template'] : ['template']).length > 0
+  const mentions = (kind: string): boolean =>
+    pool.words.some(({ term, thing }) => term === kind || thing?.kind === kind)
+  const templateArgument = ['template', 'source'].find(
+    (name) => name in shape && describeArg(shape[name]).kind === 'guest',
+  )
+  const isNamed = pool.listEntities(templateArgument === 'source' ? ['guest', 'template'] : ['template']).length > 0
 
   const sources: { name: string; kind: string; all: readonly string[] }[] = []
-  if (template && !isNamed && !says('iso') && !conversionPattern.test(sentence.text))
-    sources.push({ name: template, kind: 'template', all: listTemplates(inventory) })
-  if ('iso' in shape && !says('template')) sources.push({ name: 'iso', kind: 'iso', all: inventory.listed?.iso ?? [] })
+  if (templateArgument && !isNamed && !mentions('iso') && !conversionPattern.test(sentence.text))
+    sources.push({ name: templateArgument, kind: 'template', all: listTemplates(inventory) })
+  if ('iso' in shape && !mentions('template'))
+    sources.push({ name: 'iso', kind: 'iso', all: inventory.listed?.iso ?? [] })
 
-  const isBare = (kind: string): boolean => says(kind) && !says('system') && pool.listEntities([kind]).length === 0
+  // A bare "the iso" or "the template" has no description, so it only works if the cluster has exactly one.
+  const isBare = (kind: string): boolean =>
+    mentions(kind) && !mentions('system') && pool.listEntities([kind]).length === 0
   const unused = pool.listUnused(() => true)
   const [best] = sources
     .map((source) => ({ ...source, ...findDescribed(unused, source.all) }))

@@ -1,9 +1,9 @@
 /**
- * Recognizes the values ("entities") in a sentence: names in the cluster, sizes, times and ids.
+ * Recognizes the values ("entities") in a free-text chat message: names in the cluster, sizes, times and IDs.
  *
- * In "give web1 8 gigs", `web1` is a guest because the cluster has one of that name, and "8 gigs" is the size `8G`.
- * Other values, such as a URL or `scsi0`, are recognized by their shape. Each value is written as an exact command
- * would have it.
+ * In "give web1 8 gigs", `web1` is a guest because the cluster has a guest of that name, and "8 gigs" is the size `8G`.
+ * Other values, such as a URL or `scsi0`, are recognized by their format. Each value is normalized to the way it is
+ * written in an exact command.
  */
 
 import { editDistance } from '../../core/closest-matches.ts'
@@ -23,7 +23,7 @@ export type EntityKind =
   | 'address'
   /** An operating system, such as `debian`. */
   | 'system'
-  /** A size of which the sentence does not say what it measures. */
+  /** A size that the sentence doesn't label as memory or disk. */
   | 'size'
   | 'memory'
   | 'disk'
@@ -36,20 +36,22 @@ export type EntityKind =
   | 'job'
   | 'incident'
   | 'person'
-  /** The parts of a limited right: who gets it, its path, and a value of `may:` or a role of Proxmox. */
+  /**
+   * The parts of a permission grant: who receives it, its Proxmox path, and either a `may:` value or a Proxmox role.
+   */
   | 'grantee'
   | 'scope'
   | 'right'
   | 'role'
-  /** `key:value`, as in an exact line. */
+  /** A `key:value` argument, written as in an exact command. */
   | 'pair'
 
 export interface Entity {
   kind: EntityKind
-  /** As it stands in an exact line. */
+  /** The value as it would be written in an exact command. */
   value: string
   guest?: NamedGuest
-  /** A thing of another kind with the same name. */
+  /** An entity of another kind with the same name, such as an HA group that is named like a guest. */
   namesake?: Entity | undefined
 }
 
@@ -57,16 +59,20 @@ export const emptyInventory: Inventory = { guests: [], nodes: [], storages: [] }
 
 const guestsByInitial = new WeakMap<Inventory['guests'], Map<number, NamedGuest[]>>()
 
-/** Gives an upper-case letter the code of the lower-case one. */
+/** Setting this bit turns the character code of an upper-case ASCII letter into the lower-case one. */
 const lowerCaseBit = 0x20
 
-/** The guests whose names begin like a word. Each line has a new list, for which a full index would take longer than it saves. */
+/**
+ * Returns the guests whose names have the same first letter as `word`. Every message comes with a new guest list, so
+ * building a full index would cost more than it saves.
+ */
 export function listGuestsWithInitial(word: string, { guests }: Inventory): readonly NamedGuest[] {
   let groups = guestsByInitial.get(guests)
   if (!groups) {
     groups = new Map()
     for (const guest of guests) {
       const initial = guest.name.charCodeAt(0) | lowerCaseBit
+      // Append to the letter's list, or create the list if there is none yet.
       if (groups.get(initial)?.push(guest) === undefined) groups.set(initial, [guest])
     }
     guestsByInitial.set(guests, groups)
@@ -74,6 +80,7 @@ export function listGuestsWithInitial(word: string, { guests }: Inventory): read
   return groups.get(word.charCodeAt(0) | lowerCaseBit) ?? []
 }
 
+/** Finds a guest by its name, ignoring case, or by its VMID. */
 export function findGuestNamed(word: string, inventory: Inventory): NamedGuest | undefined {
   const number = Number(word)
   const candidates = Number.isNaN(number) ? listGuestsWithInitial(word, inventory) : inventory.guests
@@ -83,10 +90,13 @@ export function findGuestNamed(word: string, inventory: Inventory): NamedGuest |
 export const isSameName = (a: string, b: string): boolean =>
   a.length === b.length && a.toLowerCase() === b.toLowerCase()
 
-/** The guest, node, host, HA group or storage with this name. Pools and tags are often everyday words, so they need their label. */
+/**
+ * Finds the node, guest, host, HA group or storage with this name, in that order of priority. Pools and tags aren't
+ * looked up here, because their names are often everyday words and so need a label.
+ */
 export function findNamed(word: string, inventory: Inventory): Entity | undefined {
   const { nodes, storages, groups = [], listed } = inventory
-  const among = (kind: EntityKind, names: readonly string[] = []): Entity[] =>
+  const findAmong = (kind: EntityKind, names: readonly string[] = []): Entity[] =>
     [...new Set(names)]
       .filter((name) => isSameName(name.replace(upgradePrefix, ''), word) || name === word)
       .map((value) => ({ kind, value }))
@@ -95,16 +105,16 @@ export function findNamed(word: string, inventory: Inventory): Entity | undefine
   const storageNames = storages.map(({ storage }) => storage)
   const guest = findGuestNamed(word, inventory)
   const [first, namesake] = [
-    ...among('node', nodes.map(toName)),
+    ...findAmong('node', nodes.map(toName)),
     ...(guest ? [toGuestEntity(guest, isSameName(guest.name, word) ? guest.name : word)] : []),
-    ...among('host', listed?.host),
-    ...among('group', groups.map(toName)),
-    ...among('storage', storageNames),
+    ...findAmong('host', listed?.host),
+    ...findAmong('group', groups.map(toName)),
+    ...findAmong('storage', storageNames),
   ]
   return first && { ...first, namesake }
 }
 
-/** The upgrade to Proxmox VE 9 puts this before the name of each HA group. */
+/** The prefix that the upgrade to Proxmox VE 9 adds to each HA group's name. Users may omit it. */
 const upgradePrefix = 'ha-group-'
 
 const toGuestEntity = (guest: NamedGuest, value: string): Entity => ({
@@ -113,10 +123,15 @@ const toGuestEntity = (guest: NamedGuest, value: string): Entity => ({
   guest,
 })
 
-/** In a shorter name, only swapped letters count as a typo: `file` is a word, not a mistyped `files`. */
+/**
+ * For shorter words, only swapped letters count as a typo. Otherwise the word `file` would match a guest named `files`.
+ */
 const minNameLengthForAnyTypo = 5
 
-/** The only guest, node or group whose name is one typo away. Digits must be right, since `web1` is not `web2`. */
+/**
+ * Returns the guest, node or HA group whose name is one typo away from `word`, if there is exactly one. The digits must
+ * match, since `web1` isn't a typo for `web2`.
+ */
 export function findMistypedName(word: string, inventory: Inventory): Entity | undefined {
   const extractDigits = (text: string): string => text.replace(/\D/g, '')
   const sorted = (text: string): string => [...text].sort().join('')
@@ -126,12 +141,16 @@ export function findMistypedName(word: string, inventory: Inventory): Entity | u
   const isOneTypoAway = ({ name }: { name: string }): boolean => {
     if (Math.abs(name.length - word.length) > 1) return false
 
-    // One typo leaves the start or the end of a name as it is, which rules out most of 10,000 names quickly.
-    const known = name.toLowerCase()
-    const isSimilar = known[1] === word[1] || known.at(-1) === word.at(-1) || word.length === 3
-    if (known[0] !== word[0] || !isSimilar || extractDigits(known) !== digits) return false
+    // A single typo leaves the start or the end of a name intact. Checking that first quickly rules out most of 10,000
+    // names.
+    const lowerName = name.toLowerCase()
+    const isSimilar = lowerName[1] === word[1] || lowerName.at(-1) === word.at(-1) || word.length === 3
+    if (lowerName[0] !== word[0] || !isSimilar || extractDigits(lowerName) !== digits) return false
 
-    return editDistance(known, word) === 1 && (word.length >= minNameLengthForAnyTypo || sorted(known) === sorted(word))
+    return (
+      editDistance(lowerName, word) === 1 &&
+      (word.length >= minNameLengthForAnyTypo || sorted(lowerName) === sorted(word))
+    )
   }
 
   const [only, second] = [
@@ -143,11 +162,12 @@ export function findMistypedName(word: string, inventory: Inventory): Entity | u
 
 export const systems = ['debian', 'ubuntu', 'alpine', 'almalinux', 'rocky', 'fedora', 'centos', 'windows']
 
+/** The entities that we recognize by their format alone. The first match wins. */
 const shapes: readonly (readonly [EntityKind, RegExp])[] = [
   ['url', /^https?:\/\/\S+$/i],
   ['iso', /^\S+\.iso$/i],
   ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5}|\/\d{1,3})?$/],
-  // IPv6 has a double colon or eight groups, which tells it from a time and a MAC address.
+  // An IPv6 address has a double colon or eight groups, which distinguishes it from a time or a MAC address.
   ['address', /^(?=.*::|(?:[^:]*:){7})[\da-f:]+(?:\/\d{1,3})?$/i],
   ['osd', /^osd\.\d+$/i],
   ['device', /^(?:(?:scsi|virtio|sata|ide|net|unused|mp|usb|hostpci)\d+|rootfs)$/i],
@@ -178,15 +198,16 @@ const numbersByWord = new Map(
   Object.entries(wordsByNumber).flatMap(([number, words]) => words.map((word) => [word, number] as const)),
 )
 
-/** Alone, these are articles. */
+/** Number words that only count as numbers before a unit, as in "an hour". On their own, they are usually articles. */
 const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
 
-/** Most words cannot, and skip the many patterns of `findQuantity`. */
+/** A quick check that lets most words skip the many patterns in `findQuantity`. */
 const mayBeginQuantity = (word: string): boolean =>
   numbersByWord.has(word) || /\d|^(?:at|desde)\b/.test(word) || timeWordStart.test(word)
 
 /**
- * The size, duration, time or number at the start of these words, and how many words it has.
+ * Parses a size, duration, time or number at the start of `words`, and returns it with the number of words that it
+ * spans.
  * @param words in lower case and without accents
  */
 export function findQuantity(words: readonly string[]): { thing: Entity; length: number } | undefined {
@@ -194,6 +215,7 @@ export function findQuantity(words: readonly string[]): { thing: Entity; length:
   if (first === 'half' && second === 'an' && third === 'hour')
     return { thing: { kind: 'duration', value: '30m' }, length: 3 }
 
+  // "4 more gigs" is the increment `+4G`.
   const addition = second === 'more' && /^\d+$/.test(first) ? parseQuantity(`+${first} ${third}`) : undefined
   if (addition?.kind === 'size') return { thing: addition, length: 3 }
 
@@ -203,7 +225,7 @@ export function findQuantity(words: readonly string[]): { thing: Entity; length:
   if (hour) return hour
 
   const amount = numbersByWord.get(first) ?? first
-  // In "a second disk", the second word is no unit.
+  // Try a number followed by a unit. Exclude seconds, because "a second disk" isn't a duration.
   const withUnit =
     !/^se[cg]/.test(second) && /^\+?[\d.,]+$/.test(amount) && /^[a-z]+$/.test(second)
       ? parseQuantity(`${amount} ${second}`)
@@ -214,7 +236,10 @@ export function findQuantity(words: readonly string[]): { thing: Entity; length:
   return alone && { thing: alone, length: 1 }
 }
 
-/** "at 3", "a las 7" and "desde las 8" are times of day. With "am" or "pm" behind it, the number is read as any other with a unit. */
+/**
+ * Parses a time such as "at 3", "a las 7" or "desde las 8". A number followed by "am" or "pm" is parsed like any other
+ * number with a unit instead.
+ */
 function findFullHour(words: readonly string[]): { thing: Entity; length: number } | undefined {
   const [expression, hour] =
     /^(?:at|(?:a|desde) las?) ([01]?\d|2[0-3])(?! [ap]m\b|\S)/.exec(words.slice(0, 4).join(' ')) ?? []
@@ -222,10 +247,10 @@ function findFullHour(words: readonly string[]): { thing: Entity; length: number
   return { thing: { kind: 'time', value: normalizeTimes(`${hour}:00`) }, length: expression.split(' ').length }
 }
 
-/** Weekdays and noon. Other words skip the many patterns for times. */
+/** Matches the start of a weekday or of "noon". Other words can skip the many patterns for times. */
 const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|sab|dom|medio)/
 
-/** `22:00`, `10.30`, `10 pm` and `22h`. */
+/** Matches clock times such as `22:00`, `10.30`, `10 pm` and `22h`. */
 const clockPattern = /\d(?:[:.]| ?(?:[ap]\.? ?m|h))/
 
 function parseQuantity(text: string): Entity | undefined {
@@ -234,7 +259,7 @@ function parseQuantity(text: string): Entity | undefined {
   const cores = /^(\d{1,3})(?:v?cpus?|cores?|nucleos?|c)$/.exec(text)
   if (cores) return { kind: 'cores', value: cores[1]! }
 
-  // `30m` is a time in a sentence, and `512m` a size.
+  // `m` is ambiguous. We read it as minutes after one or two digits (`30m`), and as megabytes otherwise (`512m`).
   const isMinutes = /^\d{1,2} ?m$/.test(text)
   const bytes = isMinutes || !/[a-z]$/.test(text) ? undefined : parseSize(text.replace(/^\+/, ''), 'G')
   if (bytes !== undefined) return { kind: 'size', value: (text.startsWith('+') ? '+' : '') + writeSize(bytes) }
@@ -248,6 +273,7 @@ function parseQuantity(text: string): Entity | undefined {
   return /^\d\d:\d\d$/.test(time) || weekdays.includes(time) ? { kind: 'time', value: time } : undefined
 }
 
+/** Formats a duration in the largest unit that divides it evenly, such as `2d`, `36h` or `90m`. */
 function writeDuration(durationMs: number): string {
   const minutes = Math.round(durationMs / 60_000)
   if (minutes % 1440 === 0) return `${minutes / 1440}d`

@@ -1,12 +1,13 @@
 /**
- * Takes the arguments of one command out of a sentence. For `vm migrate`, "move web to pve2" gives the guest `web` and
- * the target node `pve2`.
+ * Extracts one command's arguments from a free-text sentence. For `vm migrate`, "move web to pve2" yields the guest
+ * `web` and the target node `pve2`.
  *
- * Words that name a value have a `thing`, such as a guest, a size or a time. Each argument takes the first unused word
- * of a kind that fits its name or type, so word order matters little. The `WordPool` records which words are taken,
- * from which match.ts computes the score.
+ * A word that denotes a value has a `thing` (an entity), such as a guest, a size or a time. Each argument takes the
+ * first unused word whose kind suits its name or type, so word order matters little. The `WordPool` tracks which words
+ * have been used, and match.ts computes the match's score from that.
  *
- * A "place" is a slot in one of the command's phrases, such as `{guest}`.
+ * Commands declare phrases (`Pattern`s) such as `restart {guest}`. A "place" is a slot in one of them, such as
+ * `{guest}`.
  */
 
 import type { z } from 'zod'
@@ -33,7 +34,10 @@ import { takePlace } from './take-place.ts'
 import type { WordPool } from './word-pool.ts'
 import type { Word } from './words.ts'
 
-/** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
+/**
+ * The kinds of entity that an argument accepts, by argument name. Names mean the same in every command. For other
+ * names, `entityKindsByArgKind` applies.
+ */
 const entityKindsByName: Readonly<Record<string, readonly EntityKind[]>> = {
   host: ['host', 'address'],
   volume: ['iso'],
@@ -68,13 +72,17 @@ const entityKindsByArgKind: Partial<Record<ArgKind, readonly EntityKind[]>> = {
   template: ['system'],
 }
 
-/** The arguments that take all things of their kind, and what separates them. */
+/** The arguments that collect every matching entity, and the separator used to join them. */
 const listSeparators: Readonly<Record<string, string>> = { host: ',', guests: ',', nodes: ',', at: ' ', when: ' ' }
 
-/** The systemd units of a node that people name without `.service`. */
+/**
+ * Matches a systemd unit: either a well-known one such as `corosync` or `pve-cluster`, or any name ending in
+ * `.service`.
+ */
 const unitPattern =
   /^(?:kernel|corosync|pve(?:daemon|proxy|statd|scheduler)|pve-[a-z-]+|ceph-[\w@.-]+|watchdog-mux|qmeventd|chrony|cron|ssh|[\w@.-]+\.service)$/
 
+/** The time spans that a graph can show, shortest first. Anything longer is shown as `year`. */
 const periodLengths = [
   ['day', '1d'],
   ['week', '7d'],
@@ -88,7 +96,7 @@ export interface FillContext {
   inventory: Inventory
 }
 
-/** The arguments of one candidate. */
+/** Fills the arguments for one phrase of one command. The results are collected in `values`. */
 export class ArgumentFiller {
   readonly values: Record<string, string> = {}
   readonly #pattern: Pattern
@@ -103,13 +111,17 @@ export class ArgumentFiller {
     this.#pool = pool
   }
 
+  /**
+   * Fills the arguments, starting with the most explicit sources: `key:value` pairs, an "until …" time, the values that
+   * the phrase implies, and a described ISO image or template. The remaining arguments then take unused words.
+   */
   fill(): void {
     for (const word of this.#pool.listEntities(['pair'])) this.#fillPair(word)
     this.#fillEndTime()
     for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
     Object.assign(this.values, { ...takeSource(this.#command, this.#pool, this.#context), ...this.values })
 
-    // Guests come first, since sizes and nodes are read in the light of the guest.
+    // Fill guest arguments first, because how we interpret sizes and nodes depends on the guest.
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
     const isGuest = ([, schema]: [string, z.ZodType]): number => Number(describeArg(schema).kind === 'guest')
 
@@ -122,25 +134,25 @@ export class ArgumentFiller {
     this.#widenPeriod()
   }
 
-  /** Makes a word the guest or the node of the command, although the cluster has nothing of that name. */
+  /** Uses a word as the command's guest or node, even though the cluster has nothing of that name. */
   fillPlace(place: string, word: Word): void {
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
     const [name] = schemas.find(([key, schema]) => describeArg(schema).kind === place && !(key in this.values)) ?? []
     if (name !== undefined) this.values[name] = this.#pool.takeText(word, place)
   }
 
-  /** An argument that was typed as in an exact line is read by the parser. */
+  /** Fills an argument that the user typed as `key:value`, using the parser for exact commands. */
   #fillPair(word: Word): void {
     const request = parseRequest(`${this.#pattern.entry.path} ${word.thing!.value}`, this.#context.catalogue)
     const [name, value] = Object.entries(request?.values ?? {})[0] ?? []
-    // The parser takes a pair with an unknown key for a positional value.
+    // Ignore an unknown key, in which case the parser treats the whole pair as a positional value.
     if (name === undefined || value === undefined || value === word.thing!.value) return
 
     this.values[name] = value
     this.#pool.takeText(word, name)
   }
 
-  /** All words after "until" are one time: "until tomorrow 8am". */
+  /** Fills `until` with the rest of the clause after "until", as in "until tomorrow 8am". */
   #fillEndTime(): void {
     const schema = this.#command.args.shape.until as z.ZodType | undefined
     const { words } = this.#context.sentence
@@ -151,6 +163,7 @@ export class ArgumentFiller {
       .slice(words.indexOf(until) + 1)
       .filter(({ clause, term }) => clause === until.clause && term !== 'please')
     const typed = timeWords.map(({ text }) => text).join(' ')
+    // Drop a Spanish article, and turn a bare hour such as "8" into "8:00".
     const time = typed.replace(/^las? /i, '').replace(/^\d\d?$/, '$&:00')
     if (!parseLaterTime(time)) return
 
@@ -158,7 +171,9 @@ export class ArgumentFiller {
     this.values.until = time
   }
 
-  /** Fills an argument that the phrase itself sets, such as `content:iso`, or takes from a place, such as `guest:{node}`. */
+  /**
+   * Fills an argument that the phrase declares, either as a constant (`content:iso`) or from a place (`guest:{node}`).
+   */
   #fillImplied(pair: string): void {
     const [name = '', value = ''] = pair.split(/:(.*)/)
     const place = /^\{(\w+)\}$/.exec(value)?.[1]
@@ -169,13 +184,17 @@ export class ArgumentFiller {
     if (found !== undefined) this.values[name] = found
   }
 
+  /**
+   * Finds the value for one argument and marks its words as used. The special cases come first, followed by the general
+   * lookup by entity kind.
+   */
   #findValue(name: string, schema: z.ZodType): string | undefined {
     const { kind, options, names } = describeArg(schema)
     if (names === 'group') return takeGroup(this.#pool)
     if (names === 'host' && takesAllHosts(this.#pool, this.#context.inventory)) return 'all'
     if (name === 'nodes' && this.#pattern.entry.group === 'ha')
       return takeNodesOfGroup(this.#pattern, this.#pool, this.#context.inventory)
-    // Who asks for an ISO or a template must not get a download.
+    // Don't download an image if the user asked for an ISO or a template.
     if (name === 'image' && this.#pool.words.some(({ text, term }) => /^iso/i.test(text) || term === 'template'))
       return undefined
     if (kind === 'boolean') return this.#findFlag(name)
@@ -183,7 +202,7 @@ export class ArgumentFiller {
     if (name === 'for' || name === 'since') return this.#findDuration(options)
     if (name === 'day') return this.#findDay()
     if (name === 'service') return this.#findService()
-    // The options of these are everyday verbs: "stop the backup" is no backup with `mode:stop`.
+    // These options are everyday verbs, so never infer them. "Stop the backup" doesn't mean a backup with `mode:stop`.
     if (name === 'mode' || name === 'state') return undefined
     if (kind === 'choice') return this.#findChoice(options ?? [])
     if (kind === 'address' || kind === 'ip') return takeAddress(name, this.#pool)
@@ -203,7 +222,10 @@ export class ArgumentFiller {
     return word && this.#takeAmount(name, word)
   }
 
-  /** A number belongs to the argument whose name stands before it: "keep 4", "vlan 20". */
+  /**
+   * Returns whether the word is a number that follows the argument's name, as in "vlan 20". If so, marks the name as
+   * used.
+   */
   #isValueOf(name: string, word: Word): boolean {
     const label = this.#pool.wordBefore(word)
     if (word.thing?.kind !== 'number' || !label || label.term !== this.#context.lexicon.find(name)?.term) return false
@@ -212,12 +234,19 @@ export class ArgumentFiller {
     return true
   }
 
+  /**
+   * Returns `false` if `memory` should leave an unlabeled size to `disk`, because it is large and no other size is the
+   * disk's.
+   */
   #isLikely(name: string, { thing }: Word): boolean {
     const isAlternativeToDisk = name === 'memory' && thing?.kind === 'size' && 'disk' in this.#command.args.shape
     if (!isAlternativeToDisk) return true
     return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#pool.listEntities(['disk']).length > 0
   }
 
+  /**
+   * Marks a word as used and returns its value, with a `+` or `-` sign if the argument supports such a relative change.
+   */
   #takeAmount(name: string, word: Word): string {
     const { words } = this.#context.sentence
     const value = this.#pool.take(word)
@@ -230,7 +259,7 @@ export class ArgumentFiller {
     return canGrow && signed.startsWith('+') ? signed : value.replace(/^\+/, '')
   }
 
-  /** A filter of a list is named by its word: "failed tasks". A flag of a change is too important to be guessed. */
+  /** Sets a boolean filter if the sentence has its name, as in "failed tasks". We never guess the flags of a change. */
   #findFlag(name: string): string | undefined {
     if (this.#command.risk !== 'reads') return undefined
 
@@ -239,7 +268,10 @@ export class ArgumentFiller {
     return word && 'true'
   }
 
-  /** Where only some durations are allowed, this chooses an end time instead, or else the shortest one that is long enough. */
+  /**
+   * Returns the sentence's duration. If only certain `options` are allowed and none matches exactly, sets `until`
+   * instead where the command has it, and otherwise picks the shortest option that is long enough.
+   */
   #findDuration(options: readonly string[] | undefined): string | undefined {
     const [word] = this.#pool.listEntities(['duration'])
     if (!word) return undefined
@@ -253,7 +285,10 @@ export class ArgumentFiller {
     return undefined
   }
 
-  /** A word such as "yesterday" may be a word of the phrase too, since it makes the sentence a question about the past. */
+  /**
+   * Returns a duration, or a period word and time such as "yesterday 08:00". The period word may already have been used
+   * by the phrase, since it is what makes the sentence a question about the past.
+   */
   #findSince(): string | undefined {
     const [duration] = this.#pool.listEntities(['duration'])
     if (duration) return this.#pool.take(duration)
@@ -267,12 +302,15 @@ export class ArgumentFiller {
     return parts.length === 0 ? undefined : parts.join(' ')
   }
 
-  /** "The graph of the last 7 days" is that of the shortest period which covers them. */
+  /**
+   * Replaces `period` with the shortest one that covers the sentence's duration, so "the last 7 days" becomes `week`.
+   */
   #widenPeriod(): void {
     const [word] = 'period' in this.values ? this.#pool.listEntities(['duration']) : []
-    // "Last week" in a phrase stands for any word of the past, such as "changed".
+    // "Last week" in a phrase matches any word about the past, such as "changed". In that case no period was really
+    // given.
     const past = this.#pool.words.filter(
-      (one) => this.#pool.used.has(one) && (one.term === 'past' || one.form === 'past'),
+      (candidate) => this.#pool.used.has(candidate) && (candidate.term === 'past' || candidate.form === 'past'),
     )
     if ('period' in this.values && past.some(({ text }) => !findPeriodWord(text))) this.#pool.emptyPlaces.add('period')
     if (!word) return
@@ -292,6 +330,10 @@ export class ArgumentFiller {
     return word && this.#pool.takeText(word, 'service').toLowerCase()
   }
 
+  /**
+   * Returns the option that a word in the sentence means. An OS name matches by prefix, and the next word may pick the
+   * version.
+   */
   #findChoice(options: readonly string[]): string | undefined {
     for (const word of this.#pool.listUnused(({ term }) => !isGrammar(term) && term !== 'unknown')) {
       const isMeant = (option: string): boolean =>
@@ -311,14 +353,17 @@ export class ArgumentFiller {
     return undefined
   }
 
-  /** A new VMID follows the words that are understood already, as in `qm clone 9000 200`. */
+  /**
+   * Finds a VMID for a new guest: a number of three or more digits after a recognized word, like 200 in
+   * `qm clone 9000 200`.
+   */
   #findNewVmid(): string | undefined {
     const isVmid = (word: Word) => word.text.length >= 3 && followsUsedWord(word, this.#pool.words, this.#pool.used)
     const word = this.#pool.listEntities(['number']).find(isVmid)
     return word && this.#pool.take(word)
   }
 
-  /** "Restart web and db" is one command on both. */
+  /** Returns the guest, or a comma-separated list for "restart web and db" if the command accepts several. */
   #findGuest(name: string): string | undefined {
     const [first, ...others] = this.#pool.listEntities(name === 'template' ? ['template'] : ['guest', 'template'])
     if (!first) return undefined
@@ -335,14 +380,15 @@ export class ArgumentFiller {
   }
 
   #findNode(): string | undefined {
-    // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
+    // In "restart web on pve1" and "move web from pve1", the node is only the guest's current location, so consume it.
     const isOrigin = (word: Word): boolean => 'guest' in this.values && isWordOf('origin', this.#pool.wordBefore(word))
     for (const word of this.#pool.listEntities(['node'])) {
       const isLocation = 'guest' in this.values && this.#pool.wordBefore(word)?.term === 'filler'
       if ((isOrigin(word) || isLocation) && word.thing?.value === this.#pool.guest?.node) this.#pool.used.add(word)
     }
 
-    // For a command on many guests, a node means all guests on it. Only a phrase can say so.
+    // For a command on multiple guests, a node means every guest on it. Only allow that if the phrase has a place for a
+    // node.
     if ('vmids' in this.#command.args.shape && !this.#pool.emptyPlaces.has('node')) return undefined
 
     const nodes = this.#pool.listEntities(['node']).filter((candidate) => !isOrigin(candidate))
@@ -350,7 +396,10 @@ export class ArgumentFiller {
     return word && this.#pool.take(word)
   }
 
-  /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */
+  /**
+   * Fills in the name of a new guest, snapshot or host. This applies to a positional `name` or `host`, which is what
+   * its command is about, and to a new guest's name after "called".
+   */
   fillNewName(): void {
     if (this.#pattern.places.includes('group') || this.#pattern.places.includes('host')) return
 

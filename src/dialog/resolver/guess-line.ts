@@ -1,4 +1,7 @@
-/** What the words of a line show even if it is no exact command: its language, and the command that it means. */
+/**
+ * Makes quick guesses about a chat message from its text alone, without querying the cluster: which language it is in,
+ * and which command it probably means. Works for both exact commands and free text.
+ */
 
 import type { Language, Locale } from '../../core/language.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
@@ -7,19 +10,24 @@ import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { detectLanguage, interpret } from './interpret.ts'
 
-/** How to answer a line: in the language that it is written in, if its words tell, else in the person's. */
+/**
+ * Returns the locale for replying to a message: the message's own language if we can detect it, and otherwise the
+ * user's.
+ */
 export async function readLocaleForLine(typed: TypedLine, services: DispatchServices): Promise<Locale> {
   const locale = await readLocale(typed, services)
   return { ...locale, language: languageOfLine(typed.text, services.catalogue) ?? locale.language }
 }
 
-/** Finds the language that the words of a line show. An English command shows none, because everybody types those. */
+/**
+ * Detects a message's language. Returns `undefined` for an English command, because users of every language type those.
+ */
 export function languageOfLine(text: string, catalogue: Catalogue): Language | undefined {
   const read = tryReadLine(text, catalogue)
   return read ? read.language : detectLanguage(unwrapLine(text), catalogue)
 }
 
-/** The command that a line orders, or that it most likely means whatever the names in the cluster are. */
+/** Returns the message's exact command or, for free text, the command that it clearly means regardless of any names. */
 export function guessCommand(text: string, catalogue: Catalogue): Entry | undefined {
   const read = tryReadLine(text, catalogue)
   if (read) return read.entry

@@ -1,13 +1,17 @@
 /**
- * Finds the commands that a sentence may mean, such as `vm reboot web1` for "please bounce web1". It reads no cluster
- * and changes nothing.
+ * Finds the commands that a free-text sentence may mean, such as `vm reboot web1` for "please bounce web1". This
+ * doesn't query the cluster or change anything.
  *
- * Commands list phrases, such as `restart {guest}`. The index finds the phrases that share terms with the sentence, and
- * each is scored from 0 to 1 by how much of the sentence it accounts for. The best become candidates, which are exact
- * command lines.
+ * Each command declares phrases, such as `restart {guest}`. We look up the phrases that share terms (word meanings)
+ * with the sentence, and score each match from 0 to 1 by how much of the sentence it accounts for. The best matches
+ * become candidates, which are exact command lines, and a `Verdict` says how sure we are.
  *
- * A wrong answer to a question costs little, but a wrong change can do harm. So a change must really be requested, and
- * needs a higher score the more it risks. See docs/develop/architecture.md, "From a sentence to a command".
+ * `decide` is the core. Around it, `decideInParts` handles conditions and double requests, `decideForNamesakes` handles
+ * ambiguous names, and `interpret` handles scheduling.
+ *
+ * A wrong answer to a question costs little, but a wrong change can do harm. So a change must be explicitly requested,
+ * and the riskier it is, the higher the score it needs. See "From a sentence to a command" in
+ * docs/develop/architecture.md.
  */
 
 import type { Risk } from '../../core/command.ts'
@@ -34,34 +38,43 @@ import { isVague } from './weights.ts'
 import { isName, isTooLong, isUnknown, quoteWords, type Word } from './words.ts'
 
 type Verdict =
-  /** The first candidate is meant. */
+  /** The first candidate is what the user means. */
   | 'sure'
-  /** One of the candidates may be meant. */
+  /** The user may mean one of the candidates. */
   | 'unsure'
-  /** A question or a negation, such as "do not stop db". It gets the nearest answer, if there is one. */
+  /**
+   * A question or a negation, such as "do not stop db". We reply with the closest read-only command, if there is one.
+   */
   | 'nearest'
-  /** The sentence speaks of a change without asking for it, as in "I restarted db". */
+  /** The sentence mentions a change without asking for it, as in "I restarted db". */
   | 'refrain'
-  /** The sentence asks for a change, but with words that this change would drop. */
+  /** The sentence asks for a change, but has words that the command would ignore. */
   | 'partial'
-  /** Things of two kinds have a name in the sentence, and each candidate is about one of them. */
+  /**
+   * A name in the sentence belongs to two kinds of thing, such as a guest and an HA group. There is a candidate for
+   * each.
+   */
   | 'ambiguous'
   | 'nothing'
 
 export interface Interpretation {
   verdict: Verdict
-  /** At most three, the likeliest first. */
+  /** Up to three candidates, most likely first. */
   candidates: Candidate[]
-  /** Some word is neither known nor a name in the cluster, such as the number of a guest that does not exist. */
+  /** Whether a word is neither in the vocabulary nor a name in the cluster, such as the VMID of a nonexistent guest. */
   hasUnknownWords: boolean
-  /** With the verdict `partial`: that change. It is no candidate, so that nothing offers it by mistake. */
+  /**
+   * For the verdict `partial`, the requested change. We keep it out of `candidates` so that it can't be proposed by
+   * mistake.
+   */
   blocked?: Candidate
-  /** The words that this change would drop. */
+  /** The words that `blocked` would ignore. */
   unaccounted?: Word[]
 }
 
 export const likeliestOf = ({ blocked, candidates }: Decision): Candidate | undefined => blocked ?? candidates[0]
 
+/** Returns the command that the user clearly asked for, even if it is blocked by words that we can't account for. */
 export const findMeantCandidate = ({ verdict, candidates, blocked }: Decision): Candidate | undefined =>
   verdict === 'sure' ? candidates[0] : blocked
 
@@ -70,21 +83,25 @@ type Decision = Omit<Interpretation, 'hasUnknownWords'>
 const maxCandidates = 3
 
 const minScores = {
-  /** From here on a read is answered at once. */
+  /** The score at which a read-only command is run immediately. */
   sure: 0.55,
-  /** The same in a sentence with a negation or a condition. */
+  /** The same, for a sentence with a negation or a condition. */
   sureDespiteDoubt: 0.7,
-  /** From here on a read gets a button. */
+  /** The score at which a read-only command is offered as a button. */
   possible: 0.34,
 }
 
-/** The more a change can harm, the more of the sentence it must account for. */
+/** The minimum score for a change. The more harm it can do, the more of the sentence it must account for. */
 const minScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
 
-/** How far behind the first candidate another one is still offered. A second change must fit as well as the first. */
+/** How far below the best score another candidate may be and still be offered. A second change must practically tie. */
 const margins = { read: 0.15, change: 0.005 }
 
-/** @param inventory what the person may see of the cluster, if it could be read */
+/**
+ * Returns the commands that a sentence may mean. If it has a time, as in "reboot web1 at 3am", changes are scheduled
+ * for then.
+ * @param inventory the names in the cluster that the user may see, or `undefined` if they couldn't be fetched
+ */
 export function interpret(
   text: string,
   catalogue: Catalogue,
@@ -104,35 +121,44 @@ export function interpret(
   const result = { ...decideForNamesakes(context), hasUnknownWords: sentence.words.some(isUnexplained) }
 
   const time = findTimeOfChange(sentence)
-  if (!time || (isTimeTaken(result) && !mayHappenOnce(result, sentence))) return result
+  if (!time || (usesTimeItself(result) && !mayHappenOnce(result, sentence))) return result
 
+  // Interpret the sentence again without its time, and schedule the result.
   const rest = readSentence(time.rest, lexicon, names, teamNames)
-  const scheduled = orderForTime(decideForNamesakes({ ...context, sentence: rest }), time)
+  const scheduled = scheduleDecision(decideForNamesakes({ ...context, sentence: rest }), time)
   if (scheduled) return { ...scheduled, hasUnknownWords: rest.words.some(isUnexplained) }
-  if (isTimeTaken(result)) return result
+  if (usesTimeItself(result)) return result
 
-  // A change that was asked for with a time is never offered for now.
+  // The user gave a time that we can't apply, so don't propose running the change now.
   const reads = result.candidates.filter(({ isChange }) => !isChange)
   if (reads.length === result.candidates.length) return result
   return { verdict: 'refrain', candidates: reads, hasUnknownWords: result.hasUnknownWords }
 }
 
-/** Whether the time is an argument of the likeliest change, as in "back up db daily at 3am", or a part of its note. */
-function isTimeTaken({ candidates: [first] }: Decision): boolean {
+/**
+ * Returns whether the most likely change uses the time itself, as an argument ("back up db daily at 3am") or in a note.
+ */
+function usesTimeItself({ candidates: [first] }: Decision): boolean {
   if (!first?.isChange) return false
 
   const { command } = first.entry
   return !readsAt(command) || ['when', 'until', 'handoff', 'text'].some((name) => name in command.args.shape)
 }
 
-/** A command with an `at` of its own repeats its work, which only a word such as "every" asks for. */
+/**
+ * Returns whether the user may mean a single run of a command whose own `at` argument sets a recurring schedule. Only a
+ * word such as "every" asks for recurrence.
+ */
 const mayHappenOnce = ({ candidates: [first] }: Decision, { words }: Sentence): boolean =>
   first !== undefined &&
   'at' in first.entry.command.args.shape &&
   !words.some(({ term }) => term === 'daily' || term === 'regular')
 
-/** The changes that the sentence asks for without its time, each ordered for that time. */
-function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange): Decision | undefined {
+/**
+ * Schedules the changes in a decision by adding `at:`. Returns `undefined` if the time is in another clause or the most
+ * likely command can't be scheduled.
+ */
+function scheduleDecision(decision: Decision, { at, isInOtherClause }: TimeOfChange): Decision | undefined {
   const canWait = ({ entry }: Candidate): boolean => takesAt(entry.command)
   const withTime = (candidate: Candidate): Candidate => ({
     ...candidate,
@@ -147,7 +173,10 @@ function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange)
   return { verdict: decision.verdict, candidates: decision.candidates.filter(canWait).map(withTime) }
 }
 
-/** "Delete web" is asked about if a guest and an HA group have that name. In "add pve3 to web" only the group fits. */
+/**
+ * Tries both meanings of a name that belongs to two things. If a guest and an HA group are both called web, "delete
+ * web" is ambiguous, while "add pve3 to web" can only mean the group.
+ */
 function decideForNamesakes(context: MatchContext): Decision {
   const first = preferRecovery(decideInParts(context), context)
   const word = context.sentence.words.findLast(({ thing }) => thing?.namesake)
@@ -163,69 +192,78 @@ function decideForNamesakes(context: MatchContext): Decision {
     : (fitting[0] ?? first)
 }
 
-/** Answers with `node recover` if the sentence wants the guests of a dead node to run, and asks for no other change. */
+/**
+ * Switches to `node recover` if the sentence asks for a dead node's guests to run, and doesn't ask for another feasible
+ * change.
+ */
 function preferRecovery(decision: Decision, context: MatchContext): Decision {
-  const dead = findNodeToRecover(context)
-  if (!dead) return decision
+  const deadNode = findNodeToRecover(context)
+  if (!deadNode) return decision
 
   const meant = likeliestOf(decision)
   if (meant?.isChange && !meant.isIncomplete) {
-    // A node that is said to be dying may still let its guests migrate. If the sentence does not speak of the node at
-    // all, the command's refusal must first tell that it is offline.
-    const isImpossible = dead.isNamed && (dead.isOffline || decision.verdict === 'partial')
+    // A node that the user only describes as dying may still be able to migrate its guests. And if the sentence doesn't
+    // mention the node at all, keep the command, so that its error tells the user that the node is offline.
+    const isImpossible = deadNode.isNamed && (deadNode.isOffline || decision.verdict === 'partial')
     const needsLiveNode = ['vm start', 'vm migrate', 'node drain'].includes(meant.entry.file)
     if (!needsLiveNode || !isImpossible) return decision
   }
 
-  const request = { path: 'node recover', values: { node: dead.name } }
+  const request = { path: 'node recover', values: { node: deadNode.name } }
   return { verdict: 'sure', candidates: [readRequest(request, context.catalogue, context.inventory)] }
 }
 
-/** A wish that is understood only without its limit, or without a second order, gets its form or its answer, which names that part. */
+/**
+ * Retries without part of the sentence if the whole doesn't match a change. The omitted part is either a condition,
+ * negation or exception ("except db"), or a second request. The result reports that part, so that the reply can mention
+ * it.
+ */
 function decideInParts(context: MatchContext): Decision {
   const whole = decide(context)
   const meant = likeliestOf(whole)
   const { doubts, isHowTo } = context.sentence
   if (meant?.isChange || isHowTo) return whole
-  if (doubts.length === 0) return whole.verdict === 'sure' ? whole : (decideForOneOrder(context) ?? whole)
+  if (doubts.length === 0) return whole.verdict === 'sure' ? whole : (decideForOneRequest(context) ?? whole)
 
   const unaccounted = listLimitWords(context.sentence)
   const part = decideWithout(unaccounted, context)
-  const wish = likeliestOf(part)
-  // A role in the team has no exceptions, so its form would offer more than was asked for.
-  if (wish?.isChange && hasSafeForm(wish) && wish.entry.path !== 'team add') {
-    const blocked = { ...applyLimit(wish, unaccounted, context), unused: wish.unused }
+  const partCandidate = likeliestOf(part)
+  // A team role can't have exceptions, so the form of `team add` would grant more than the user asked for.
+  if (partCandidate?.isChange && hasSafeForm(partCandidate) && partCandidate.entry.path !== 'team add') {
+    const blocked = { ...applyLimit(partCandidate, unaccounted, context), unused: partCandidate.unused }
     return { verdict: 'partial', candidates: [], blocked, unaccounted: [...(part.unaccounted ?? []), ...unaccounted] }
   }
 
-  // "Which vms are not on pve1" must not be answered with those that are.
-  const isInverted = wish && wish.entry === meant?.entry && meant.unused !== '' && doubts[0]?.term === 'not'
+  // We can't apply the "not" in "which vms are not on pve1". Drop that filter, rather than listing the VMs that are on
+  // pve1.
+  const isInverted =
+    partCandidate && partCandidate.entry === meant?.entry && meant.unused !== '' && doubts[0]?.term === 'not'
   if (!isInverted) return whole
 
-  const unused = [wish.unused, quoteWords(unaccounted)].filter(Boolean).join(', ')
-  return { verdict: 'nearest', candidates: [{ ...wish, unused }] }
+  const unused = [partCandidate.unused, quoteWords(unaccounted)].filter(Boolean).join(', ')
+  return { verdict: 'nearest', candidates: [{ ...partCandidate, unused }] }
 }
 
 /**
- * Decides for one of two orders that no single command carries out, and names the other as unused. The first order is
- * preferred, unless only the second has a safe form.
+ * Picks one of two requests that no single command covers, and reports the other's words as unaccounted for. Prefers
+ * the first request, unless only the second has a form that is safe to open.
  */
-function decideForOneOrder(context: MatchContext): Decision | undefined {
+function decideForOneRequest(context: MatchContext): Decision | undefined {
   const decisions: Decision[] = []
-  for (const otherOrder of listWordsOfEachOrder(context.sentence).toReversed()) {
-    const part = decideWithout(otherOrder, context)
+  for (const otherRequest of splitIntoRequests(context.sentence).toReversed()) {
+    const part = decideWithout(otherRequest, context)
     const blocked = likeliestOf(part)
-    const unaccounted = [...(part.unaccounted ?? []), ...otherOrder]
+    const unaccounted = [...(part.unaccounted ?? []), ...otherRequest]
     if (blocked?.isChange) decisions.push({ verdict: 'partial', candidates: [], blocked, unaccounted })
   }
   return decisions.find(({ blocked }) => blocked && hasSafeForm(blocked)) ?? decisions[0]
 }
 
 /**
- * Splits a sentence at its second order, and returns no parts if it has only one. A name that both orders share, as in
- * "stop and delete web", is in neither part.
+ * Splits a sentence at its second imperative verb, or returns an empty list if there is none. A name that both requests
+ * share, as in "stop and delete web", is left out of both parts.
  */
-function listWordsOfEachOrder({ words }: Sentence): Word[][] {
+function splitIntoRequests({ words }: Sentence): Word[][] {
   const [first, second] = words.filter(({ form }) => form === 'imperative')
   if (!first || !second) return []
 
@@ -239,6 +277,7 @@ function decideWithout(omitted: readonly Word[], context: MatchContext): Decisio
   return decide({ ...context, sentence: { ...context.sentence, words, doubts: [] } })
 }
 
+/** Matches the sentence against the commands' phrases, and turns the best matches into a verdict and candidates. */
 function decide(context: MatchContext): Decision {
   const { sentence, index } = context
   const matches = index
@@ -248,32 +287,36 @@ function decide(context: MatchContext): Decision {
     .sort(byLikelihood)
 
   const [likeliest] = matches
-  // "How do I see the nodes" is best answered with the nodes, but `help nodes` asks for the help.
+  // "How do I see the nodes" is best answered by showing the nodes. Only show help for a change or an explicit
+  // `help nodes`.
   const needsHelp = likeliest && (isChange(likeliest) || /^\s*(?:help|ayuda)\b(?! me\b)/i.test(sentence.text))
   if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
 
+  // Keep a change only if it is requested and accounts for every word. If the best match is a requested change that
+  // leaves words over, report it as `partial`, unless those words are small talk.
   const requested = matches.filter((match) => !isChange(match) || isRequested(match, context))
   const allowed = requested.filter((match) => !isChange(match) || listUnaccountedWords(match, context).length === 0)
 
-  const best = requested.find((match) => !allowed.includes(match) && !isQuestion(match))
-  const unaccounted = best ? listUnaccountedWords(best, context) : []
-  if (best && !isBetter(allowed[0], best, unaccounted)) {
-    const candidate = toCandidate(best, context)
+  const bestBlocked = requested.find((match) => !allowed.includes(match) && !isQuestion(match))
+  const unaccounted = bestBlocked ? listUnaccountedWords(bestBlocked, context) : []
+  if (bestBlocked && !isBetter(allowed[0], bestBlocked, unaccounted)) {
+    const candidate = toCandidate(bestBlocked, context)
     const isSmallTalk = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
-    if (isSmallTalk && best.entry.command.risk !== 'destroys') return { verdict: 'sure', candidates: [candidate] }
+    if (isSmallTalk && bestBlocked.entry.command.risk !== 'destroys')
+      return { verdict: 'sure', candidates: [candidate] }
     return { verdict: 'partial', candidates: [], blocked: candidate, unaccounted }
   }
 
   const candidates = selectMatches(allowed).map((match) => toCandidate(match, context))
   const verdict = judge(candidates[0], matches, allowed, sentence)
-  // "Do not back up anything" has the words of a list, and asks for none.
-  const isIdle = !sentence.isQuestion && !sentence.words.some(isName) && sentence.words.some(({ form }) => form)
-  return { verdict, candidates: verdict === 'nearest' && isIdle ? [] : candidates }
+  // "Do not back up anything" matches the command that lists backups, but doesn't ask for a list.
+  const asksForNothing = !sentence.isQuestion && !sentence.words.some(isName) && sentence.words.some(({ form }) => form)
+  return { verdict, candidates: verdict === 'nearest' && asksForNothing ? [] : candidates }
 }
 
 /**
- * Whether a match that drops nothing is taken in place of a change that would drop some words. A change that fits no better must
- * make use of these words, since otherwise it only knows less about them.
+ * Returns whether `match`, which ignores no words, should win over a change that would ignore some. Another change that
+ * doesn't score higher has to use those words, since otherwise it merely understands less of the sentence.
  */
 function isBetter(match: Match | undefined, blocked: Match, dropped: readonly Word[]): boolean {
   if (!match) return false
@@ -282,24 +325,28 @@ function isBetter(match: Match | undefined, blocked: Match, dropped: readonly Wo
   return match.score > blocked.score || match.entry === blocked.entry || dropped.some((word) => match.used.has(word))
 }
 
-/** @param first the likeliest of the `allowed` matches */
+/**
+ * Returns the verdict for a list of matches.
+ * @param first the candidate for the most likely of the `allowed` matches
+ */
 function judge(first: Candidate | undefined, matches: Match[], allowed: Match[], sentence: Sentence): Verdict {
   const isDoubtful = sentence.doubts.length > 0
   const asksWhatIf = allowed[0]?.pattern.terms.includes('if')
   const minScore = isDoubtful && !asksWhatIf ? minScores.sureDespiteDoubt : minScores.sure
   if (first && (first.isChange || first.score >= minScore)) return 'sure'
 
-  // "Do not stop db" is understood well enough, so it is not answered with "which one do you mean?"
+  // "Do not stop db" is clear enough, so don't reply with "which one do you mean?"
   if (isDoubtful && (first || sentence.words.some(({ form }) => form))) return 'nearest'
   if (matches[0] !== allowed[0]) return sentence.isQuestion || isDoubtful ? 'nearest' : 'refrain'
   if (first && sentence.isQuestion && [...allowed[0]!.used].some(isName)) return 'nearest'
   return first ? 'unsure' : 'nothing'
 }
 
-/** The language of a line that is no exact command, where its words tell. */
+/** Detects the language of a free-text sentence. Returns `undefined` if its words don't reveal one. */
 export const detectLanguage = (text: string, catalogue: Catalogue): Language | undefined =>
   detectSentenceLanguage(readSentence(text, getPhraseIndex(catalogue).lexicon, emptyInventory))
 
+/** Returns the keys under which to look up a word in the phrase index. A key in braces finds phrases with that slot. */
 function toSearchTerms({ term, form, thing }: Word, index: number, words: readonly Word[]): string[] {
   const query: string[] = [term]
   if (term === 'container') query.push('vm')
@@ -314,9 +361,10 @@ function toSearchTerms({ term, form, thing }: Word, index: number, words: readon
   return query
 }
 
+/** Returns whether a match is worth considering. Rules out known false positives, then applies the minimum score. */
 function isPlausible(match: Match, { sentence }: MatchContext): boolean {
   const { score, entry, used } = match
-  // Among unknown words, a corrected or vague one most likely belongs to another subject: "a good movie".
+  // Among unknown words, a match on only vague or typo-corrected words is probably off-topic, as in "a good movie".
   const isGuess = [...used].every(
     (word) => isUnknown(word) || (!word.thing && (isVague(word.term) || isGrammar(word.term))),
   )
@@ -324,14 +372,15 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
   if (isGuess && !isGreeting && listUnmatchedWords(match, sentence).some(isUnknown)) return false
 
   if (isChange(match) && isLoneVerb(match, sentence)) return false
+  // In "reboot db on pve3", the node is only the guest's location, so don't match a command that changes the node.
   const isAboutGuest = (word: Word) => word.thing?.guest && used.has(findLocation(word, sentence.words)!)
   if (isChange(match) && entry.group === 'node' && sentence.words.some(isAboutGuest)) return false
-  // Rejects `team add` if the sentence names a guest or pool, because it would give a role on the whole cluster.
+  // Reject `team add` if the sentence mentions a guest or pool, because it would grant a role on the whole cluster.
   const isLeftOver = (word: Word): boolean => !used.has(word) && !match.asides.has(word)
   if (entry.path === 'team add' && namesPartOfCluster(sentence.words.filter(isLeftOver))) return false
   if (entry.path === 'vm create' && !asksForNewVm(match, sentence)) return false
 
-  // Whatever is said about a guest or a node, its card may help.
+  // Whatever the user says about a guest or node, showing its details may help.
   if (match.keywords.length === 0 && !isChange(match) && !isGuess) return true
 
   return score >= (isChange(match) ? minScoreOfChange[entry.command.risk] : minScores.possible)
@@ -340,28 +389,36 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
 const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
 const rankRisk = ({ entry }: Match): number => risks.indexOf(entry.command.risk)
 
-/** "corosync" and "quorum" are one term, but two entries of the glossary. */
+/**
+ * Counts the keywords that occur literally in the phrase. "corosync" and "quorum" share a term, but are separate
+ * glossary entries.
+ */
 const countLiteralWords = ({ pattern, keywords }: Match): number =>
   keywords.filter(({ text }) => normalizeWord(pattern.text).includes(normalizeWord(text))).length
 
-/** "The logs of pve2" means the phrase with a place for a node, and not one whose command could also filter by a node. */
+/** For "the logs of pve2", prefer a phrase with a slot for a node to one whose command can merely filter by node. */
 const countNodePlaces = ({ pattern, emptyPlaces }: Match): number =>
   Number(pattern.places.includes('node') && !emptyPlaces.includes('node'))
 
-/** "Protect web" has the terms of "is web protected". */
-const takesOrderForState = (match: Match): boolean =>
+/**
+ * Returns whether a match mistakes an instruction for a question. "Protect web" has the same terms as "is web
+ * protected".
+ */
+const mistakesInstructionForQuestion = (match: Match): boolean =>
   !isChange(match) &&
   match.keywords.some(({ form, term }) => form === 'imperative' && match.pattern.text.includes(`${term}ed`))
 
-/** Of two candidates that fit equally, the one with more of the sentence's words wins, and then the one that risks less. */
+/**
+ * Sorts matches by score. Ties go to the match that uses more words, then to the rules above, then to the lower risk.
+ */
 function byLikelihood(a: Match, b: Match): number {
-  const lead =
+  const difference =
     b.score - a.score ||
     b.used.size - a.used.size ||
-    Number(takesOrderForState(a)) - Number(takesOrderForState(b)) ||
+    Number(mistakesInstructionForQuestion(a)) - Number(mistakesInstructionForQuestion(b)) ||
     countNodePlaces(b) - countNodePlaces(a) ||
     countLiteralWords(b) - countLiteralWords(a)
-  return lead || rankRisk(a) - rankRisk(b) || byFrequencyOfUse(a.entry.path, b.entry.path)
+  return difference || rankRisk(a) - rankRisk(b) || byFrequencyOfUse(a.entry.path, b.entry.path)
 }
 
 function toCandidate(match: Match, context: MatchContext): Candidate {
@@ -371,15 +428,15 @@ function toCandidate(match: Match, context: MatchContext): Candidate {
   return { ...candidate, isIncomplete: candidate.isIncomplete || emptyPlaces.length > 0, unused, score }
 }
 
-/** The first match and those that are nearly as good, each command once. */
+/** Returns the best match and those that are nearly as good, at most one per command. */
 function selectMatches(matches: readonly Match[]): Match[] {
   const [first] = matches
   if (!first) return []
 
   const isClose = (match: Match): boolean => {
-    // The glossary knows so many words that it would be second to many questions.
+    // The glossary covers so many words that it would be the runner-up for many questions.
     if (match !== first && match.entry.path === 'glossary') return false
-    // A guess never destroys while a milder change fits as well.
+    // Don't offer a destructive command if a milder change fits just as well.
     if (match.entry.command.risk === 'destroys' && isChange(first) && rankRisk(first) < rankRisk(match)) return false
 
     const lag = first.score - match.score
@@ -390,7 +447,7 @@ function selectMatches(matches: readonly Match[]): Match[] {
   return matches.filter((match) => isClose(match) && isBestOfCommand(match)).slice(0, maxCandidates)
 }
 
-/** "How do I …" is answered with the command's help, and the command itself is one click away. */
+/** Answers "how do I …" with the command's help, and offers the command itself if the sentence matches it exactly. */
 function explainHow(match: Match, context: MatchContext): Decision {
   const { catalogue, sentence } = context
   const change = toCandidate(match, context)

@@ -1,10 +1,11 @@
 /**
- * Maps the words of English and Spanish to terms. A term is one meaning with many spellings, such as `shutdown` for
- * "halt" and "apagar".
+ * The dictionary of the natural-language resolver. It maps English and Spanish words to terms. A term is one meaning
+ * with many spellings, such as `shutdown` for "halt" and "apagar".
  *
- * Sentences and the commands' phrases are both reduced to terms, so one phrase serves every synonym in both languages.
- * A verb also keeps its form, because "stop web" is an order and "web stopped" is not. The words come from the two
- * vocabularies and from the commands, and an unknown word can be corrected to a similar known one.
+ * We reduce both the user's sentences and the commands' phrases to terms, so a single phrase covers every synonym in
+ * both languages. A verb also keeps its grammatical form, because "stop web" is an instruction and "web stopped" isn't.
+ * The words come from the two vocabularies and from the commands. An unknown word can be corrected to a similar known
+ * one.
  */
 import SearchableMap from 'minisearch/SearchableMap'
 import { editDistance } from '../../core/closest-matches.ts'
@@ -15,7 +16,9 @@ import { spanish } from './vocabulary-es.ts'
 
 type TermOf<Words extends Vocabulary> = keyof Words['grammar'] | keyof Words['actions'] | keyof Words['words']
 
-/** The terms that code may name. Any other word of a phrase is a term of its own, as `impact`, `pool` and `tag` are. */
+/**
+ * The terms that code can refer to. At runtime, any other word in a phrase also becomes a term, as `pool` and `tag` do.
+ */
 export type Term =
   | TermOf<typeof english>
   | TermOf<typeof spanish>
@@ -29,15 +32,18 @@ export type Term =
 
 export interface Meaning {
   term: Term
-  /** Only a verb that can order a change has a form. */
+  /** The grammatical form. Only set for verbs that can request a change. */
   form?: keyof VerbForms
-  /** The language that it gives away. English nouns and verbs give none away, since they are the commands' own words. */
+  /**
+   * The language that the word reveals. English nouns and verbs reveal none, because the commands themselves use them.
+   */
   language?: Language
 }
 
+/** Words that don't reveal a language, such as "a" and "no", which exist in both. */
 const sharedWords: Readonly<Record<string, Term>> = { a: 'to', me: 'filler', no: 'not', d: 'filler' }
 
-/** These English words are no part of a command, so a line with them is English. */
+/** English terms that no command uses, so they do reveal that a message is in English. */
 const englishSmallTalk: Term[] = ['hello', 'thanks', 'abilities', 'newcomer']
 
 const maxExpressionWords = 5
@@ -51,11 +57,14 @@ const listTerms = (table: Readonly<Record<string, string>>) => Object.entries(ta
 /** The meanings of all known words and expressions. */
 export class Lexicon {
   readonly #meanings = new Map<string, Meaning>()
-  /** The number of words in the longest expression that begins with a word. */
+  /** Maps a word to the length, in words, of the longest expression that starts with it. */
   readonly #expressionLengths = new Map<string, number>()
-  /** The verbs whose particle may stand further on, as in "turn web off". */
+  /**
+   * Verbs whose particle may come later in the sentence, as in "turn web off". The vocabulary writes these as
+   * `turn … off`.
+   */
   readonly separableVerbs = new Set<string>()
-  /** What a mistyped word may be corrected to, by first letter. A letter's search tree is built for its first typo. */
+  /** The targets for typo correction, grouped by first letter. Each letter's search tree is built on first use. */
   readonly #spellings = new Map<string, { words: string[]; tree?: SearchableMap<Meaning> | undefined }>()
 
   constructor() {
@@ -67,7 +76,10 @@ export class Lexicon {
     this.#addVerbs(spanish, 'es')
   }
 
-  /** @param expression one or more words, in lower case and without accents */
+  /**
+   * Looks up a word or expression, falling back to its singular.
+   * @param expression one or more words, in lower case and without accents
+   */
   find(expression: string): Meaning | undefined {
     const meaning = this.#meanings.get(expression)
     if (meaning || !expression.endsWith('s')) return meaning
@@ -76,7 +88,7 @@ export class Lexicon {
     return singulars.map((word) => this.#meanings.get(word)).find(hasPlural)
   }
 
-  /** The longest expression of several adjacent words that these words begin with. */
+  /** Returns the longest multi-word expression at the start of `words`, with its length. */
   findExpression(words: readonly string[]): (Meaning & { length: number }) | undefined {
     const first = words[0]!
     const maxLength = Math.min(this.#expressionLengths.get(first) ?? 0, words.length, maxExpressionWords)
@@ -90,8 +102,8 @@ export class Lexicon {
   }
 
   /**
-   * Adds a word of a command or of a phrase, unless it is known.
-   * @param term what it stands for, unless it is a term of its own
+   * Adds a word from a command or phrase if it isn't known yet, and returns its meaning.
+   * @param term the word's meaning. If omitted, the word's singular becomes a new term.
    */
   learn(word: string, language: Language, term?: Term): Meaning {
     const known = this.find(word)
@@ -104,12 +116,13 @@ export class Lexicon {
     return meaning
   }
 
-  /** The meaning of the word that was probably meant. The first letter must be right, so that `top` never becomes `stop`. */
+  /** Returns the meaning of the closest known word. The first letter must match, so that `top` never becomes `stop`. */
   correct(typed: string): Meaning | undefined {
     if (typed.length < minLengthToCorrect || !/^[a-z-]{1,24}$/.test(typed)) return undefined
 
     const maxTypos = typed.length < minLengthForTwoTypos ? 1 : 2
-    // The library counts two swapped letters as two edits, and `editDistance` as one.
+    // Search with a distance of 2, because the library counts swapped letters as two edits. `editDistance` counts them
+    // as one.
     const candidates = [...this.#getSpellings(typed[0]!).fuzzyGet(typed, 2)]
       .map(([word, [meaning]]) => ({ word, meaning, typos: editDistance(typed, word) }))
       .filter(({ typos }) => typos <= maxTypos)
@@ -145,12 +158,13 @@ export class Lexicon {
       }),
     )
 
-    // One spelling can be two forms, and an imperative of any verb comes first: "respaldo" is a noun.
+    // Some spellings are several forms at once. The first meaning wins, so add the imperatives of all verbs first.
     for (const form of ['imperative', 'present', 'past'] as const) {
       for (const { term, infinitive, rest, forms } of verbs) {
         const meaning = { ...toMeaning(term, language), form }
         forms[form].forEach((conjugated, index) => {
-          // Most forms are rare, and each would be one more wrong correction of an unknown word.
+          // Only correct typos to the common forms. Each rare form would be another chance to miscorrect an unknown
+          // word.
           const isCommon = form === 'imperative' && (index === 0 || conjugated.length < infinitive.length)
           if (isCommon) this.#add(conjugated + rest, meaning)
           else this.#addExact(conjugated + rest, meaning)
@@ -159,7 +173,7 @@ export class Lexicon {
     }
   }
 
-  /** Adds an entry that a mistyped word may be corrected to. */
+  /** Adds an entry and, if it is a single word, makes it a target for typo correction. */
   #add(entry: string, meaning: Meaning): void {
     if (!this.#addExact(entry, meaning) || entry.includes(' ')) return
 
@@ -169,7 +183,10 @@ export class Lexicon {
     this.#spellings.set(entry.charAt(0), spellings)
   }
 
-  /** Returns false for a known entry, whose first meaning stays. */
+  /**
+   * Adds an entry that must be typed exactly. Returns `false` if it already exists, in which case it keeps its first
+   * meaning.
+   */
   #addExact(entry: string, meaning: Meaning): boolean {
     if (this.#meanings.has(entry)) return false
 
@@ -185,24 +202,30 @@ export class Lexicon {
   }
 }
 
-/** The Spanish "dos" is no plural of the English "do". */
+/**
+ * Returns whether a word with this meaning can have a plural. This stops the Spanish "dos" from matching the English
+ * "do".
+ */
 const hasPlural = (meaning: Meaning | undefined): boolean =>
   meaning !== undefined && !isGrammar(meaning.term) && meaning.term !== 'adjective'
 
 const grammarTerms = new Set(['filler', ...Object.keys(english.grammar)])
 
-/** Whether a term gives a sentence its form and not its subject. */
+/** Returns whether a term is a function word, such as "to" or "and", rather than one that carries content. */
 export const isGrammar = (term: Term): boolean => grammarTerms.has(term)
 
 export const hasTerm = (word: Meaning | undefined, ...terms: Term[]): boolean => !!word && terms.includes(word.term)
 
-/** Whether a word has one of the spellings of a class, in either language. */
+/**
+ * Returns whether a word belongs to one of the vocabularies' word classes, such as `origin` for "from", in either
+ * language.
+ */
 export const isWordOf = (wordClass: keyof typeof english.classes, word: { key: string } | undefined): boolean =>
   !!word && `, ${english.classes[wordClass]}, ${spanish.classes[wordClass]},`.includes(`, ${word.key},`)
 
 const toMeaning = (term: Term, language: Language): Meaning => (language === 'es' ? { term, language } : { term })
 
-/** Swapped letters are the likeliest typo, then a missing letter. */
+/** Ranks a correction, lower being more likely: swapped letters, then a missing letter, then anything else. */
 function rankTypo(typed: string, word: string): number {
   const sorted = (text: string): string => [...text].sort().join('')
   if (sorted(typed) === sorted(word)) return 0
