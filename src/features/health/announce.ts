@@ -1,12 +1,16 @@
 /**
- * Posts the new findings of the background health checks in the chat, so that each problem is announced once.
+ * Posts the new findings of the background health checks in the chat, so that each problem (such as a missing backup)
+ * is announced once rather than in every round of checks.
  *
- * Redis remembers which findings the channels know, and a round counter. The messages go into the outbox first, under
- * keys that contain this counter, and the counter is raised last. After a crash in between, the next round uses the
- * same keys and updates those messages instead of posting new ones. A snoozed finding is posted again when its snooze
- * ends. A finding that an incident or a job explains is held back; see explained.ts.
+ * A snoozed finding is posted again when its snooze ends. A finding that an incident or a job already explains is held
+ * back (see `explained.ts`).
  *
- * A permanent snooze is stored by VMID. A guest that gets the VMID before the old finding is forgotten inherits it.
+ * Redis stores which findings have been announced, and a round counter. We queue the messages in the outbox under keys
+ * derived from that counter, and only then increment it. If we crash in between, the next round uses the same keys, so
+ * it updates those messages instead of posting duplicates.
+ *
+ * A permanent snooze is stored by VMID, so a new guest inherits it if it gets the VMID before we have forgotten the old
+ * finding.
  */
 
 import { amendText } from '../../core/cards/amend.ts'
@@ -26,14 +30,19 @@ export interface Channel extends Locale {
   target: Target
 }
 
-/** A finding that returns sooner is not new. So a storage that crosses its limit every night is posted once. */
+/**
+ * A finding that reappears within this time isn't new. A storage that crosses its limit every night is posted only
+ * once.
+ */
 const forgetAfterMs = 1.5 * daySeconds * 1000
 
-/** News of more checks share a card, as after an upgrade of Quorum that brings new checks. */
+/** If more checks than this have new findings, they share one message. This happens when an upgrade adds checks. */
 const maxCardsPerRound = 2
 
 interface FinishedRound extends Circumstances {
-  /** Findings that were last read before this may have been fixed since, so they wait until they are read again. */
+  /**
+   * When the round began. Findings last read before then may have been fixed since, so they wait until they are reread.
+   */
   beganAtMs: number
 }
 
@@ -50,6 +59,7 @@ export async function announceFindings(
   const nowMs = health.now()
 
   const current = fullSummary.active.filter(({ readAtMs }) => readAtMs >= round.beganAtMs)
+  // Hold back the findings that an incident or a job explains, and remember since when.
   const heldSinceMsById: Record<string, number> = {}
   for (const listed of current) {
     const heldSinceMs = announced.heldSinceMsById?.[listed.id] ?? nowMs
@@ -73,6 +83,7 @@ export async function announceFindings(
     }
   }
 
+  // Remember what has been announced, and forget the findings that we haven't seen for `forgetAfterMs`.
   const postedEarlier = fullSummary.active.filter(({ id }) => id in announced.lastSeenAtMsById)
   const lastSeenAtMsById = Object.fromEntries(
     Object.entries(announced.lastSeenAtMsById).filter(([, seenAtMs]) => nowMs - seenAtMs < forgetAfterMs),
@@ -84,8 +95,9 @@ export async function announceFindings(
 }
 
 /**
- * A snooze is over when its finding was posted again, or is forgotten: its VMID may come to mean another guest. What is
- * hidden for good stays so while its guest exists, even if another finding takes its place for a time.
+ * Removes a snooze once its finding has been posted again or forgotten, because its VMID may later belong to another
+ * guest. A permanent snooze stays while its guest exists, even if a different finding replaces the snoozed one for a
+ * while.
  */
 async function removeEndedSnoozes(
   health: DispatchServices['health'],
@@ -95,36 +107,42 @@ async function removeEndedSnoozes(
 ): Promise<void> {
   const activeIds = new Set(active.map(({ id }) => id))
   const vmids = new Set(Object.keys(ofGuests).map((key) => key.split(' ')[0]))
-  function isOver([id, untilMs]: [string, number]): boolean {
+  function hasEnded([id, untilMs]: [string, number]): boolean {
     const wasChangedMeanwhile = untilMs !== snoozes[id]
     if (wasChangedMeanwhile) return false
 
+    // Extract the VMID from a finding ID such as `backup-old 100` or `disk-unused 100/unused0`.
     const vmid = /^\S+ (\d+)(?:\/|$)/.exec(id)?.[1]
     if (untilMs === foreverMs && (vmid === undefined || vmids.has(vmid))) return false
     return activeIds.has(id) || !(id in lastSeenAtMsById)
   }
 
-  if (!Object.entries(snoozes).some(isOver)) return
+  if (!Object.entries(snoozes).some(hasEnded)) return
   await health.changeSnoozes(cluster, (current) =>
-    Object.fromEntries(Object.entries(current).filter((snooze) => !isOver(snooze))),
+    Object.fromEntries(Object.entries(current).filter((snooze) => !hasEnded(snooze))),
   )
 }
 
-/** A card for each check that has news. The first check of a cluster finds all that has piled up, which goes on one card. */
+/**
+ * Builds a message for each check that has new findings. Uses one message for all of them if there are too many, or if
+ * several checks have findings in the cluster's first round, which finds everything that has piled up.
+ */
 function buildCardsByTopic(summary: Summary, announced: Announced, locale: Locale): [topic: string, card: Message][] {
   const strings = texts[locale.language]
-  const isFirst = announced.roundCount === 0
-  function isNews({ id, kind }: ListedFinding): boolean {
+  const isFirstRound = announced.roundCount === 0
+  function shouldPost({ id, kind }: ListedFinding): boolean {
+    // The finding is active, so its snooze has run out.
     if (id in summary.snoozes) return true
-    // The watcher does not report all that was there before it began, but the test of the tokens does.
-    if (isFirst) return kind !== failingToken
+    // In the first round, also post the kinds that are normally posted elsewhere, because the cluster watcher doesn't
+    // report everything that predates it. The token test does, so skip its findings.
+    if (isFirstRound) return kind !== failingToken
     const wasPosted = id in announced.lastSeenAtMsById
     return !wasPosted && !kind.isPostedElsewhere
   }
 
-  const news = summary.active.filter(isNews)
-  const groups = groupFindings(news, 'check')
-  if (isFirst && groups.length > 1) {
+  const newFindings = summary.active.filter(shouldPost)
+  const groups = groupFindings(newFindings, 'check')
+  if (isFirstRound && groups.length > 1) {
     const card = healthCard(summary, locale)
     const hint = interpolate(strings.snoozeHint, { check: summary.active.at(-1)!.check.id })
     return [['all', amendText(card, (text) => `${text} ${hint}`)]]
@@ -134,12 +152,19 @@ function buildCardsByTopic(summary: Summary, announced: Announced, locale: Local
     ...card,
     title: interpolate(strings.titleOfNew, { title: card.title }),
   })
-  const newsOnly = { ...summary, active: news, snoozed: [], unknowns: [], guestReadings: [], fileSystemReadings: {} }
+  const summaryOfNewFindings = {
+    ...summary,
+    active: newFindings,
+    snoozed: [],
+    unknowns: [],
+    guestReadings: [],
+    fileSystemReadings: {},
+  }
   if (groups.length > maxCardsPerRound)
-    return [['all', markAsNew(healthCard({ ...newsOnly, signals: undefined }, locale))]]
+    return [['all', markAsNew(healthCard({ ...summaryOfNewFindings, signals: undefined }, locale))]]
 
   return groups.map((group) => {
     const { check } = group[0]!
-    return [check.id, markAsNew(checkCard(newsOnly, check, locale))]
+    return [check.id, markAsNew(checkCard(summaryOfNewFindings, check, locale))]
   })
 }

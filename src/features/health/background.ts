@@ -1,10 +1,10 @@
 /**
- * One round of the health checks that run without being asked for. It reads the cluster slowly, to add little load, and
- * posts what is new.
+ * Runs one round of the periodic background health checks, and posts the new findings in the chat. It reads the cluster
+ * slowly, so as to add little load.
  *
- * Nothing is posted during a maintenance window, a rolling update or a shutdown of the cluster, when findings such as
- * differing versions are expected. A round that is interrupted before it stores its report is simply lost, and the next
- * one reads again.
+ * Nothing is posted during a maintenance window, a rolling update or a cluster shutdown, when findings such as
+ * differing versions are expected. If a round is interrupted before it stores its report, it is simply lost, and the
+ * next round reads everything again.
  */
 
 import type { DispatchServices } from '../../orders/events.ts'
@@ -19,14 +19,14 @@ import { runChecks } from './run-checks.ts'
 const maxGuestsPerRound = 500
 const maxAgentsPerRound = 250
 
-/** The pause before each request, which keeps the checks of a cluster and of its tokens under one request a second. */
+/** The pause before each request. It keeps a cluster's health and token checks below one request per second. */
 export const requestPauseMs = 1400
 
 interface Round {
   cluster: string
   channels: readonly Channel[]
   signal: AbortSignal
-  /** Is awaited before each request. */
+  /** Awaited before each request, to limit the request rate. */
   wait(): Promise<void>
 }
 
@@ -48,12 +48,14 @@ export async function checkInBackground(
   const endedBefore = await listEndedJobIds(services, cluster)
   let report = await runRound()
 
-  // A round takes minutes, in which a job may have fixed what the round had already found.
+  // A round takes minutes, during which a job may have fixed something that we had already found. Check again before
+  // posting it.
   const hasJobEnded = (await listEndedJobIds(services, cluster)).some((id) => !endedBefore.includes(id))
   if (hasJobEnded && (await hasUnpostedFinding(services, cluster, report))) report = await runRound()
 
   if (channels.length === 0 || wasBeingMaintained || (await isBeingMaintained(services, cluster))) return
 
+  // Collect the failures, incidents and jobs that may explain some findings, so that those aren't posted.
   const seenFailures = await readSeenFailures(proxmox, report)
   const disturbances = await listDisturbances(services, cluster, start)
   await announceFindings(services, cluster, report, channels, { beganAtMs, seenFailures, disturbances })
@@ -68,7 +70,10 @@ async function hasUnpostedFinding({ health }: DispatchServices, cluster: string,
   return listFindings(report).some(({ id }) => !(id in lastSeenAtMsById))
 }
 
-/** During such work versions differ, reboots are pending, or HA and Ceph are held. What is left of that is posted afterwards. */
+/**
+ * Returns whether planned work is under way, during which versions differ, reboots are pending, or HA and Ceph are on
+ * hold. Whatever is still wrong afterwards is posted then.
+ */
 async function isBeingMaintained({ oncall, work, power }: DispatchServices, cluster: string): Promise<boolean> {
   if (listNodeWindows(await oncall.windows(), cluster, oncall.now()).length > 0) return true
   if (isUnfinished(await power.readShutdown(cluster))) return true

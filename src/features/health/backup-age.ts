@@ -1,6 +1,6 @@
 /**
- * Decides when a guest's newest backup is too old, from the schedules of the Proxmox backup jobs that include it: after
- * 2 days with a daily job, after 8 with a weekly one, and after 7 without a job.
+ * Decides when a guest's newest backup is too old, based on the schedules of the Proxmox backup jobs that include it.
+ * The limit is 2 days with a daily job, 8 days with a weekly job, and 7 days without a job.
  */
 import { maxPauseDays } from '../../cluster/backups/schedule-days.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
@@ -16,8 +16,8 @@ export function includesGuest(job: BackupJob, { vmid, node, pool }: Guest): bool
 }
 
 /**
- * The age from which the newest backup of a guest is too old: a day more than the longest pause between the runs of its
- * jobs. A job that does not repeat counts as none.
+ * Returns the age limit for the guest's newest backup, which is one day more than the longest gap between the runs of
+ * its jobs. A job that doesn't repeat is ignored.
  */
 export function maxBackupAgeDays(guest: Guest, jobs: readonly BackupJob[], nowSeconds = Date.now() / 1000): number {
   const schedules = jobs.filter((job) => includesGuest(job, guest)).map(({ schedule }) => schedule)

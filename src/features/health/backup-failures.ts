@@ -1,10 +1,14 @@
 /**
- * Finds the backups that failed in the last eight days and have not succeeded since, for the health check of backups.
+ * Finds the backups that have failed in the last eight days and haven't succeeded since. Part of the `backups` health
+ * check.
  *
- * It reads only tasks, because an auditor sees those but no backup files, and a storage may be slow or disabled. The
- * `vzdump` task of one guest has the VMID as its id. That of several guests, here called a job, names none, so its results
- * are parsed from its log. To limit the requests, a node is asked for the logs of its three newest failed tasks and of
- * its last job, and for those of eight later jobs while a failure is still open.
+ * We only read tasks, because a token with the auditor role can see those but no backup files, and because a storage
+ * may be slow or disabled. A `vzdump` task for one guest has the VMID as its ID. A task for several guests, which this
+ * file calls a job, has an empty ID, so we parse the results for each guest from its log.
+ *
+ * To limit the number of requests, we read these logs from each node:
+ * 1. Its three newest failed tasks, and its last job if that failed.
+ * 2. Up to eight more jobs, newest first, as long as they could show that a failed guest has been backed up since.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
@@ -19,11 +23,11 @@ export interface GuestFailure {
   vmid: number
   atSeconds: number
   error: string
-  /** A later task that was not read may have saved the guest. */
+  /** Set if a later task that we didn't read may have backed up the guest. */
   mayHaveEnded: boolean
 }
 
-/** The last job of a node, which has failed without blaming a guest. */
+/** A node's last job, which has failed without an error for any particular guest. */
 export interface JobFailure {
   task: Task
   vmidsSavedSince: ReadonlySet<number>
@@ -37,10 +41,10 @@ interface BackupFailures {
 
 type Attempt = BackupResult & { task: Task }
 
-/** What the tasks have shown so far. */
+/** What we have learned from the tasks so far. */
 interface History {
   lastAttemptByVmid: Map<number, Attempt>
-  /** The jobs whose logs were not read, newest first. A node whose tasks are unknown has no entry. */
+  /** The jobs whose logs we haven't read, newest first. A node whose tasks couldn't be read has no entry. */
   unreadJobsByNode: Map<string, Task[]>
   failedJobs: Task[]
 }
@@ -56,12 +60,13 @@ function isLater(task: Task, other: Task): boolean {
   return (task.endtime ?? 0) > (other.endtime ?? 0)
 }
 
-/** A node that cannot be read is returned among the `unknowns`. */
+/** Returns the unresolved backup failures of guests and jobs. A node that can't be read is listed in `unknowns`. */
 export async function readBackupFailures(context: CheckContext): Promise<BackupFailures> {
   const { proxmox, resources, onlineNodes } = context
   const history: History = { lastAttemptByVmid: new Map(), unreadJobsByNode: new Map(), failedJobs: [] }
 
-  // A guest may have migrated since its failure, so all nodes are read before any is searched for a later success.
+  // Read every node's tasks before searching any node for a later success, since a guest may have migrated after
+  // failing.
   const unknowns: Unknown[] = []
   for (const read of [readNodeTasks, readLaterJobs]) {
     await requestEach(onlineNodes, (node) =>
@@ -69,18 +74,18 @@ export async function readBackupFailures(context: CheckContext): Promise<BackupF
     )
   }
 
-  const ofGuests = listOpenFailures(context, history).map(({ vmid, task, error, nodes }): GuestFailure => {
+  const guestFailures = listOpenFailures(context, history).map(({ vmid, task, error, nodes }): GuestFailure => {
     const mayHaveEnded = nodes.some(
       (node) => history.unreadJobsByNode.get(node)?.some((job) => isLater(job, task)) ?? true,
     )
     return { vmid, atSeconds: task.starttime, error, mayHaveEnded }
   })
 
-  // A VMID can be reused, and the failure of a deleted guest says nothing about its successor.
-  const failedVmids = ofGuests.map(({ vmid }) => vmid)
+  // VMIDs can be reused, so drop the failures of a guest that has since been deleted and replaced.
+  const failedVmids = guestFailures.map(({ vmid }) => vmid)
   const eventsByVmid = await readVmidEvents(proxmox, resources, failedVmids)
   return {
-    ofGuests: ofGuests.filter(({ vmid, atSeconds }) => isSameGuestSince(eventsByVmid.get(vmid)!, atSeconds)),
+    ofGuests: guestFailures.filter(({ vmid, atSeconds }) => isSameGuestSince(eventsByVmid.get(vmid)!, atSeconds)),
     ofJobs: history.failedJobs
       .toSorted((a, b) => a.node.localeCompare(b.node))
       .map((task) => ({ task, vmidsSavedSince: listSavedSince(history, task) })),
@@ -88,9 +93,11 @@ export async function readBackupFailures(context: CheckContext): Promise<BackupF
   }
 }
 
+/** Adds a node's backup tasks to `history`, and reads the logs of the latest failed ones. */
 async function readNodeTasks(context: CheckContext, history: History, node: string): Promise<void> {
   const { proxmox, nowSeconds, installation, cluster } = context
   const tasks = await proxmox.tasks(node, { typefilter: 'vzdump', since: nowSeconds - lookBackSeconds, limit: 1000 })
+  // Ignore the tasks that a user stopped through Quorum, which Proxmox lists as failed.
   const attempts = await withoutStoppedTasks(tasks, { work: installation?.work, cluster })
   const ended = attempts.filter(({ exit }) => exit !== undefined)
   const lastJob = ended.find(isJob)
@@ -100,15 +107,17 @@ async function readNodeTasks(context: CheckContext, history: History, node: stri
 
   for (const task of ended) {
     const results = tasksToRead.includes(task) ? await readResults(proxmox, task) : []
-    const blamesGuest = results.some(({ outcome }) => outcome === 'failed')
-    recordAttempts(history, task, isJob(task) || blamesGuest ? results : [toResult(task)])
-    if (task === lastJob && !hasSucceeded(task) && !blamesGuest) history.failedJobs.push(task)
+    const hasGuestFailure = results.some(({ outcome }) => outcome === 'failed')
+    // For a single-guest task, fall back to its exit status if we have no error from its log.
+    recordAttempts(history, task, isJob(task) || hasGuestFailure ? results : [toResult(task)])
+    if (task === lastJob && !hasSucceeded(task) && !hasGuestFailure) history.failedJobs.push(task)
   }
 
   const unreadJobs = ended.filter((task) => isJob(task) && !tasksToRead.includes(task))
   history.unreadJobsByNode.set(node, unreadJobs)
 }
 
+/** Reads the logs of the node's other jobs for as long as they may show a success after an unresolved failure. */
 async function readLaterJobs(context: CheckContext, history: History, node: string): Promise<void> {
   const unreadJobs = history.unreadJobsByNode.get(node) ?? []
 
@@ -127,7 +136,7 @@ async function readResults(proxmox: Proxmox, { upid }: Task): Promise<BackupResu
   return lines.flatMap(parseBackupLine)
 }
 
-/** The result of a task for one guest, without its log. */
+/** Returns the result of a single-guest task from its exit status, without reading its log. */
 function toResult(task: Task): BackupResult {
   if (hasSucceeded(task)) return { vmid: task.id, outcome: 'done' }
   return { vmid: task.id, outcome: 'failed', error: task.exit ?? '' }
@@ -145,7 +154,7 @@ interface OpenFailure {
   vmid: number
   task: Task
   error: string
-  /** Where a later backup is looked for: on the node of the failure, and on the guest's present one. */
+  /** The nodes on which a later backup may have run: the node of the failure, and the guest's current node. */
   nodes: string[]
 }
 

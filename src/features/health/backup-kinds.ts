@@ -1,6 +1,12 @@
-/** The findings that the health check of backups can report, with their severities and texts. */
+/**
+ * Defines the problems that the `backups` health check can report, each with a severity and English and Spanish texts.
+ *
+ * `says` describes one finding, and `saysOfMany` and `saysOfCause` describe several. `isPostedElsewhere` keeps a
+ * finding from being announced again if it gets its own alert, and `mayBeIntended` lets users hide it permanently.
+ */
 import { defineFindingKind } from './check.ts'
 
+/** Returns the chat command that backs up all of these guests. */
 const fixMany = (vmids: string[]): string => `backup run vmids:${vmids.join(',')}`
 const en = { button: 'Back up', advice: 'A backup needs its node online, no lock, and a storage for backups.' } as const
 const es = {

@@ -1,8 +1,9 @@
 /**
- * Posts the "brief": a scheduled chat message with a cluster's state and the findings of its health checks.
+ * Posts the "brief", a scheduled chat message with a cluster's state and the findings of its health checks.
  *
- * It is posted even when the cluster does not answer, since silence could be taken for good news. Its key is made from
- * the id of the scheduled run, so a retry after a crash runs the checks again but updates the same message.
+ * We post it even if the cluster doesn't respond, because silence could be mistaken for good news. The message's key is
+ * derived from the ID of the scheduled run, so a retry after a crash runs the checks again but updates the same
+ * message.
  */
 
 import { readSpareNodes } from '../../cluster/hosts/spare-nodes.ts'
@@ -23,7 +24,7 @@ import { texts } from './texts.ts'
 
 type Content = Pick<Card, 'message' | 'seenAtSeconds'>
 
-/** Posts a brief, also when the cluster does not answer. The same `runId` gives the same card. */
+/** Runs the checks and posts the brief. Calling it again with the same `runId` updates the same message. */
 export async function postBrief(services: DispatchServices, brief: Brief, runId: string): Promise<void> {
   const { cluster, target, language } = brief
   if (!(await mayBePosted(services, brief))) return
@@ -34,18 +35,22 @@ export async function postBrief(services: DispatchServices, brief: Brief, runId:
     return describeUnreadCluster(services, brief)
   })
 
+  // Put a notice at the top if there is a power cut or a UPS warning.
   const message = await leadWithUps(content.message, { cluster, locale: brief, services })
   const key = `h-${services.hash(runId)}`
   await services.outbox.put({ ...content, message, key, target, language, cluster, order: CardStage.final })
 }
 
-/** Nobody else can switch off a brief in somebody's direct messages, so it stops when that person loses their role. */
+/**
+ * Returns `false` for a brief in the direct messages of a user who has lost their role. No one else could turn it off.
+ */
 async function mayBePosted({ access }: DispatchServices, { cluster, target, reader }: Brief): Promise<boolean> {
   if (reader === undefined) return true
   const role = await access.roleOf(reader, { cluster, channel: target })
   return isRoleAtLeast(role, 'viewer')
 }
 
+/** Builds the message for a cluster that couldn't be read. If Quorum has shut it down, the message says so. */
 async function describeUnreadCluster({ power }: DispatchServices, brief: Brief): Promise<Content> {
   const { cluster, language } = brief
   const strings = texts[language]
@@ -66,6 +71,7 @@ async function readBrief(services: DispatchServices, brief: Brief): Promise<Cont
   return { message: buildBriefCard(summary, counts, brief), seenAtSeconds: report.seenAtSeconds }
 }
 
+/** The numbers for the overview. Spare nodes are those that are switched off on purpose. */
 type ClusterCounts = Record<
   'onlineCount' | 'nodeCount' | 'spareCount' | 'runningCount' | 'guestCount' | 'incidentCount',
   number
@@ -79,7 +85,7 @@ async function countCluster(services: DispatchServices, cluster: string): Promis
   ])
   const incidents = await services.incidents.list({ cluster, live: true, limit: 1000 })
 
-  // Proxmox goes on listing the guests of a failed node as running for a while.
+  // Proxmox keeps listing the guests of a failed node as running for a while, so only count those on online nodes.
   const onlineNodes = listUpNodes(nodes)
   const running = guests.filter(({ status, node }) => status === 'running' && onlineNodes.includes(node))
 
@@ -93,7 +99,7 @@ async function countCluster(services: DispatchServices, cluster: string): Promis
   }
 }
 
-/** The card of `health`, with offline nodes and open incidents in front of its findings. */
+/** Builds the same message as the `health` command, with offline nodes and open incidents ahead of the findings. */
 function buildBriefCard(summary: Summary, counts: ClusterCounts, brief: Brief): Message {
   const strings = texts[brief.language]
   const offlineCount = counts.nodeCount - counts.onlineCount - counts.spareCount

@@ -1,13 +1,14 @@
 /**
- * Renders the report of a cluster's health checks: as a card for all checks, as the card of one check, and as one line
- * in the `status` command.
+ * Renders a cluster's health report in three forms: a chat message (card) for all checks, a card for one check, and one
+ * line in the `status` command.
  *
- * A finding is something that is wrong, such as an old backup; people can snooze it for a time. An "unknown" is
- * something that could not be checked. A card is green only without active findings and without a failed read. What
- * cannot be read on a healthy cluster either, such as a VM without an agent, is named and leaves it green. Chat
- * platforms limit a message's size, so what does not fit is attached as a file.
+ * A finding is something that is wrong, such as an old backup, and users can snooze it for a while. An "unknown" is
+ * something that we couldn't check. A card is only green if there are no active findings and no read has failed. Things
+ * that can't be read even on a healthy cluster, such as a VM without a guest agent, are mentioned but leave it green.
  *
- * People see one line for each cause, and then what was not checked. What was checked is on the card of each check.
+ * Each card has two versions. API clients get the full `fields`, while users see `abridged`, with one line for each
+ * cause followed by what wasn't checked. What was checked is only on the card of each check. Chat platforms limit the
+ * size of a message, so whatever doesn't fit is attached as a file.
  */
 
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
@@ -47,23 +48,23 @@ import {
 import { texts } from './texts.ts'
 import type { Unknown } from './unknown.ts'
 
-/** A report as people see it. */
+/** A report prepared for display, with its findings split into active and snoozed ones. */
 export interface Summary {
   cluster: string
   checkedAtMs: number
   active: ListedFinding[]
   snoozed: ListedFinding[]
   snoozes: Snoozes
-  /** What could not be checked, and why. */
+  /** What couldn't be checked, and why. */
   unknowns: Reading['unknowns']
-  /** Not all guests are read in each check. One that was never read has `readAtMs` 0. */
+  /** The latest result for each guest. Not every guest is read in every run, and `readAtMs` is 0 if it never was. */
   guestReadings: Reading[]
   fileSystemReadings: FileSystemReadings
-  /** Which guests are watched for answers. It is absent where no worker asks them, and on the cards of other checks. */
+  /** Which guests are monitored for responses. Undefined if no worker polls them, and on the cards of other checks. */
   signals?: ClusterSignals | undefined
 }
 
-/** Slack shows no more. */
+/** Slack doesn't show more buttons than this. */
 const maxButtons = 10
 const maxUnknownLines = 4
 const maxNamedSubjects = 6
@@ -81,7 +82,7 @@ export async function summarize(
     health.signals?.(cluster),
   ])
 
-  // Tokens are tested far more often than a report is made, so their faults are not stored in it.
+  // Token faults aren't stored in the report, because tokens are tested far more often. Add them here.
   const ofTokens = { ...neverRead, readAtMs: report.checkedAtMs, findings: faults.map(toTokenFinding) }
   const ofSignals = { ...ofTokens, findings: findSilentGuests(signals, cluster) }
   const findings = listFindings({ ...report, ofChecks: { ...report.ofChecks, ofTokens, ofSignals } })
@@ -100,13 +101,13 @@ export async function summarize(
   }
 }
 
-/** Whether all was read that can be. Disks behind a RAID controller never have SMART data. */
+/** Returns whether we have read everything that can be read. Disks behind a RAID controller never have SMART data. */
 export const isFullyRead = ({ unknowns, guestReadings, fileSystemReadings }: Summary): boolean =>
   unknowns.every(({ reason }) => reason === 'no-smart') &&
   guestReadings.every(({ readAtMs }) => readAtMs > 0) &&
   !Object.values(fileSystemReadings).some(isUnread)
 
-/** Counts the findings in words, such as `3 findings (1 critical)`. Those with one cause count once. */
+/** Formats the number of findings, such as `3 findings (1 critical)`. Findings with the same cause count as one. */
 export function describeCount(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): string {
   const counted = listCauses(summary.active, scope, { ...locale, checkedAtMs: summary.checkedAtMs })
   return describeFindingCount(
@@ -133,7 +134,7 @@ function chooseState(summary: Summary): State {
   return summary.active.length === 0 && isFullyRead(summary) ? 'ok' : 'info'
 }
 
-/** The line for `status`, from the last check. It asks nothing of the cluster. */
+/** Returns the health line for the `status` command. Uses the stored report and sends no request to the cluster. */
 export async function readHealthLine(
   { health, incidents }: Pick<Services, 'health' | 'incidents'>,
   cluster: string,
@@ -147,6 +148,7 @@ export async function readHealthLine(
     health.tokens(cluster),
   ])
 
+  // A broken API token takes priority over the report, unless it has been snoozed.
   const fault = faults.find((candidate) => (snoozes[findingId(toTokenFinding(candidate))] ?? 0) <= health.now())
   if (fault) {
     const problem = interpolate(tokenTexts[locale.language].inStatusTitle, { kind: fault.kind })
@@ -169,10 +171,12 @@ export async function readHealthLine(
   }
 }
 
+/** Builds the card for a summary. `checkCard` also uses this, with the scope `one-check`. */
 export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 'all-checks'): Message {
   const { cluster, checkedAtMs, active } = summary
   const strings = texts[locale.language]
   const context = { ...locale, checkedAtMs }
+  // Lay out the findings twice: in full for API clients, and grouped by cause for users.
   const { fields, actions, omitted } = showFindings(active, context)
   const causes = showCauses(active, scope, context)
   const unknownLines = describeUnknowns(summary, locale)
@@ -194,7 +198,8 @@ export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 
     abridged: { fields: [...causes.fields, ...otherFields, ...unchecked], actions: causes.actions },
   }
 
-  // With one address, a QDevice's votes can never all be read. For programs, such a site stays `ok`.
+  // A node only shows its QDevice vote at its own address, so with a single address we can never read all votes. Keep
+  // the state `ok` for API clients in that case. `isPartlyUnknown` makes the chat show it as `info`.
   const unknowns = summary.unknowns.filter(({ reason }) => reason !== 'out-of-reach')
   if (card.state === 'info' && chooseState({ ...summary, unknowns }) === 'ok') {
     card.state = 'ok'
@@ -208,7 +213,7 @@ export function healthCard(summary: Summary, locale: Locale, scope: CardScope = 
   ]
   const shownSentences = scope === 'one-check' ? [...sentences] : []
 
-  // What does not fit on the card is attached as a file.
+  // Attach the full list as a file if some of it doesn't fit on the card.
   const omittedUnknownCount = unknownLines.slice(maxUnknownLines).length
   if (omitted.length + causes.omittedCount + omittedUnknownCount > 0 || causes.longestCount > maxNamesPerCause) {
     const findingLines = active.slice(0, maxLinesInFile).map((finding) => describeFinding(finding, context))
@@ -230,7 +235,7 @@ function describeOmitted(count: number, { active }: Summary, { language }: Local
   return sentences
 }
 
-/** A click is looked up among the buttons for programs, so those include the buttons that people see. */
+/** Adds the buttons that users see to those for API clients, because a click is looked up in the latter list. */
 const mergeButtons = (forPrograms: readonly Action[], shown: readonly Action[]): Action[] => [
   ...forPrograms,
   ...shown.filter(({ id }) => !forPrograms.some((action) => action.id === id)),
@@ -245,7 +250,7 @@ function describeUnchecked(summary: Summary, locale: Locale): string {
   return sentences.join(' ')
 }
 
-/** The card of one check, which also has buttons to snooze its findings. */
+/** Builds the card for one check, which also has buttons to snooze its findings. */
 export function checkCard(fullSummary: Summary, check: Check, locale: Locale): Message {
   const strings = texts[locale.language]
   const summary: Summary = {
@@ -267,7 +272,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   const abridged = card.abridged!
   const hasGaps = listGaps(summary.fileSystemReadings, locale).length > 0
 
-  // Here green would be a verdict on the very thing that cannot be seen.
+  // Don't show green if part of this check's own subject couldn't be read, as that would claim it is fine.
   if (card.state === 'ok' && (hasGaps || summary.unknowns.length > 0)) card.state = 'info'
   if (check === silentGuests) {
     card.text ??= describeSignalCoverage(summary.signals, locale).join(' ')
@@ -289,6 +294,7 @@ export function checkCard(fullSummary: Summary, check: Check, locale: Locale): M
   return { ...card, actions: mergeButtons(card.actions!.slice(0, maxButtons - buttons.length), abridged.actions) }
 }
 
+/** Returns the `snooze` command for these findings, or for the whole check if their subjects don't fit in a command. */
 function writeSnoozeLine({ id }: Check, findings: readonly ListedFinding[]): string {
   const subjects = findings.map(({ finding }) => finding.subject).join(',')
   const canBeTyped = subjects.length <= maxSubjectListLength && /^[\w./,-]+$/.test(subjects)
@@ -298,7 +304,7 @@ function writeSnoozeLine({ id }: Check, findings: readonly ListedFinding[]): str
 const isEveryGuestWatched = (signals: ClusterSignals | undefined): boolean =>
   isCurrent(signals) && Object.keys(signals.coverage.unwatchedCounts).length === 0
 
-/** Names the guests whose file systems are unknown, with what to do about it. */
+/** Lists the guests whose file systems couldn't be read, with advice for each reason. */
 function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[] {
   return listGaps(fileSystemReadings, locale).map(({ guests, explained }) => ({
     name: `❔ ${texts[locale.language].unknown}`,
@@ -310,7 +316,7 @@ export function joinSubjects(subjects: readonly string[], language: Language): s
   return joinFirstNames([...new Set(subjects)], language, maxNamedSubjects)
 }
 
-/** One line for each reason, missing privileges first. */
+/** Describes what couldn't be checked, with one line per reason and missing privileges first. */
 export function describeUnknowns(
   { unknowns }: Summary,
   { language }: Locale,
@@ -341,24 +347,26 @@ export function describeUnknowns(
 
 function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string {
   const strings = texts[locale.language]
-  const isForGood = ({ id }: ListedFinding): boolean => snoozes[id] === foreverMs
+  const isPermanent = ({ id }: ListedFinding): boolean => snoozes[id] === foreverMs
   function describe(group: ListedFinding[]): string {
     const check = group[0]!.check.title[locale.language]
     const subjects = joinSubjects(
       group.map(({ finding }) => finding.subject),
       locale.language,
     )
-    if (group.every(isForGood)) return interpolate(strings.hiddenForGood, { check, subjects })
+    if (group.every(isPermanent)) return interpolate(strings.hiddenForGood, { check, subjects })
 
     const untilMs = Math.min(...new Set(group.map(({ id }) => snoozes[id]!)))
     return interpolate(strings.snoozedUntil, { check, subjects, time: timestampMarkup(untilMs, locale) })
   }
 
-  const forATime = snoozed.filter((listed) => !isForGood(listed))
-  return [forATime, snoozed.filter(isForGood)].flatMap((part) => groupFindings(part, 'check').map(describe)).join('; ')
+  const temporary = snoozed.filter((listed) => !isPermanent(listed))
+  return [temporary, snoozed.filter(isPermanent)]
+    .flatMap((part) => groupFindings(part, 'check').map(describe))
+    .join('; ')
 }
 
-/** Says how many guests were read and when, unless all were read now. */
+/** Describes how many guests were read and when. Returns nothing if all of them were read in this run. */
 function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Locale): string[] {
   const strings = texts[locale.language]
   const olderTimes = guestReadings.map(({ readAtMs }) => readAtMs).filter((readAtMs) => readAtMs < checkedAtMs)

@@ -1,7 +1,9 @@
 /**
- * Lays out findings for people: a numbered line and at most one button for each cause.
+ * Lays out the findings of the health checks for users in the chat. Findings with the same cause, such as two backups
+ * that failed with the same error, share one numbered line with at most one button.
  *
- * Where no single command fixes a cause, its button opens the card of its check, which has a button for each guest or node.
+ * If no single command fixes a cause, its button opens the message (card) for that check, which has a button for each
+ * guest or node.
  */
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
@@ -12,9 +14,10 @@ import { texts } from './texts.ts'
 
 export type CardScope = 'all-checks' | 'one-check'
 
-/** Slack shows ten buttons, and the card of one check needs three of them to snooze. */
+/** Slack shows ten buttons, and the card for one check needs three of them for snoozing. */
 const maxFixButtons: Record<CardScope, number> = { 'all-checks': 10, 'one-check': 7 }
 
+/** Groups the findings by cause. On the card for one check, findings that need separate fixes stay separate. */
 export function listCauses(
   findings: readonly ListedFinding[],
   scope: CardScope,
@@ -25,6 +28,7 @@ export function listCauses(
   return causes.flatMap((cause) => (needsSeparateFixes(cause) ? cause.map((listed) => [listed]) : [cause]))
 }
 
+/** Returns the command and label of a cause's button, or `undefined` if its findings have no fix. */
 function chooseCommand(
   findings: readonly ListedFinding[],
   { language }: LineContext,
@@ -40,6 +44,10 @@ function chooseCommand(
   return { line: fix.line, label: interpolate(strings.fixFirst, { label, count: fix.count }) }
 }
 
+/**
+ * Builds the lines and buttons. `omittedCount` is the number of causes that didn't fit, and `longestCount` is the
+ * largest number of findings on one line.
+ */
 export function showCauses(
   findings: readonly ListedFinding[],
   scope: CardScope,
@@ -58,7 +66,8 @@ export function showCauses(
     const command = chooseCommand(cause, context)
     if (!command) return { name, value: text }
 
-    // An older finding gets no button, because its VMID may be another guest's by now.
+    // Show the command as text if there can't be a button. A finding from an earlier run gets none, because its VMID
+    // may belong to another guest by now.
     const isOld = cause[0]!.readAtMs < context.checkedAtMs
     if (isOld || actions.length === maxFixButtons[scope] || actions.some(({ line }) => line === command.line))
       return { name, value: `${text} \`/pve ${command.line}\`` }

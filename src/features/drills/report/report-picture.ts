@@ -1,8 +1,9 @@
 /**
- * Turns reports of drills into the data of two charts: the timeline of one drill, and the trend of several.
+ * Converts the reports of drills (node failures caused on purpose) into the data for two charts: the timeline of one
+ * drill, and the trend across several.
  *
- * This file decides what is shown, independently of the chart library; ../picture/options.ts lays it out. Reports have
- * times in seconds on Proxmox's clock, which become milliseconds since the start of the drill.
+ * This file decides what is shown, independently of the chart library, and `../picture/options.ts` lays it out. Reports
+ * have times in seconds on Proxmox's clock, which we convert to milliseconds since the start of the drill.
  */
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -13,12 +14,13 @@ import { findSlowestGuest, formatDowntime, type ReportContext, reportHeading } f
 
 export type Picture = { kind: 'bands'; bands: Bands } | { kind: 'trend'; trend: Trend }
 
-/** A timeline: one row for each node and guest, coloured by its state. Times are milliseconds since its start. */
+/** A timeline with a row of coloured bands for the node and for each guest. Times are milliseconds since its start. */
 export interface Bands {
   title: string
+  /** The end of the timeline. */
   to: number
   rows: BandRow[]
-  /** Vertical lines. */
+  /** Labelled vertical lines, such as the moment when the node went offline. */
   marks: { at: number; label: string }[]
   legend: Record<BandState, string>
   /** The label of the time axis. */
@@ -27,18 +29,18 @@ export interface Bands {
 
 export interface BandRow {
   name: string
-  /** At the end of the row, such as the downtime. */
+  /** A text at the end of the row, such as the downtime. */
   note?: string
   spans: { from: number; to: number; state: BandState }[]
 }
 
 export type BandState = 'up' | 'leaving' | 'down' | 'unknown'
 
-/** One bar for each drill. */
+/** A bar chart with one bar for each drill. */
 export interface Trend {
   title: string
   axis: string
-  /** A label may have several lines. */
+  /** A `label` may have several lines. `ok` means that the drill passed. */
   bars: { label: string; seconds: number; ok: boolean }[]
 }
 
@@ -47,7 +49,7 @@ export const drillPicture = (report: DrillReport, strings: Strings): Picture => 
   bands: drillBands(report, strings),
 })
 
-/** The timeline of a drill: the node, or the storage that it lost, above its guests. */
+/** Builds the timeline of a drill. The first row is the node, or the storage that it lost, followed by its guests. */
 export function drillBands(report: DrillReport, strings: Strings): Bands {
   const { startedAt, endedAt, lostAt, backAt, guests, kind, storage } = report
   const target = nameFaultTarget(report)
@@ -75,7 +77,7 @@ export function drillBands(report: DrillReport, strings: Strings): Bands {
   return { title: reportHeading('timeline', report, strings), axis, legend, to: endMs, rows, marks }
 }
 
-/** Each state lasts from one time to the next. Empty spans are left out. */
+/** Builds the spans in which `states[i]` lasts from `times[i]` to `times[i + 1]`. Omits empty spans. */
 function buildSpans(times: readonly number[], states: readonly BandState[]): BandRow['spans'] {
   const spans = states.map((state, i) => ({ from: times[i]!, to: times[i + 1]!, state }))
   return spans.filter(({ from, to }) => to > from)
@@ -90,7 +92,7 @@ function buildGuestRow(guest: DrillGuest, toMs: (at: number) => number, endMs: n
   return buildRow(guest, spans, downSeconds)
 }
 
-/** A probe says for how long a guest hung, but not when: it is drawn as long as its storage was lost. */
+/** Draws a hang for as long as the storage was gone, because a probe only records how long a guest hung, not when. */
 function buildHangingRow(guest: DrillGuest, faultTimes: readonly number[]): BandRow {
   const spans = buildSpans(faultTimes, ['up', stateWithoutStorage(guest), 'up'])
   return buildRow(guest, spans, guest.probeSeconds)
@@ -107,7 +109,7 @@ function buildRow({ name, sid }: DrillGuest, spans: BandRow['spans'], downSecond
   return row
 }
 
-/** The picture in words, for people who cannot see it: each guest and its downtime. */
+/** Returns the picture's alt text, which lists each guest and its downtime. */
 export const describePicture = ({ guests }: DrillReport): string =>
   guests
     .map(({ name, downSeconds, probeSeconds }) => {
@@ -116,10 +118,13 @@ export const describePicture = ({ guests }: DrillReport): string =>
     })
     .join('; ')
 
-/** More bars could not be read on a phone. */
+/** More bars than this would be unreadable on a phone. */
 const maxBars = 8
 
-/** The longest downtime of each of the last drills, oldest first. There is no trend until a drill has measured one. */
+/**
+ * Builds a chart of the longest downtime in each of the latest drills, oldest first. Returns `undefined` if no drill
+ * has measured a downtime. `reports` must be sorted newest first.
+ */
 export function drillTrend(
   reports: readonly DrillReport[],
   { strings, language, tz }: ReportContext,

@@ -1,9 +1,10 @@
 /**
- * Keeps the newest 200 drill reports of each cluster in Redis, and two flags for each running drill.
+ * Stores the latest 200 drill reports of each cluster in Redis, and two flags for each running drill. A drill makes a
+ * node fail on purpose to test HA.
  *
- * A drill that cannot bring its node back asks a person for help, and waits. The first flag says that it has asked.
- * Only then can somebody set the second, which says that the node is handled and ends the wait. Both expire after a
- * day.
+ * If a drill can't bring its node back, it asks for help in the chat and waits. The flag `drill-asked` records that it
+ * has asked. Only then can a user set `drill-seen-to`, which marks the node as handled and ends the wait. Both flags
+ * expire after a day.
  */
 import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
@@ -14,9 +15,11 @@ import type { DrillReport } from './report.ts'
 type Flag = 'drill-asked' | 'drill-seen-to'
 
 const reportsPerCluster = 200
-const handledForSeconds = 24 * 3600
+const flagTtlSeconds = 24 * 3600
 
-/** All entries are signed, so write access to Redis is not enough to forge a successful drill or to end one. */
+/**
+ * Opens the store. All entries are signed, so write access to Redis isn't enough to forge a passed drill or to end one.
+ */
 export function openReportStore(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
   const openReports = (cluster: string): SealedHash<DrillReport> => {
     const key = `${prefix}:drills:${cluster}`
@@ -30,7 +33,7 @@ export function openReportStore(redis: Redis, prefix: string, recordCrypto: Reco
     recordCrypto.unwrap<T>(flag, drill, await redis.get(`${prefix}:${flag}:${drill}`))
 
   const setFlag = async (flag: Flag, drill: string, value: true | Identity): Promise<void> => {
-    await redis.set(`${prefix}:${flag}:${drill}`, recordCrypto.wrap(flag, drill, value), 'EX', handledForSeconds)
+    await redis.set(`${prefix}:${flag}:${drill}`, recordCrypto.wrap(flag, drill, value), 'EX', flagTtlSeconds)
   }
 
   return {

@@ -1,11 +1,12 @@
 /**
- * The last phase of a drill: judges it, stores its report and posts that in the chat.
+ * The last phase of a drill (a node failure caused on purpose to test HA), which decides the verdict, stores the report
+ * and posts it in the chat. The verdict is:
+ * - `passed` if every guest did what we predicted and the cluster is as before.
+ * - `stopped` if the drill ended early or its final state couldn't be read, unless the node is still down.
+ * - `failed` otherwise.
  *
- * A drill has `passed` if every guest did what was predicted and the cluster is as before. It is `stopped` if it ended
- * early or its end could not be read, unless the node is still down. Otherwise it has `failed`.
- *
- * The report is saved under the job's id and is the result of a step, so a crash leaves one report. Posting is repeated
- * after a crash, which edits the same messages.
+ * The report is saved under the job's ID, in a job step that isn't repeated once it has finished, so a crash never
+ * leaves two reports. Posting is repeated after a crash, but edits the same messages.
  */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import type { Reply } from '../../../core/cards/replies.ts'
@@ -26,95 +27,107 @@ import { nameFaultTarget } from '../order.ts'
 import { reportCard, reportFiles, reportHeading } from './report-card.ts'
 import { describePicture, drillPicture } from './report-picture.ts'
 
-/** One guest in a drill: what was predicted, and what was measured. Times are seconds on Proxmox's clock. */
+/** What was predicted and what was measured for one guest. Times are in seconds on Proxmox's clock. */
 export interface DrillGuest {
+  /** The guest's ID in HA, such as `vm:100`. */
   sid: string
   name: string
+  /** The node on which the guest ran before the drill. */
   from: string
   predicted: {
     outcome: string
     to?: string | undefined
-    /** In place of `to` where HA chooses by the load of the nodes. */
+    /** Set instead of `to` if HA's choice depends on the load of the nodes. */
     possibleTargets?: readonly string[] | undefined
+    /** The node to which HA should later move the guest back. */
     home?: string | undefined
+    /** The longest acceptable downtime. */
     within?: number
   }
-  /** Where it ran before its node was back. */
+  /** The node that the guest moved to while its own node was down. */
   to?: string
   downAt?: number
   upAt?: number
   downSeconds?: number
-  /** The downtime may be off by this. */
+  /** The margin of error of `downSeconds`. */
   uncertaintySeconds?: number
-  /** For how long its probe got no answer: what its users noticed. */
+  /** How long the guest's probe (a check of its service) failed, which is the downtime that its users noticed. */
   probeSeconds?: number
-  /** Its probe did not answer before the drill either. */
+  /** Set if the probe was already failing before the drill. */
   probeSilent?: true
-  /** What its probe or guest agent has shown since it started again. Without it, only the start was seen. */
+  /** Whether its probe or guest agent has responded since it restarted. If undefined, we have only seen it start. */
   signal?: GuestSignal
-  /** Where it ran at the end. */
+  /** The node on which the guest ran at the end of the drill. */
   end?: string | undefined
   /**
-   * `untouched`: nothing was done. For a lost storage: `in-place`: not moved, and without a probe; `went-on`: it did not
-   * hang; `hit`: it hung, which was not predicted.
+   * How the guest compares with the prediction. `untouched` means that no fault was injected. Three verdicts only occur
+   * in storage drills:
+   * - `in-place`: the guest didn't move, and there is no probe result to show whether it hung.
+   * - `went-on`: it didn't hang, although we predicted that it would.
+   * - `hit`: it hung, although we didn't predict that.
    */
   verdict: 'as-predicted' | 'elsewhere' | 'late' | 'not-back' | 'untouched' | 'unknown' | 'in-place' | 'went-on' | 'hit'
 }
 
-/** The result of a drill. Stored, and attached to its card as JSON. */
+/** The result of a drill, which is stored and also attached to its chat message as JSON. */
 export interface DrillReport {
   id: string
   cluster: string
   node: string
   kind: string
-  /** The storage that the node lost. */
+  /** The storage that the node lost, in a storage drill. */
   storage?: string | undefined
   by: Identity
   startedAt: number
   endedAt: number
   verdict: 'passed' | 'failed' | 'stopped'
-  /** Why it was ended early. */
+  /** Why the drill was stopped early. */
   stop?: string | undefined
-  /** An error has ended its job, so `backAt` may be missing although the node is back. `stop` has the error. */
+  /**
+   * Set if the job ended with an error, which is in `stop`. `backAt` may then be missing even though the node is back.
+   */
   hasJobFailed?: true
-  /** What is not as before, and what a person has to do. */
+  /** Sentences about what isn't as before, and what users need to do about it. */
   left?: string[]
   guests: DrillGuest[]
-  /** At the end everything was as before. */
+  /** Whether everything was as before at the end. */
   settled: boolean
-  /** The guests that were off, were started by the boot of the node, and are off again. */
+  /** The guests that were off before, were started by the node's boot, and have been shut down again. */
   stoppedAgain?: string[] | undefined
   timeline: { at: number; what: string }[]
-  /** The incidents that it did not predict, and after how many seconds each was acknowledged. */
+  /** The incidents that the drill didn't predict, and how many seconds it took until each was acknowledged. */
   answered?: { incident: string; ackSeconds?: number }[]
-  /** Mean time to acknowledge them. */
+  /** The mean time to acknowledge (MTTA) those incidents. */
   mttaSeconds?: number | undefined
-  /** When the node was lost, and when it was back. */
+  /** When the node went down, and when it came back. */
   lostAt?: number | undefined
   backAt?: number | undefined
 }
 
-/** What the phases have found. */
+/** The results of the drill's earlier phases. */
 export interface DrillResult {
   measurements: Measurements
-  /** A drill that was ended before the fault had nothing to restore. */
+  /** Undefined if there was nothing to restore because the drill was stopped before the fault. */
   restored?: Restored | undefined
   verification: Verification
-  /** The job has failed after the fault, perhaps before it could restore anything. */
+  /** Set if the job failed after the fault, possibly before it could restore anything. */
   hasJobFailed?: true
 }
 
-/** What a report is made from. A failed job has no more than this. */
+/** The data that a report is built from. It is a subset of `Drill`, because a failed job has no more than this. */
 export interface ReportedDrill extends Prepared {
   context: Pick<DrillContext, 'payload' | 'job' | 'proxmox' | 'drills' | 'strings' | 'translate' | 'postInThread'>
 }
 
 const lastTimelineLines = { clear: 'as before', problems: 'not as before', unknown: 'state unknown' }
 
-/** Whatever is not as before opens an incident within this time. */
+/** How long we wait for an incident to open if something isn't as before. */
 const incidentWindowMs = 5000
 
-/** The last phase: ends the expectation of events, stores the report, and posts it with its picture in the thread. */
+/**
+ * Stops suppressing alerts for the drill's events, stores the report, and posts it in the job's thread. `image` is the
+ * timeline picture, if it should be shown on the job's own chat message.
+ */
 export async function reportDrill(
   drill: Drill,
   result: DrillResult,
@@ -145,8 +158,8 @@ export async function reportDrill(
 }
 
 /**
- * Opens an incident for the guests without HA that the drill has not seen running again. To Proxmox they look like guests that
- * were stopped on purpose, so nothing else would miss them.
+ * Opens an incident for the non-HA guests that the drill hasn't seen running again. To Proxmox they look as if they had
+ * been stopped on purpose, so nothing else would notice.
  */
 export async function reportGuestsLeftOff(drill: ReportedDrill, { at, ends }: Verification): Promise<void> {
   const { payload, job, proxmox, drills } = drill.context
@@ -169,7 +182,9 @@ export async function reportGuestsLeftOff(drill: ReportedDrill, { at, ends }: Ve
   await drills.reportEvents(job.cluster, proxmox, events)
 }
 
-/** A guest without a probe of the drill may still have answered the watcher since its start. */
+/**
+ * Fills in whether the guest has responded to the cluster watcher since its start, if the drill's probes don't show it.
+ */
 function addWatchedSignal(guest: DrillGuest, signals: ClusterSignals | undefined): DrillGuest {
   if (guest.signal || guest.upAt === undefined || !signals) return guest
 
@@ -178,8 +193,10 @@ function addWatchedSignal(guest: DrillGuest, signals: ClusterSignals | undefined
 }
 
 /**
- * Posts a report in the thread of its card: as a card, as Markdown, as JSON and as a picture. If the job's own card will show
- * the result, these replies are only for programs, and the picture is returned for that card.
+ * Posts a report in the job's thread: a message with Markdown and JSON attachments, and a picture.
+ *
+ * If the job's own chat message (its card) is going to show the result, these replies are only for API clients, and we
+ * return the picture so that it can go on that card.
  */
 export async function postReport(
   { postInThread, strings, job, drills }: Pick<Drill['context'], 'postInThread' | 'strings' | 'job' | 'drills'>,
@@ -189,12 +206,12 @@ export async function postReport(
   const context = { strings, language: job.language, tz: drills.tz }
   const card: Reply = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
 
-  // The job's own card tells the result, unless the job fails, as it does while the node or storage is still down.
+  // The job's card shows the result unless the job fails, which it also does if the node or storage is still down.
   const isStillDown = report.verdict === 'failed' && report.backAt === undefined
   const hasOutcome = !isStillDown && !report.hasJobFailed
   if (hasOutcome) card.title = reportHeading('report', report, strings)
 
-  // A drill that is a part of another job has no card of its own.
+  // A drill that runs as part of another job has no card of its own.
   const isOnJobCard = hasOutcome && wholeJobId(report.id) === report.id
   const audience: Pick<Reply, 'isForPrograms'> = isOnJobCard ? { isForPrograms: true } : {}
   await postInThread('report', { ...card, ...audience })
@@ -285,7 +302,7 @@ function buildGuests(drill: ReportedDrill, result: DrillResult, measurements: Me
     const { sid, name, from, outcome, to, possibleTargets, home } = prediction
     const { downUncertainty: _, ...measured } = measurements[sid] ?? {}
     const verdict = judgeGuestAtEnd(prediction, measured, result, withinSeconds)
-    // Its start task may have succeeded, but its downtime has not ended.
+    // The guest's start task may have succeeded, but it isn't running, so its downtime hasn't ended.
     if (verdict === 'not-back') {
       delete measured.upAt
       delete measured.downSeconds
@@ -314,7 +331,7 @@ function judgeGuestAtEnd(
   const isStillDown = verification.missing.includes(prediction.sid) && !verification.ends[prediction.sid]
   if (restored?.node === 'back' && isStillDown) return 'not-back'
 
-  // In a drill that was ended early, a guest that had not moved yet is not judged. Nor is one that could not be read.
+  // If the drill ended early or the cluster couldn't be read, give no verdict on a guest that we haven't seen move.
   const isIncomplete = hasJobFailed || measurements.stop !== undefined || verification.unread !== undefined
   if (isIncomplete && measured.to === undefined) return 'unknown'
   return compareWithPrediction(prediction, measured, withinSeconds)

@@ -1,9 +1,10 @@
 /**
- * Decides whether a run of a recurring drill is still covered by the approval of its schedule.
+ * Decides whether a run of a recurring drill (a node failure caused on purpose) is still covered by the approval of its
+ * schedule.
  *
- * A schedule is approved once for a year, and the cluster changes in that time. So the approval stores which guests are
- * affected and which checks warned, and each run is compared with that. For example, a new VM on the node skips the
- * run, while an approved VM that would recover on another node than before does not.
+ * A schedule is approved once for a whole year, during which the cluster changes. So the approval records which guests
+ * are affected and which safety checks gave a warning, and we compare each run with that. For example, a new VM on the
+ * node causes the run to be skipped, but an approved VM that would now recover on a different node doesn't.
  */
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -12,7 +13,7 @@ import { type CheckCode, describeCheck } from '../check.ts'
 import type { DrillPlan } from '../predict.ts'
 import type { ApprovedEffects } from './drill-schedule.ts'
 
-/** The part of a plan that is approved for all runs of a schedule. */
+/** Returns the part of a plan that is approved for all runs of a schedule. */
 export const extractApprovedEffects = ({ impact, checks }: DrillPlan): ApprovedEffects => ({
   predictions: impact.predictions
     .filter(({ outcome }) => outcome !== 'off' && outcome !== 'stays')
@@ -21,8 +22,8 @@ export const extractApprovedEffects = ({ impact, checks }: DrillPlan): ApprovedE
 })
 
 /**
- * Guests that a plan affects although that was not approved, or in another way than approved. A guest that no longer
- * exists, or that would start on another node, is no new effect.
+ * Describes the guests that the plan affects without approval, or in a different way than was approved. A guest that no
+ * longer exists, or that would just start on a different node, doesn't count.
  */
 export function findNewEffects(
   approved: ApprovedEffects,
@@ -38,7 +39,7 @@ export function findNewEffects(
   })
 }
 
-/** Checks that can pass again by themselves, and how a skipped run names them. */
+/** The checks whose problems can clear up on their own, and the reason that a skipped run shows for each. */
 const temporaryChecks: Partial<Record<CheckCode, SkipCode>> = {
   quorum: 'quorum',
   margin: 'quorum',
@@ -47,18 +48,18 @@ const temporaryChecks: Partial<Record<CheckCode, SkipCode>> = {
   incidents: 'incident',
 }
 
-/** Why a scheduled drill must not run now. A warning that nobody has approved counts like a failed check. */
+/** Returns the reasons why a scheduled drill must not run now. An unapproved warning counts as a failed check. */
 export function listSkipReasons(plan: DrillPlan, approved: ApprovedEffects, { ha }: Strings): SkipReason[] {
   const { node } = plan.impact
   const { outcomes } = ha.impact
   const describe = (outcome: string) => interpolate(outcomes[outcome as keyof typeof outcomes], { node, to: '…' })
 
   const newEffects = findNewEffects(approved, plan, describe)
-  // A new guest without HA also fails a check; one reason is enough.
+  // Only report the new effects. A new guest without HA also fails a check, which would say the same thing twice.
   if (newEffects.length > 0) return newEffects.map((about) => ({ code: 'does-more', about }))
 
   return plan.checks
-    .filter(({ code, result }) => result === 'fail' || (result === 'warn' && !isAccepted(code, approved)))
+    .filter(({ code, result }) => result === 'fail' || (result === 'warn' && !isWarningAccepted(code, approved)))
     .map((check) => {
       const code = temporaryChecks[check.code]
       return code ? { code, about: check.about } : { code: 'check', about: describeCheck(check, node, ha.drill) }
@@ -66,8 +67,11 @@ export function listSkipReasons(plan: DrillPlan, approved: ApprovedEffects, { ha
 }
 
 /**
- * An open incident is never accepted in advance. Which node runs the HA manager changes by itself and does no harm, and the drill
- * undoes a start at boot. A replication often starts at the same full hour as the drill.
+ * Returns whether a run may go ahead despite a warning. An open incident can't be approved in advance, while three
+ * warnings need no approval:
+ * - `master`: the HA manager moves between nodes on its own, which is harmless.
+ * - `onboot`: the drill shuts down the guests that the boot has started.
+ * - `replicating`: a replication often starts on the same full hour as the drill.
  */
-const isAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
+const isWarningAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
   ['master', 'onboot', 'replicating'].includes(code) || (code !== 'incidents' && approved.warnings.includes(code))

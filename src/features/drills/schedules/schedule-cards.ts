@@ -1,9 +1,9 @@
 /**
- * Builds the cards of recurring drills, and handles the button that cancels a run.
+ * Builds the chat messages (cards) for recurring drills, and handles the button that cancels a run.
  *
- * A drill breaks a node on purpose, so each run is announced in advance. The same card later shows that the run waits,
- * has started, or was cancelled or skipped. Its key, `drill-<schedule>.<time>~<channel>`, tells the button which run it
- * cancels.
+ * A drill makes a node fail on purpose, so each run is announced in advance. We later edit the same card to show that
+ * the run is waiting, has started, or was cancelled or skipped. The card's key, `drill-<schedule>.<time>~<channel>`,
+ * tells the button which run to cancel.
  */
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -18,10 +18,10 @@ import { nextOpenRun, type RunOutcome, type SkipReason } from '../../schedules/s
 import { nameFaultTarget } from '../order.ts'
 import type { DrillSchedule } from './drill-schedule.ts'
 
-/** The id of the card that announces a run begins with this. Each channel has its own card. */
+/** Returns the start of the key for a run's announcement. Each channel has its own card, whose key adds a suffix. */
 export const announcementId = ({ id }: Pick<DrillSchedule, 'id'>, at: number): string => `drill-${id}.${at}`
 
-/** Finds the run that a card announces, if it is an announcement. */
+/** Extracts the schedule ID and run time from a card key. Returns `undefined` if the card isn't an announcement. */
 export function announcedRun(card: string): { id: string; at: number } | undefined {
   const [, id, at] = /^drill-([a-z0-9]+)\.(\d{1,15})(?:~|$)/.exec(card) ?? []
   return id === undefined ? undefined : { id, at: Number(at) }
@@ -44,7 +44,7 @@ export function upcomingDrillCard(schedule: DrillSchedule, at: number, context: 
   }
 }
 
-/** The same card while something temporary is in the way of the run. */
+/** Builds the announcement for a run that is held up by a temporary problem. */
 export function waitingCard(
   schedule: DrillSchedule,
   at: number,
@@ -56,7 +56,9 @@ export function waitingCard(
   return { ...upcomingDrillCard(schedule, at, context), text }
 }
 
-/** What happened to a run. `next`: when the next one is due. */
+/**
+ * Builds the card that says whether a run started, was cancelled or was skipped. `next` is when the next run is due.
+ */
 export function outcomeCard(
   schedule: DrillSchedule,
   { at, outcome, next }: { at: number; outcome: RunOutcome; next: number | undefined },
@@ -81,7 +83,7 @@ export function outcomeCard(
   return { title: interpolate(texts.skipped, { node, time }), state: 'warning', text: `${reason} ${nextRun}` }
 }
 
-/** The card of a schedule that has ended after its year. */
+/** Builds the card that announces the end of a schedule after its year. */
 export function scheduleEndCard(
   { id, order, line }: DrillSchedule,
   { strings }: Pick<RenderContext, 'strings'>,
@@ -91,7 +93,7 @@ export function scheduleEndCard(
   return { title: interpolate(ended, values), state: 'warning', text: interpolate(strings.schedules.endedText, values) }
 }
 
-/** The schedules of a cluster, each with its next run and the outcome of the last one. */
+/** Lists a cluster's schedules, each with its next run and the outcome of its last one. */
 export function schedulesCard(schedules: readonly DrillSchedule[], context: RenderContext): Message {
   const { drill, impact } = context.strings.ha
   const { labels, schedule: texts } = drill
@@ -137,7 +139,10 @@ function buildApprovalFields(
   return fields
 }
 
-/** The button of an announcement cancels the run. The card then shows the outcome in every channel. */
+/**
+ * Handles a click on an announcement's cancel button, which needs the operator role. The card then shows the outcome in
+ * every channel. Returns `undefined` for other cards.
+ */
 export const drillClicks: CardClicks = async (clicked, caller, services) => {
   const run = announcedRun(clicked.card)
   if (!run) return undefined
