@@ -1,9 +1,9 @@
 /**
- * Tells which findings have one cause, and words them as one.
+ * Groups the findings of the health checks by cause, and describes each group in one message line.
  *
- * They have one cause if they are of one kind and say the same about different guests or nodes. So two backups that
- * failed with the same error have one cause, and two that failed with different errors have two. This follows from the
- * placeholders of a kind's texts, so a new kind needs no rule of its own.
+ * Findings have the same cause if they are of the same kind and say the same thing about different guests or nodes. Two
+ * backups that failed with the same error have one cause, while two that failed with different errors have two. We work
+ * this out from the placeholders in the kind's texts, so a new kind of finding needs no rule of its own.
  */
 
 import { joinInSentence } from '../../core/cards/name-list.ts'
@@ -14,33 +14,38 @@ import { describeFinding, type LineContext } from './finding-lines.ts'
 import type { ListedFinding } from './report.ts'
 import { texts } from './texts.ts'
 
-/** These say who is affected and since when. */
+/** Placeholders that only say who is affected and since when, so they don't distinguish causes. */
 const incidentalValues = new Set(['guest', 'name', 'vmid', 'node', 'subject', 'key', 'task', 'time', 'days', 'seconds'])
 
 export const maxNamesPerCause = 15
-/** A command line has 4,000 characters, and a VMID up to nine. */
+/** The most subjects in one fix command. A command can have 4,000 characters, and a VMID up to nine digits. */
 const maxSubjectsPerFix = 300
 
+/** Returns a key that is equal for findings with the same cause: their text without the incidental values. */
 function identifyCause({ id, kind, finding, readAtMs }: ListedFinding, { checkedAtMs }: LineContext): string {
-  // An older finding is shown with the date of its reading.
+  // Don't group a finding from an earlier run, because it is shown with the date on which it was read.
   if (readAtMs < checkedAtMs) return id
 
   const { says, advice = '' } = kind.en
   const text = finding.fix === undefined ? `${says} ${advice}` : says
   const filled = text.replace(/\{(\w+)\}/g, (_, name: string) => {
     if (name !== 'day') return incidentalValues.has(name) ? '' : String(finding.values[name])
+    // The day only matters if the kind has no text for several findings, since the first one's date is then shown.
     return kind.en.saysOfMany ? '' : String(Math.floor(Number(finding.values.atSeconds) / daySeconds))
   })
   return `${kind.id} ${filled} ${finding.values.omittedDiskCount ?? 0}`
 }
 
-/** The groups keep the order of the findings. */
+/** Groups the findings by cause, preserving their order. */
 export function groupByCause(findings: readonly ListedFinding[], context: LineContext): ListedFinding[][] {
   const groups = groupBy(findings, (listed) => identifyCause(listed, context))
   return [...groups.values()]
 }
 
-/** The command that fixes the findings together, and for how many of them it has room. */
+/**
+ * Returns one command that fixes all these findings, and how many of them it covers (at most `maxSubjectsPerFix` if it
+ * has to list them). Returns `undefined` if there is no such command.
+ */
 export function findSharedFix(findings: readonly ListedFinding[]): { line: string; count: number } | undefined {
   const { kind, finding } = findings[0]!
   if (finding.fix === undefined) return undefined
@@ -53,20 +58,21 @@ export function findSharedFix(findings: readonly ListedFinding[]): { line: strin
 export const needsSeparateFixes = (findings: readonly ListedFinding[]): boolean =>
   findings[0]!.finding.fix !== undefined && !findSharedFix(findings)
 
-function nameSubject({ finding: { subject, values } }: ListedFinding): string {
+function formatSubject({ finding: { subject, values } }: ListedFinding): string {
   const name = values.name ?? values.node ?? subject
   return String(values.label ?? (values.key === undefined ? name : `${name} (${values.key})`))
 }
 
-/** What is wrong, and the advice if no command fixes it. */
+/** Describes what is wrong with a group of findings, with advice if no command fixes it. */
 export function describeSharedCause(findings: readonly ListedFinding[], context: LineContext): string {
   const { language } = context
   const first = findings[0]!
   if (findings.length === 1) return describeFinding(first, context, { omitsFix: true })
 
-  const names = findings.map(nameSubject)
+  const names = findings.map(formatSubject)
   const { saysOfMany, saysOfCause = saysOfMany, button } = first.kind[language]
-  // Where a kind has a button, its text for many does not say why these have none.
+  // If the kind normally has a fix button but these findings don't, the text for several wouldn't explain why. Describe
+  // the first one in full instead.
   const lacksFix = button !== undefined && first.finding.fix === undefined
   if (saysOfCause && !lacksFix)
     return interpolate(saysOfCause, { count: names.length, names: joinInSentence(names, language, maxNamesPerCause) })

@@ -1,9 +1,12 @@
 /**
- * Finds the jobs behind the problems that `ceph status` shows, so that it does not advise what a job will do itself.
+ * Finds the Quorum jobs that cause the problems shown by `ceph status`, so that the command doesn't advise users to do
+ * what a job will do itself. In this file, "acts" are what Quorum's own jobs are doing.
  *
- * Ceph shows a node in a drill like one that has failed, and a colleague who follows the usual advice and powers it on
- * spoils the drill. A problem is put down to a job only if the job explains all of it: if a disk of another node fails
- * during the drill, the advice for the OSDs that are down stays.
+ * For example, a node that a drill has switched off on purpose looks to Ceph like a failed node. A colleague who
+ * follows the usual advice and powers it on would spoil the drill, so we tell them to wait for the job instead.
+ *
+ * We only attribute a problem to a job if jobs explain all of it. If a disk in another node fails during the drill, the
+ * usual advice for the OSDs that are down remains.
  */
 import { holdsNoout } from '../../cluster/ceph/noout.ts'
 import { followsFromOutage } from '../../cluster/ceph/outage-checks.ts'
@@ -41,26 +44,27 @@ interface Context {
   signal: AbortSignal
 }
 
-/** What `ceph status` has read. */
+/** What the `ceph status` command has read. */
 export interface CephFacts {
   reading: CephReading
-  /** Empty if they cannot be read. */
+  /** The OSDs that are down. Also empty if the list couldn't be read. */
   downOsds: readonly CephOsd[]
   offlineNodes: readonly string[]
 }
 
-/** What Quorum's jobs are doing with Ceph. */
+/** What Quorum's jobs are doing to Ceph. */
 export interface CephActs {
-  /** The jobs that have taken a node down. A shutdown stays here after its end, while its node is off. */
+  /** The job that has taken each node down. A finished shutdown job stays in the map while its node is off. */
   byNode: ReadonlyMap<string, OwnJob>
-  /** The jobs that replace an OSD. */
+  /** The job that is replacing each OSD. */
   byOsdId: ReadonlyMap<number, OwnJob>
-  /** The jobs that have set a flag, which Quorum will clear. */
+  /** The job that has set each Ceph flag, which Quorum will clear again. */
   byFlag: ReadonlyMap<string, OwnJob>
+  /** A job that is setting up Ceph. */
   setup?: OwnJob | undefined
-  /** A shutdown or start of the whole cluster. */
+  /** A job that is shutting down or starting the whole cluster. */
   power?: OwnJob | undefined
-  /** The open ones. */
+  /** The open incidents. */
   incidents: readonly Incident[]
 }
 
@@ -78,7 +82,7 @@ async function findActs(context: Context, { reading, offlineNodes }: CephFacts):
     services.incidents.list({ cluster, live: true, limit: maxIncidents }),
   ])
 
-  // A drill that cuts a node off from a storage stops no daemon of Ceph.
+  // Leave out drills that only cut a node off from a storage, since they don't stop any Ceph daemon.
   const acts = await readOwnActs(context, { offlineNodes, sids: [], incidents })
   const byNode = new Map([...acts.byNode].filter(([, job]) => findCutStorage(job) === undefined))
 
@@ -87,7 +91,7 @@ async function findActs(context: Context, { reading, offlineNodes }: CephFacts):
     byOsdId.set(Replacement.pick({ osdId: true }).parse(job.payload).osdId, job)
   }
 
-  // A blueprint sets Ceph up in one of its steps, which is still under way if Ceph has no pool.
+  // A blueprint sets up Ceph in one of its steps. As long as Ceph has no pool, that step hasn't finished.
   const lacksPool = reading.state === 'running' && reading.status.poolCount === 0
   const setup = jobs.find(({ worker }) => worker === 'ceph-setup' || (worker === 'blueprint-apply' && lacksPool))
   return { byNode, byOsdId, byFlag: await readFlags(context, jobs), setup, power: jobs.find(isPowerJob), incidents }
@@ -95,7 +99,10 @@ async function findActs(context: Context, { reading, offlineNodes }: CephFacts):
 
 const nooutWorkers = ['drill', 'node-power', 'node-update', 'blueprint-validate']
 
-/** A job leaves a flag alone that a person had set before it, so its stored steps say whose flag it is. */
+/**
+ * Returns the job that owns each flag. A job leaves a flag alone if an admin had already set it, so we check its stored
+ * steps to see whether it set the flag itself.
+ */
 async function readFlags({ services, cluster }: Context, jobs: readonly OwnJob[]): Promise<Map<string, OwnJob>> {
   const byFlag = new Map<string, OwnJob>()
   for (const job of jobs) {
@@ -109,7 +116,7 @@ async function readFlags({ services, cluster }: Context, jobs: readonly OwnJob[]
   return byFlag
 }
 
-/** Returns a sentence for each job that is working on Ceph, or has left one of its nodes off. */
+/** Returns a sentence for each job that is working on Ceph or has left one of its nodes off. */
 export function describeCephActs({ byNode, byOsdId, byFlag, setup, power }: CephActs, language: Language): string[] {
   const jobs = [setup, power, ...byOsdId.values(), ...byFlag.values()].filter((job) => job !== undefined)
   const nodeJobIds = [...byNode.values()].map(({ id }) => id)
@@ -124,7 +131,7 @@ export function findOsdJob({ id, node = '' }: CephOsd, acts: CephActs, facts: Ce
   return acts.byOsdId.get(id) ?? findNodeJob(node, acts) ?? acts.power ?? findSetupJob('OSD_DOWN', acts, facts)
 }
 
-/** Returns the next step for a problem: its usual one, unless a running job takes care of the problem. */
+/** Returns the advice for a problem: wait for the running job that takes care of it, or else the usual next step. */
 export function adviseOnCeph(problem: CephProblem, acts: CephActs, facts: CephFacts, language: Language): string {
   const job = findJob(problem, acts, facts)
   if (job) {
@@ -132,24 +139,28 @@ export function adviseOnCeph(problem: CephProblem, acts: CephActs, facts: CephFa
     return problem.code === 'PG_DEGRADED' ? `${wait} ${texts[language].stopNoNode}` : wait
   }
 
-  // The usual step is to bring back all that is down. That must not include the node of a job.
-  const asksForNodes = followsFromOutage(problem.code) && problem.severity === 'warning'
-  const busyNodes = asksForNodes ? [...acts.byNode].filter(([, nodeJob]) => isUnderWay(nodeJob)) : []
+  // The usual advice is to bring back everything that is down, so point out the nodes that a job is responsible for.
+  const advisesRestoringNodes = followsFromOutage(problem.code) && problem.severity === 'warning'
+  const busyNodes = advisesRestoringNodes ? [...acts.byNode].filter(([, nodeJob]) => isUnderWay(nodeJob)) : []
   const exceptions = busyNodes.map(([node, { id }]) =>
     interpolate(texts[language].leaveNode, { node, id: shortJobId(id) }),
   )
   return [...exceptions, problem.next].join(' ')
 }
 
+/**
+ * Returns the running job that explains the problem, if any. Checks, in order, for flags, a setup in progress, a job
+ * that affects the whole cluster, and jobs on the monitors, nodes or OSDs that are down.
+ */
 function findJob({ code, severity }: CephProblem, acts: CephActs, facts: CephFacts): OwnJob | undefined {
   const { reading } = facts
   if (code === 'OSDMAP_FLAGS' && reading.state === 'running') return findFlagJob(reading.status, acts)
   if (code === 'TOO_FEW_OSDS' || code === 'POOL_APP_NOT_ENABLED') return acts.setup
   if (!followsFromOutage(code) || reading.state === 'unreadable') return undefined
 
-  const wholeJob = acts.power ?? findSetupJob(code, acts, facts)
-  if (wholeJob) return wholeJob
-  // A job on one node or OSD never means to make data unavailable, so people must act.
+  const clusterWideJob = acts.power ?? findSetupJob(code, acts, facts)
+  if (clusterWideJob) return clusterWideJob
+  // A job on one node or OSD is never meant to make data unavailable, so users must act on a critical problem.
   if (severity === 'critical' || reading.state !== 'running') return undefined
 
   const downMonitors = reading.status.monitors.filter(({ isInQuorum }) => !isInQuorum)
@@ -162,13 +173,13 @@ function findJob({ code, severity }: CephProblem, acts: CephActs, facts: CephFac
   const isAboutOsds = /^(?:OSD|PG|OBJECT)_/.test(code)
   if (!isAboutOsds) return findCommonJob(nodeJobs)
 
-  // When all OSDs are up again, the job waits for the copies to be restored.
+  // Once all OSDs are up again, the job is still waiting for Ceph to restore the copies.
   const waitingJobs = [...acts.byOsdId.values(), ...acts.byNode.values(), ...acts.byFlag.values()].filter(isUnderWay)
   const areAllUp = reading.status.upOsdCount === reading.status.osdCount
   return areAllUp ? waitingJobs[0] : findCommonJob(osdJobs)
 }
 
-/** Returns the first job, provided that each thing that is down has one. */
+/** Returns the first job if every item has one, and `undefined` if any item is unexplained. */
 const findCommonJob = (jobs: readonly (OwnJob | undefined)[]): OwnJob | undefined =>
   jobs.includes(undefined) ? undefined : jobs[0]
 
@@ -177,7 +188,10 @@ function findNodeJob(node: string, { byNode }: CephActs): OwnJob | undefined {
   return isUnderWay(job) ? job : undefined
 }
 
-/** `ceph setup` starts daemons one by one. It explains neither a node that is off nor what an incident has reported. */
+/**
+ * Returns the setup job, which starts daemons one by one and so can explain some being down. It doesn't apply if a node
+ * is offline or an incident has reported the problem.
+ */
 function findSetupJob(code: string, { setup, incidents }: CephActs, { offlineNodes }: CephFacts): OwnJob | undefined {
   const problemKey = findProblemKey(code)
   const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
@@ -185,7 +199,9 @@ function findSetupJob(code: string, { setup, incidents }: CephActs, { offlineNod
   return hasIncident || offlineNodes.length > 0 ? undefined : setup
 }
 
-/** Ceph names the flags only in its message: `noout,norecover flag(s) set`. */
+/**
+ * Returns a job if jobs have set all the flags, which Ceph only lists in its message: `noout,norecover flag(s) set`.
+ */
 function findFlagJob({ checks }: CephStatus, { byFlag }: CephActs): OwnJob | undefined {
   const message = checks.find(({ code }) => code === 'OSDMAP_FLAGS')?.message ?? ''
   const flags = message.split(' ')[0]!.split(',')

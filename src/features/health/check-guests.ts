@@ -1,9 +1,9 @@
 /**
  * Runs the health checks that need each guest's configuration and snapshots.
  *
- * That costs two requests for each guest, too many for a large cluster. So a run reads only `maxGuests` of them: first
- * those whose findings people see, then those that have waited longest. The others keep their previous findings, with
- * the time at which these were read.
+ * Reading those takes two requests per guest, which is too many for a large cluster. So each run reads at most
+ * `maxGuests`, starting with the guests whose findings are shown to users, followed by those that have waited longest.
+ * The others keep their previous result (a `Reading`), including the time at which it was read.
  */
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest } from '../../proxmox/port.ts'
@@ -13,13 +13,14 @@ import { neverRead, type Reading, type Readings } from './report.ts'
 import { unknownAfter } from './unknown.ts'
 
 const guestChecks = checks.filter(({ checkGuests }) => checkGuests)
+/** How many guests per kind of finding are read again first. */
 const recheckedPerKind = 10
 
-/** A reading no longer holds when one of these changes. */
+/** Returns the key of a guest's reading. If any of these properties changes, the stored reading no longer applies. */
 const toReadingKey = ({ vmid, kind, name, node, haState }: Guest): string =>
   `${vmid} ${kind} ${name} ${node} ${haState ? 'ha' : '-'}`
 
-/** Returns a reading for every guest that is not a template, whether it was read this time or not. */
+/** Returns a reading for every guest except templates, whether or not it was read in this run. */
 export async function checkGuests(
   context: CheckContext,
   previous: Readings,
@@ -30,6 +31,7 @@ export async function checkGuests(
   const readingByVmid = new Map(guests.map((guest) => [guest.vmid, previous[toReadingKey(guest)] ?? neverRead]))
   const reachable = guests.filter(({ node }) => onlineNodes.includes(node))
 
+  // Fetch the selected guests. If that fails for a guest, it keeps its previous findings.
   const inspected: InspectedGuest[] = []
   await requestEach(sortByUrgency(reachable, readingByVmid).slice(0, maxGuests), async (guest) => {
     const { vmid } = guest
@@ -42,6 +44,7 @@ export async function checkGuests(
     }
   })
 
+  // Run each check on the fetched guests, and add each result to the reading of the guest that it is about.
   for (const check of guestChecks) {
     let results: Result[]
     try {
@@ -59,11 +62,13 @@ export async function checkGuests(
   return Object.fromEntries(guests.map((guest) => [toReadingKey(guest), readingByVmid.get(guest.vmid)!]))
 }
 
-/** First the guests whose findings lead the card, so that a fix shows at once. Then those that have waited longest. */
+/**
+ * Puts the guests whose findings users see first, so that a fix shows immediately, then those that have waited longest.
+ */
 function sortByUrgency(guests: readonly Guest[], readingByVmid: ReadonlyMap<number, Reading>): Guest[] {
   const getReading = ({ vmid }: Guest): Reading => readingByVmid.get(vmid)!
   const withFindings = guests.filter((guest) => getReading(guest).findings.length > 0)
-  const onCard = guestChecks
+  const shownToUsers = guestChecks
     .flatMap(({ kinds }) => kinds)
     .flatMap(({ id }) =>
       withFindings
@@ -71,5 +76,5 @@ function sortByUrgency(guests: readonly Guest[], readingByVmid: ReadonlyMap<numb
         .slice(0, recheckedPerKind),
     )
   const oldestFirst = guests.toSorted((a, b) => getReading(a).triedAtMs - getReading(b).triedAtMs)
-  return [...new Set([...onCard, ...oldestFirst])]
+  return [...new Set([...shownToUsers, ...oldestFirst])]
 }

@@ -1,10 +1,10 @@
 /**
- * The interface of a health check, which looks for problems that cause no outage yet, such as a missing backup or a
- * worn disk.
+ * The interface of a health check, which looks for problems that haven't caused an outage yet, such as a missing backup
+ * or a worn disk.
  *
- * A `Check` declares the `FindingKind`s of problem that it knows, and returns a `Finding` for each instance: the kind
- * `disk-worn` with the subject `pve1/sda`. What it cannot judge, it returns as `Unknown`, so that this is not mistaken
- * for a good result.
+ * A `Check` declares the kinds of problem that it can detect (`FindingKind`), and returns a `Finding` for each
+ * occurrence, for example of the kind `disk-worn` with the subject `pve1/sda`. For anything that it can't evaluate it
+ * returns an `Unknown`, so that this isn't mistaken for a good result.
  */
 import { type Bilingual, defineTexts, type Language, type WrittenTexts } from '../../core/language.ts'
 import type { Placeholders, Template, Values, ValuesOf } from '../../core/placeholders.ts'
@@ -14,46 +14,52 @@ import type { Unknown } from './unknown.ts'
 
 export const daySeconds = 86_400
 
-/** Worst first. */
+/** The severities, from most to least severe. */
 export const findingSeverities = ['critical', 'warning', 'notice'] as const
 
 interface KindStrings {
+  /** Describes the problem, such as `{guest} has no backup.` */
   says: string
-  /** The label of the button, for findings that have a fix. */
+  /** The label of the button for findings that have a fix. */
   button?: string
   /** What to do about a finding that no command fixes. */
   advice?: string
   /**
-   * Replaces `says` and `advice` on a line for many findings, with `{count}` and `{names}`. A finding is named by its
-   * value `label`, or else `name`.
+   * Replaces `says` and `advice` on a line that covers many findings. `{names}` lists the `label` value of each
+   * finding, or its `name` if it has no label.
    */
   saysOfMany?: Template<'count' | 'names'>
-  /** What people read of several findings with one cause, where `saysOfMany` is absent or longer than needed. */
+  /**
+   * The text that users see for several findings with the same cause, if `saysOfMany` is missing or longer than needed.
+   */
   saysOfCause?: Template<'count' | 'names'>
 }
 
-/** One thing that can be wrong. Its id is stored, so it must not change. */
+/** A type of problem, with its texts in each language. The `id` is stored, so it must not change. */
 export interface FindingKind extends Record<Language, KindStrings> {
   id: string
   severity: (typeof findingSeverities)[number]
-  /** It has an incident or a message of its own, so it is not posted as a new finding too. */
+  /** Set if the problem gets its own incident or message, so it shouldn't also be posted as a new finding. */
   isPostedElsewhere?: true
-  /** People often choose this on purpose, so they can hide it for good. */
+  /** Set if admins often choose this on purpose, which lets them hide the finding permanently. */
   mayBeIntended?: true
-  /** It adds nothing, and is not listed, while the same guest or node has a finding of one of these kinds. */
+  /** Hides the finding as redundant while the same guest or node has a finding of one of these kinds. */
   isCoveredBy?: readonly { id: string }[]
-  /** One command that fixes the findings of all these subjects. */
+  /** Returns one command that fixes the findings of all these subjects. */
   fixMany?(subjects: string[]): string
 }
 
-/** Checks the Spanish texts against the English ones, and keeps their placeholders for `finding`. */
+/**
+ * Defines a kind of finding. The types check the Spanish texts against the English ones, and preserve the placeholders
+ * so that `finding` can require their values.
+ */
 export function defineFindingKind<const En extends KindStrings, const Es>(
   kind: Omit<FindingKind, Language> & WrittenTexts<En, Es>,
 ): Omit<FindingKind, Language> & Bilingual<En> {
   return { ...kind, ...defineTexts<En, Es>(kind) }
 }
 
-/** The values that a text needs. `{day}` and `{time}` are made from `atSeconds`. */
+/** The values that a text needs. `{day}` and `{time}` are derived from `atSeconds`. */
 type FindingValues<Text, Name = Placeholders<Text>> = ValuesOf<
   Name extends 'day' | 'time' ? 'atSeconds' : Name & string
 >
@@ -62,11 +68,11 @@ type SaysOrAdvice<Texts> = Texts extends KindStrings ? Texts[keyof Texts & ('say
 
 export interface Finding {
   kind: string
-  /** A VMID, node or storage, and after a slash the part of it: `100/unused0`, `pve1/sda`. */
+  /** A VMID, node or storage, optionally followed by a slash and a part of it, as in `100/unused0` or `pve1/sda`. */
   subject: string
-  /** For the places in the texts of its kind. `{day}` and `{time}` are made from `atSeconds`. */
+  /** The values for the placeholders in the kind's texts. `{day}` and `{time}` are derived from `atSeconds`. */
   values: Values
-  /** The command that removes the finding. */
+  /** The chat command that fixes the problem. */
   fix?: string
 }
 
@@ -75,20 +81,23 @@ export type Result = Finding | Unknown
 export interface CheckContext {
   proxmox: Proxmox
   services: Pick<Services, 'volumes' | 'isLeftOut'>
-  /** For the checks of Quorum's own tokens and records. `quorum check` runs without an installation, and has neither. */
+  /**
+   * The services for checking Quorum's own tokens and records. Undefined in `quorum check`, which needs no
+   * installation.
+   */
   installation?: Services
   cluster: string
   signal: AbortSignal
   resources: Resources
   onlineNodes: string[]
   guestsOn(node: string): readonly Guest[]
-  /** The nodes that are off on purpose. Nobody misses their checks. */
+  /** The nodes that are switched off on purpose. They aren't checked, and that isn't reported. */
   spares?: readonly string[]
-  /** On the cluster's clock. */
+  /** The current time on the cluster's clock. */
   nowSeconds: number
-  /** Asks each node once in a round, however many checks need its version. */
+  /** Returns a node's Proxmox version. Queries each node only once per run, however many checks call this. */
   readNodeVersion(node: string): Promise<string>
-  /** Asks once in a round too. */
+  /** Returns the replication jobs. Also queries them only once per run. */
   readReplicationPlans: Proxmox['replicationPlans']
 }
 
@@ -99,19 +108,20 @@ export interface InspectedGuest {
 }
 
 /**
- * A check has one or more of the three functions. What one of them throws is reported as unknown. Only the check of file
- * systems has none, because it takes its own turns through the guests (file-systems/read-guests.ts).
+ * A health check, which implements one or more of `checkCluster`, `checkNode` and `checkGuests`. If one of them throws,
+ * the result is reported as unknown. The file system check implements none, because it has its own rotation through the
+ * guests (`file-systems/read-guests.ts`).
  */
 export interface Check {
-  /** What people type: `health backups`. */
+  /** The name that users type, as in `health backups`. */
   id: string
   title: Record<Language, string>
   kinds: readonly FindingKind[]
-  /** A node takes seconds to answer it, so it runs after the others. */
+  /** Set if a node takes seconds to respond to this check, so that it runs after the others. */
   isSlow?: true
   checkCluster?(context: CheckContext): Promise<Result[]>
   checkNode?(context: CheckContext, node: string): Promise<Result[]>
-  /** The subject of each result begins with the VMID. */
+  /** Checks the given guests. The subject of each result must begin with the guest's VMID. */
   checkGuests?(context: CheckContext, guests: readonly InspectedGuest[]): Promise<Result[]> | Result[]
 }
 
@@ -125,7 +135,9 @@ export const finding = <Kind extends FindingKind>(
   values,
 })
 
-/** The command `fix` is shown in place of the advice, whose values are therefore not needed. */
+/**
+ * Creates a finding with a `fix` command. That is shown instead of the advice, so the advice's values aren't needed.
+ */
 export const findingWithFix = <Kind extends FindingKind>(
   { id }: Kind,
   subject: string,
@@ -135,5 +147,5 @@ export const findingWithFix = <Kind extends FindingKind>(
 
 export const findingId = ({ kind, subject }: Pick<Finding, 'kind' | 'subject'>): string => `${kind} ${subject}`
 
-/** The VMID, node or storage that a result is about. */
+/** Returns the VMID, node or storage that a result is about, such as `pve1` for `pve1/sda`. */
 export const getSubjectOwner = ({ subject }: Result): string => subject.split('/')[0]!

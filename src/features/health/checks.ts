@@ -1,3 +1,7 @@
+/**
+ * The registry of all health checks, which look for problems such as missing backups or worn disks. To add a check,
+ * implement `Check` (see `check.ts`) and list it here.
+ */
 import type { Check, FindingKind } from './check.ts'
 import { backupDisks } from './checks/backup-disks.ts'
 import { backups } from './checks/backups.ts'
@@ -25,7 +29,7 @@ import { visibility } from './checks/visibility.ts'
 import { votes } from './checks/votes.ts'
 import { zfs } from './checks/zfs.ts'
 
-/** Findings of the same severity are shown in this order. */
+/** All checks. Findings of the same severity are shown in this order. */
 export const checks: readonly Check[] = [
   visibility,
   tokens,
@@ -54,7 +58,7 @@ export const checks: readonly Check[] = [
   unusedDisks,
 ]
 
-/** The checks that people can name in a command. */
+/** The IDs that users can type in a command. Omits checks that never report findings. */
 export const checkIds = checks.filter(({ kinds }) => kinds.length > 0).map(({ id }) => id) as [string, ...string[]]
 
 export const kindsById: ReadonlyMap<string, { kind: FindingKind; check: Check }> = new Map(

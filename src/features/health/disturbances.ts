@@ -1,11 +1,12 @@
 /**
- * Collects what disturbed a cluster during a background round of the health checks: its incidents and Quorum's own
- * jobs. explained.ts decides which findings each of them explains.
+ * Collects the incidents and Quorum jobs that disturbed a cluster during a round of background health checks.
+ * `explained.ts` uses them to hold back findings that are only side effects, such as a late replication while a node is
+ * down.
  *
- * A round takes minutes, so it can read the cluster during a failure and end after the incident was resolved. Incidents
- * and jobs that have ended are therefore listed too, with the time since their end.
+ * A round takes minutes, so it may read the cluster during a failure and finish after the incident has been resolved.
+ * We therefore also list incidents and jobs that have ended, along with how long ago that was.
  *
- * Incidents and jobs are both described by the keys of problems from incidents/effects.ts, such as `node pve1`.
+ * Both incidents and jobs are described by the problem keys from `incidents/effects.ts`, such as `node pve1`.
  */
 import { z } from 'zod'
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -23,19 +24,19 @@ import { listFindings, listReadings, type Report } from './report.ts'
 
 export interface Disturbance {
   problemKeys: readonly string[]
-  /** The guests that it has stopped, moved or changed. */
+  /** The guests that the incident or job has stopped, moved or changed. */
   vmids: readonly string[]
-  /** How long before the round it ended. It is 0 if it lasted into the round. */
+  /** How long before the start of the round it ended, or 0 if it lasted into the round. */
   endedMsAgo: number
 }
 
-/** When a round began. Jobs are dated by the real clock, and incidents by one that is simulated in the lab. */
+/** When a round began. Incidents use the clock of `atMs`, which may be simulated, while jobs use the real clock. */
 export interface RoundStart {
   atMs: number
   realAtMs: number
 }
 
-/** The keys for work that no problem of an incident corresponds to. */
+/** Extra problem keys, for effects of jobs that no incident's problem corresponds to. */
 export const workKeys = {
   cephSetup: 'job ceph-setup',
   moves: 'job moves',
@@ -45,7 +46,9 @@ export const workKeys = {
 
 const nooutKey = 'ceph.unhealthy OSDMAP_FLAGS'
 
-/** What each kind of job does to the cluster, apart from taking a node down. */
+/**
+ * The problems that each type of job causes, apart from taking a node down. `margin` is about the quorum's spare votes.
+ */
 const keysByWorker: Readonly<Record<string, readonly string[]>> = {
   drill: [nooutKey],
   'node-power': [nooutKey],
@@ -71,7 +74,7 @@ export async function listDisturbances(
   start: RoundStart,
 ): Promise<Disturbance[]> {
   const changesCluster: WorkFilter = ({ worker }) => worker in keysByWorker
-  // The running jobs are read first, so that a job that ends between the two reads is not missed.
+  // Read the running jobs first, so that we don't miss a job that finishes between the two requests.
   const running = await work.listRunning(cluster)
   const [ended, outages, recentIncidents] = await Promise.all([
     work.listEnded(cluster, changesCluster),
@@ -90,12 +93,13 @@ function describeIncident({ problems, affected, resolved }: Incident, { atMs }: 
   const sids = [...affected.map(({ guest }) => guest), ...problemKeys]
   return {
     problemKeys,
+    // Extract the VMIDs from texts such as `vm:100` or `backup ct:101`.
     vmids: sids.flatMap((text) => /\b(?:vm|ct):(\d+)/.exec(text)?.[1] ?? []),
     endedMsAgo: resolved ? Math.max(0, atMs - Date.parse(resolved.at)) : 0,
   }
 }
 
-/** Returns what each running job does, by its id. */
+/** Returns the effects of each running job, by job ID. */
 export async function readRunningWork(
   { work }: Pick<Services, 'work'>,
   cluster: string,
@@ -125,8 +129,8 @@ function describeWork(job: OwnJob, outages: readonly NodeOutage[], realAtMs: num
 }
 
 /**
- * Returns the failures that the round has seen itself and that the watcher reports too: nodes that are away, and
- * problems of Ceph. Their incident may not be open yet, because the watcher gives Ceph minutes to heal.
+ * Returns the failures that the round has seen itself and that the cluster watcher also reports: offline nodes and Ceph
+ * problems. They may not have an incident yet, because the watcher gives Ceph several minutes to heal.
  */
 export async function readSeenFailures(proxmox: Proxmox, report: Report): Promise<Disturbance> {
   const cephFindings = listFindings(report).filter(({ check }) => check === ceph)
@@ -135,7 +139,8 @@ export async function readSeenFailures(proxmox: Proxmox, report: Report): Promis
   const unknowns = listReadings(report).flatMap((reading) => reading.unknowns)
   const absentNodes = unknowns.filter(({ reason }) => reason === 'offline').map(({ subject }) => subject)
 
-  // The report knows only the nodes that were offline when the round began.
+  // The report only has the nodes that were offline when the round began, so check again. `unseen` is the problem key
+  // for a cluster that can't be read.
   const status = await observe(proxmox.clusterStatus())
   if (status.isKnown) {
     const { members } = status.value

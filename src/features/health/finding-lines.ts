@@ -1,9 +1,10 @@
 /**
- * Turns the findings of the health checks into the numbered lines and fix buttons that programs read in a chat
- * message. People see those of cause-lines.ts.
+ * Turns the findings of the health checks into the numbered lines and fix buttons of the full chat message, which API
+ * clients receive. Users see the shorter version from `cause-lines.ts`.
  *
- * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings with one
- * fix or the same advice share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
+ * A cluster can have thousands of findings, but a message only has room for 2,400 characters of them. So findings with
+ * a common fix or the same advice share a line, as in "12 guests have no backup", and the kinds of finding take turns
+ * filling the available space.
  */
 
 import { andMore } from '../../core/cards/name-list.ts'
@@ -13,7 +14,7 @@ import { formatDay, timestampMarkup } from '../../core/time.ts'
 import { groupFindings, type ListedFinding } from './report.ts'
 import { texts } from './texts.ts'
 
-/** Who reads the lines, and when the check began. Findings that are older say so. */
+/** The reader's locale, and when the latest run of the checks began. Older findings are shown with their date. */
 export interface LineContext extends Locale {
   checkedAtMs: number
 }
@@ -21,19 +22,19 @@ export interface LineContext extends Locale {
 interface Line {
   findings: ListedFinding[]
   text: string
-  /** The command of its button. */
+  /** The command that the line's button runs. */
   fix: string | undefined
 }
 
-/** Discord takes 4,000 characters in a message, and the card has further parts. */
+/** The space for findings. Discord allows 4,000 characters per message, and the message has other parts too. */
 const maxCharacters = 2400
 export const maxLinesPerKind = 10
-/** This many findings of one kind share a line, if their kind has a text for that. */
+/** At least this many findings of one kind are merged into a shared line, if the kind has a text for that. */
 const minFindingsToMerge = 4
 const maxNamesPerLine = 15
 const icons = { critical: '❌', warning: '⚠️', notice: 'ℹ️' }
 
-/** What is wrong and what to do, in one line. An `addition` stands between the two. */
+/** Describes what is wrong and what to do about it, in one line. `addition` is inserted between the two. */
 export function describeFinding(
   { finding, kind, readAtMs }: ListedFinding,
   context: LineContext,
@@ -41,13 +42,13 @@ export function describeFinding(
 ): string {
   const { says, advice = '' } = kind[context.language]
   const values = { ...finding.values }
-  // Formatting a date is slow, and a list can have thousands of findings.
+  // Only format a date if the text needs it, because that is slow and there can be thousands of findings.
   if (says.includes('{day}')) values.day = formatDay(Number(values.atSeconds) * 1000, context)
   if (says.includes('{time}')) values.time = timestampMarkup(Number(values.atSeconds) * 1000, context)
-  // A stored finding has no language, so its list gets its ending here.
+  // A stored finding is language-neutral, so add the translated "and N more" to its list of disks here.
   if (values.omittedDiskCount) values.disks += ` ${andMore(Number(values.omittedDiskCount), context.language)}`
 
-  // The values are those of a stored finding. `finding` has checked them.
+  // The values come from storage and can't be type-checked here, but `finding()` checked them when it was created.
   const sentences = [interpolateUnchecked(says, values)]
   if (readAtMs < context.checkedAtMs)
     sentences.push(interpolate(texts[context.language].readAt, { time: timestampMarkup(readAtMs, context) }))
@@ -57,10 +58,10 @@ export function describeFinding(
   return sentences.join(' ')
 }
 
-/** The first lines for the findings of one kind. */
+/** Builds up to `maxLinesPerKind` lines for the findings of one kind, merged lines first. */
 function buildLinesForKind(findings: readonly ListedFinding[], context: LineContext): Line[] {
   const { kind } = findings[0]!
-  // An older finding gets no button, because its VMID may be another guest's by now.
+  // A finding from an earlier run gets no button, because its VMID may belong to another guest by now.
   const findFix = ({ finding, readAtMs }: ListedFinding): string | undefined =>
     readAtMs < context.checkedAtMs ? undefined : finding.fix
   const toSingleLine = (listed: ListedFinding): Line => ({
@@ -69,7 +70,7 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
     fix: findFix(listed),
   })
 
-  // A shared line has no date, so an older finding stays on its own.
+  // A merged line has no date, so findings from earlier runs stay on their own lines.
   const { saysOfMany } = kind[context.language]
   const sharesAdvice = saysOfMany !== undefined && !kind.fixMany
   const isMergeable = (listed: ListedFinding): boolean =>
@@ -89,7 +90,10 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
   return [...lines, ...unmerged.slice(0, maxLinesPerKind - lines.length).map(toSingleLine)]
 }
 
-/** Takes a line of each kind in turn while there is room, so that many findings of one kind hide no other kind. */
+/**
+ * Chooses the lines that fit, taking one from each kind in turn so that many findings of one kind don't hide the
+ * others. The first line of each kind is always included.
+ */
 export function chooseLines<Item extends { text: string }>(linesByKind: readonly Item[][]): Item[] {
   const chosen = new Set<Item>()
   let charactersLeft = maxCharacters
@@ -108,7 +112,7 @@ const buildLines = (findings: readonly ListedFinding[], context: LineContext): L
 export const nameLine = ({ kind, check }: ListedFinding, index: number, { language }: Locale): string =>
   `${icons[kind.severity]} ${index + 1}. ${check.title[language]}`
 
-/** Numbered lines with their buttons, and the findings for which there was no room. */
+/** Returns the numbered lines with their buttons, and the findings that didn't fit. */
 export function showFindings(
   findings: readonly ListedFinding[],
   context: LineContext,

@@ -1,15 +1,16 @@
 /**
- * Puts all requests of the health checks behind one policy, a "gate", by wrapping the Proxmox client.
+ * Controls the rate and the deadline of the health checks' requests. We wrap the Proxmox client so that every call
+ * passes through a policy function, called a gate.
  *
- * The same checks run in two ways. While a person waits, requests go out a few at a time and are cut off at a deadline
- * (`staggered`). In the background they go out one by one with a pause (`afterEachWait`).
+ * The same checks run in two modes. While a user is waiting, requests are sent a few at a time and are cut off at a
+ * deadline (`staggered`). In the background, they are sent one by one with a pause in between (`afterEachWait`).
  */
 import { once } from 'node:events'
 
-/** Decides when a request is sent and how long it is waited for. */
+/** Decides when a request is sent, and how long we wait for its response. */
 export type Gate = <T>(request: () => Promise<T>) => Promise<T>
 
-/** The same client, with each call passing the gate. So no check has to care about time limits or the request rate. */
+/** Wraps a client so that every method call passes through the gate. Checks then needn't handle time or rate limits. */
 export function gateCalls<Client extends object>(client: Client, gate: Gate): Client {
   return new Proxy(client, {
     get(target, name) {
@@ -20,7 +21,7 @@ export function gateCalls<Client extends object>(client: Client, gate: Gate): Cl
   })
 }
 
-/** Sends at once. When the signal aborts, open and later requests fail. */
+/** Returns a gate that sends requests immediately. Once the signal aborts, pending and later requests reject. */
 export function untilAborted(signal: AbortSignal): Gate {
   const pendingRejects = new Set<(reason: unknown) => void>()
   void once(signal, 'abort').then(() => {
@@ -36,46 +37,51 @@ export function untilAborted(signal: AbortSignal): Gate {
     })
 }
 
-/** How many requests start together: `min` at first, and one more after every `growsEvery` requests. */
+/** How many requests may start together: `min` at first, plus one after every `growsEvery` requests, up to `max`. */
 interface Concurrency {
   min: number
   max: number
   growsEvery: number
 }
 
-/** It is counted in steps, so that a process that is busy does not take a quick request for a slow one. */
+/**
+ * How long a request may keep its slot: 50 ms. We count timer ticks rather than measure the time, so that a busy
+ * process doesn't mistake a quick request for a slow one.
+ */
 const headStart = { stepCount: 10, stepMs: 5 }
 
 /**
- * Like `untilAborted`, but only so many requests start together. The next starts when one has ended or has had its head
- * start. So quick requests pass their connection on, whose handshake costs more than they do, and slow ones hold up nothing.
+ * Like `untilAborted`, but limits how many requests start together. A request releases its slot when it finishes or its
+ * head start is over. Quick requests thus reuse each other's connections, whose handshake costs more than they do, and
+ * slow requests don't hold up the others.
  */
 export function staggered({ min, max, growsEvery }: Concurrency, signal: AbortSignal): Gate {
   const abortable = untilAborted(signal)
   const waiting: (() => void)[] = []
-  let freeCount = min
+  let freeSlots = min
   let startedCount = 0
 
-  function passTurn(): void {
+  function releaseSlot(): void {
     const next = waiting.shift()
     if (next) next()
-    else freeCount += 1
+    else freeSlots += 1
   }
 
   return async (request) => {
-    if (freeCount > 0) freeCount -= 1
+    if (freeSlots > 0) freeSlots -= 1
     else await new Promise<void>((resolve) => waiting.push(resolve))
 
     startedCount += 1
-    if (startedCount % growsEvery === 0 && min + startedCount / growsEvery <= max) passTurn()
+    // Add a slot after every `growsEvery` requests, until there are `max` of them.
+    if (startedCount % growsEvery === 0 && min + startedCount / growsEvery <= max) releaseSlot()
 
-    const answer = abortable(request)
-    void waitForHeadStart(answer).then(passTurn)
-    return answer
+    const response = abortable(request)
+    void waitForHeadStart(response).then(releaseSlot)
+    return response
   }
 }
 
-function waitForHeadStart(answer: Promise<unknown>): Promise<void> {
+function waitForHeadStart(response: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     let stepCount = 0
     const timer = setInterval(() => {
@@ -84,14 +90,14 @@ function waitForHeadStart(answer: Promise<unknown>): Promise<void> {
 
     function end(): void {
       clearInterval(timer)
-      // undici frees a connection only after the answer has been handed over.
+      // Wait one more tick, because undici (the HTTP client) only frees a connection after delivering the response.
       setImmediate(resolve)
     }
-    answer.then(end, end)
+    response.then(end, end)
   })
 }
 
-/** Sends one request after each `wait`. Once `wait` has failed, all further requests fail. */
+/** Returns a gate that sends one request after each `wait`. Once `wait` has rejected, all further requests reject. */
 export function afterEachWait(wait: () => Promise<void>): Gate {
   let lastTurn = Promise.resolve()
   return (request) => {

@@ -1,9 +1,10 @@
 /**
- * What the health checks keep in Redis for each cluster: the last report, which findings were announced or snoozed, the
- * scheduled reports ("briefs"), the state of Quorum's API tokens, and the times in which nobody watched.
+ * Stores the health checks' data for each cluster in Redis: the latest report, which findings have been announced or
+ * snoozed, the scheduled reports ("briefs"), the state of Quorum's API tokens, and the periods in which the cluster
+ * wasn't monitored.
  *
- * All records are signed with Quorum's key. A brief is stored twice, as a record and as a BullMQ job scheduler, and the
- * two writes are ordered so that a crash between them leaves only a scheduler, which posts nothing.
+ * All records are signed with Quorum's key. A brief is stored twice, as a record and as a BullMQ job scheduler. We
+ * order the two writes so that a crash between them only leaves a scheduler, which posts nothing without its record.
  */
 import type { TokenFault } from '../../cluster/access/token-faults.ts'
 import type { Locale } from '../../core/language.ts'
@@ -17,52 +18,54 @@ import type { ClusterSignals } from '../watch/signals/signals.ts'
 import type { UnwatchedPeriod } from '../watch/unwatched.ts'
 import type { Report, Snoozes } from './report.ts'
 
-/** A health report that is posted to a channel at fixed times. A channel has at most one for each cluster. */
+/** A health report that is posted to a channel on a schedule. A channel has at most one per cluster. */
 export interface Brief extends Locale {
   cluster: string
   target: Target
-  /** Set if it goes to this person's direct messages, which it does only while they have a role. */
+  /** Set if the brief goes to this user's direct messages. It is then only posted while the user has a role. */
   reader?: Identity | undefined
-  /** As it was typed. */
+  /** The schedule as the user typed it. */
   when: string
   cronPattern: string
 }
 
-/** Which findings the channels know. */
+/** Which findings have been announced in the chat. */
 export interface Announced {
-  /** How often this was stored. The keys of the next cards follow from it. */
+  /** How many times this record has been saved. The keys of the next chat messages are derived from it. */
   roundCount: number
   lastSeenAtMsById: Record<string, number>
-  /** Since when each finding has been held back, because a failure or a job explains it. */
+  /** When each finding was first held back because a failure or a job explains it. */
   heldSinceMsById?: Record<string, number>
 }
 
-/** Which of Quorum's own tokens do not work. */
+/** Which of Quorum's own API tokens don't work. */
 export interface TokenState {
-  /** A fault is not posted if an incident tells of it. */
+  /** `isPosted` is false if an incident already reports the fault. */
   faults: (TokenFault & { isPosted: boolean })[]
-  /** The keys of the next cards follow from it. */
+  /** How many times the state has changed. The keys of the next chat messages are derived from it. */
   changeCount: number
 }
 
 const maxUnwatchedPeriods = 50
-/** A record begins with its signature. */
+/** The length of a report's stamp. A record begins with its signature, so its first characters identify its content. */
 const stampLength = 32
 
 export interface HealthStore {
-  /** Milliseconds. In the lab it is the simulated time. */
+  /** Returns the current time in milliseconds. With a simulated cluster, this is the simulated time. */
   now(): number
   report(cluster: string): Promise<Report | undefined>
-  /** It changes with the stored report, which can have megabytes. */
+  /**
+   * Returns a short string that changes with the stored report, to avoid fetching megabytes just to detect a change.
+   */
   reportStamp(cluster: string): Promise<string>
   saveReport(cluster: string, report: Report): Promise<void>
   announced(cluster: string): Promise<Announced>
   saveAnnounced(cluster: string, announced: Announced): Promise<void>
   tokens(cluster: string): Promise<TokenState>
   saveTokens(cluster: string, state: TokenState): Promise<void>
-  /** The latest times in which Quorum did not watch the cluster, oldest first. */
+  /** Returns the latest periods in which Quorum didn't monitor the cluster, oldest first. */
   unwatched(cluster: string): Promise<UnwatchedPeriod[]>
-  /** Whether guests answer, as the watcher has last saved it. */
+  /** Returns the cluster watcher's latest record of which guests respond. */
   signals?(cluster: string): Promise<ClusterSignals | undefined>
   snoozes(cluster: string): Promise<Snoozes>
   changeSnoozes(cluster: string, change: (current: Snoozes) => Snoozes): Promise<void>
@@ -73,10 +76,13 @@ export interface HealthStore {
 
 export const briefQueue = 'health-briefs'
 
-/** BullMQ reserves the colon in ids. */
+/** Returns the ID of a brief. It is URL-encoded because BullMQ reserves the colon in IDs. */
 export const briefId = ({ cluster, target }: Brief): string => encodeURIComponent(`${cluster}/${target}`)
 
-/** What people have set is watched for loss. Reports are not, because the next check makes them again. */
+/**
+ * Keeps snoozes and briefs in a `SealedHash`, whose records are monitored for loss, because users have set them.
+ * Reports are plain signed values, because the next check recreates them.
+ */
 export class RedisHealthStore implements HealthStore {
   readonly #installation: RemoteStore
   readonly #snoozes: SealedHash<{ untilMsById: Snoozes }>
@@ -142,7 +148,7 @@ export class RedisHealthStore implements HealthStore {
     return (await this.#read<{ periods: UnwatchedPeriod[] }>('health-unwatched', cluster))?.periods ?? []
   }
 
-  /** Replaces the periods that it overlaps, which are earlier states of itself. */
+  /** Saves a period. Replaces any that it overlaps, which are earlier versions of the same period. */
   async saveUnwatched(cluster: string, period: UnwatchedPeriod): Promise<void> {
     const others = (await this.unwatched(cluster)).filter(
       ({ fromMs, untilMs }) => untilMs <= period.fromMs || fromMs >= period.untilMs,
@@ -162,7 +168,7 @@ export class RedisHealthStore implements HealthStore {
     return this.#briefs.values()
   }
 
-  /** The scheduler is stored first, because a record without it would be listed but never posted. */
+  /** Stores the scheduler first, because a record without one would be listed but never posted. */
   async saveBrief(brief: Brief): Promise<void> {
     const id = briefId(brief)
     await this.#useQueue((queue) =>

@@ -1,8 +1,10 @@
 /**
- * Replaces the advice and the button of a finding that a running job is taking care of, for the command `health`. For
- * example, a node that `node update` has not reached yet needs no button "Update".
+ * Tells users of the `health` command to wait if a running job is already taking care of a finding, instead of showing
+ * the usual advice and fix button. For example, a node that `node update` hasn't reached yet doesn't need an "Update"
+ * button.
  *
- * Only what people see changes. Programs go on reading the usual fields and buttons.
+ * This only changes the `abridged` version of the message, which users see. API clients still get the usual fields and
+ * buttons.
  */
 import { shortJobId } from '../../core/job-id.ts'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -15,10 +17,10 @@ import { rulesByKind } from './explained.ts'
 import type { ListedFinding } from './report.ts'
 
 /**
- * The kinds that end with the job that explains them. Ceph's findings only refer to `ceph status`, which knows the
- * jobs.
+ * The kinds of finding that go away when the job that explains them finishes. Ceph's findings aren't listed, because
+ * they only refer to `ceph status`, which takes jobs into account itself.
  */
-const passingKinds = [
+const transientKinds = [
   'version-behind',
   'reboot-pending',
   'scheduler-stopped',
@@ -29,19 +31,23 @@ const passingKinds = [
   'lock-stale',
 ]
 
-/** @param jobs what each running job does, by its id */
+/**
+ * Builds the message with `buildCard`, and replaces its abridged version if running jobs explain some findings.
+ *
+ * @param jobs The effects of each running job, by job ID.
+ */
 export function buildCardWithJobs(
   summary: Summary,
   jobs: ReadonlyMap<string, Disturbance>,
   language: Language,
   buildCard: (summary: Summary) => Message,
 ): Message {
-  // Cards group findings by the identity of their kind, so each changed kind is created only once.
+  // Findings are grouped by the object identity of their kind, so create each modified kind only once.
   const changedKinds = new Map<string, FindingKind>()
 
   function leaveToJob(listed: ListedFinding): ListedFinding {
     const { kind, finding } = listed
-    const explains = passingKinds.includes(kind.id) ? rulesByKind.get(kind.id) : undefined
+    const explains = transientKinds.includes(kind.id) ? rulesByKind.get(kind.id) : undefined
     const [jobId] = [...jobs].find(([, work]) => explains?.(work, finding)) ?? []
     if (jobId === undefined) return listed
 

@@ -1,8 +1,9 @@
 /**
- * Leaves out of `status` the stored findings of which something newer is known.
+ * Filters outdated findings out of the health line of the `status` command.
  *
- * A report is as old as the last health check, while `status` reads HA and Ceph itself and the watcher sees a backup
- * succeed within seconds. A finding that no incident has followed stays, such as a failure from before Quorum was set up.
+ * That line comes from the report of the last health check, but we often know something newer: `status` reads HA and
+ * Ceph itself, and the cluster watcher sees a backup succeed within seconds and closes its incident. A finding that
+ * never had an incident is kept, such as a failure from before Quorum was installed.
  */
 
 import type { State } from '../../core/message.ts'
@@ -13,7 +14,7 @@ import type { ListedFinding, Report } from './report.ts'
 
 const maxIncidents = 200
 
-/** `status` has lines of its own for these. */
+/** `status` reads these itself and shows them on separate lines. */
 const kindsReadByStatus = [
   'ha-no-manager',
   'ha-dead-lrm',
@@ -24,7 +25,10 @@ const kindsReadByStatus = [
   'storage-unreadable',
 ]
 
-/** For each kind of finding: whether a problem of an incident is the same fault. incidents/effects.ts has the keys. */
+/**
+ * For each kind of finding, tests whether an incident's problem is the same fault. `owner` is the VMID or node that the
+ * finding is about. The problem keys are defined in `incidents/effects.ts`.
+ */
 const matchersByKind: Record<string, (problem: Problem, owner: string) => boolean> = {
   'backup-failed': ({ key }, vmid) => key === `backup vm:${vmid}` || key === `backup ct:${vmid}`,
   'backup-job-failed': ({ kind, byHand, node }, owner) => kind === 'backup.failed' && byHand === true && node === owner,
@@ -34,20 +38,22 @@ const matchersByKind: Record<string, (problem: Problem, owner: string) => boolea
   'qdevice-ended': ({ key }) => key === 'qdevice',
 }
 
-/** A quorum that can lose a node, with no fault of its QDevice, disproves these. */
+/**
+ * These findings are outdated if the quorum is `ok`: it can survive the loss of a node, and its QDevice has no fault.
+ */
 const kindsOfVotes = ['votes-too-few', 'qdevice-disconnected', 'qdevice-node-disconnected', 'qdevice-ended']
 
-interface Present {
+interface CurrentState {
   incidents: Pick<Incidents, 'list'>
   cluster: string
-  /** The state of the line on quorum, which `status` has just read. */
+  /** The state of the quorum line, which `status` has just read. */
   quorumState: State | undefined
 }
 
 export async function withoutOutdatedFindings(
   findings: readonly ListedFinding[],
   report: Report,
-  { incidents, cluster, quorumState }: Present,
+  { incidents, cluster, quorumState }: CurrentState,
 ): Promise<ListedFinding[]> {
   const outdatedKinds = quorumState === 'ok' ? [...kindsReadByStatus, ...kindsOfVotes] : kindsReadByStatus
   const stored = findings.filter(({ kind }) => !outdatedKinds.includes(kind.id))
@@ -61,6 +67,7 @@ export async function withoutOutdatedFindings(
   return stored.filter((listed) => !hasEndedSince(listed, report, recent))
 }
 
+/** Returns whether an incident shows that the finding's fault has ended since the report, and none has it open. */
 function hasEndedSince({ kind, finding }: ListedFinding, report: Report, incidents: readonly Incident[]): boolean {
   const isSameFault = matchersByKind[kind.id]
   if (!isSameFault) return false
@@ -72,7 +79,8 @@ function hasEndedSince({ kind, finding }: ListedFinding, report: Report, inciden
   const isStillOpen = matches.some(({ over, resolved }) => over === undefined && resolved === undefined)
   if (isStillOpen) return false
 
-  // An event is dated by the cluster's clock, and what a person did by ours.
+  // `over` is when an event ended the problem, on the cluster's clock. A `byHand` problem is resolved by a user
+  // instead, and that time is on our clock.
   return matches.some(({ over, byHand, resolved }) => {
     if (byHand && resolved) return Date.parse(resolved.at) >= report.checkedAtMs
     return over !== undefined && Date.parse(over) >= report.seenAtSeconds * 1000

@@ -1,18 +1,19 @@
 /**
- * The stored result of a cluster's health checks.
+ * The stored result of a cluster's health checks, and functions for listing and merging its findings.
  *
- * Not everything is read in each run: a node may be offline, and the guests of a large cluster take turns. So a report
- * consists of readings, one for each guest and for each check of a node or of the cluster, and each has its own time.
- * A failed attempt keeps the earlier findings, so that a problem does not seem fixed because it could not be read.
+ * Not everything is read in every run: a node may be offline, and the guests of a large cluster take turns. So a report
+ * consists of separate readings with their own timestamps, one for each guest and one for each check of a node or the
+ * cluster. A failed attempt keeps the earlier findings, so that a problem doesn't look fixed just because we couldn't
+ * read it.
  */
 import { type Check, type Finding, type FindingKind, findingId, findingSeverities, getSubjectOwner } from './check.ts'
 import { kindsById } from './checks.ts'
 import type { Unknown } from './unknown.ts'
 
-/** What was last learned about one guest, or by one check about one node or the cluster. A time is 0 for never. */
+/** The latest result for one guest, or for one check of a node or the cluster. A time of 0 means never. */
 export interface Reading {
   triedAtMs: number
-  /** When the findings were made. An attempt that fails keeps them. */
+  /** When the findings were read. A failed attempt only updates `triedAtMs` and `unknowns`. */
   readAtMs: number
   findings: Finding[]
   unknowns: (Unknown & { check: string })[]
@@ -20,7 +21,7 @@ export interface Reading {
 
 export type Readings = Record<string, Reading>
 
-/** Why the file systems of a running guest are unknown. These names are stored. */
+/** The reasons why a running guest's file systems may be unknown. These names are stored, so don't change them. */
 export const gaps = [
   'privilege',
   'old-proxmox',
@@ -36,25 +37,33 @@ export const gaps = [
 
 export type Gap = (typeof gaps)[number]
 
-/** Many VMs have no agent, which is no fault. So a gap is counted in one sentence, and is not among `unknowns`. */
+/**
+ * The result for a guest's file systems. Many VMs have no guest agent, which isn't a fault, so a `gap` isn't listed
+ * among the `unknowns`. Gaps are only counted in one sentence.
+ */
 export interface FileSystemReading extends Reading {
   gap?: Gap
+  /** Set if we could only read the root file system. */
   isRootOnly?: true
-  /** Proxmox has answered: the agent lists nothing, or it does not run and has not been seen running since the VM's start. */
+  /**
+   * Set if Proxmox responded but there is nothing to read: the agent lists no file systems, or it isn't running and
+   * hasn't been seen running since the VM started.
+   */
   hasNothingToRead?: true | undefined
 }
 
-/** Each key is the VMID, kind and name of a guest, with spaces between them. */
+/** Keyed by the guest's VMID, kind and name, separated by spaces. */
 export type FileSystemReadings = Record<string, FileSystemReading>
 
 export interface Report {
   checkedAtMs: number
-  /** The same moment on the cluster's clock. Buttons mean the guests of that moment. */
+  /** The same moment on the cluster's clock. Buttons refer to the guests that existed at this time. */
   seenAtSeconds: number
+  /** The readings of the cluster and its nodes, keyed by check ID or by check ID and node, as in `disks pve1`. */
   ofChecks: Readings
-  /** It has an entry for every guest but templates. */
+  /** A reading for every guest except templates. */
   ofGuests: Readings
-  /** It has an entry for every running guest. Reports of earlier releases lack it. */
+  /** A reading for every running guest. Missing in reports from earlier releases. */
   ofFileSystems?: FileSystemReadings
 }
 
@@ -68,10 +77,10 @@ export interface ListedFinding {
   readAtMs: number
 }
 
-/** Finding id → the end of its snooze, in milliseconds. */
+/** Maps a finding's ID to the time at which its snooze ends, in milliseconds. */
 export type Snoozes = Record<string, number>
 
-/** The end of a snooze that hides a finding for good. It is the latest time that a `Date` can hold. */
+/** The end time of a permanent snooze. It is the latest time that a `Date` can hold. */
 export const foreverMs = 8.64e15
 
 export const isSnoozed = ({ id }: ListedFinding, snoozes: Snoozes, nowMs: number): boolean => (snoozes[id] ?? 0) > nowMs
@@ -82,7 +91,10 @@ export const listReadings = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report)
   ...Object.values(ofFileSystems),
 ]
 
-/** Worst first, each once. It leaves out what another finding covers, and kinds that only another version of Quorum knows. */
+/**
+ * Returns the findings, worst first and without duplicates. Omits those that another finding makes redundant, and kinds
+ * that only a different version of Quorum knows.
+ */
 export function listFindings(report: Report): ListedFinding[] {
   const byId = new Map<string, ListedFinding>()
   for (const { findings, readAtMs } of listReadings(report)) {
@@ -97,6 +109,7 @@ export function listFindings(report: Report): ListedFinding[] {
     kind.isCoveredBy?.some(({ id }) => byId.has(findingId({ kind: id, subject: getSubjectOwner(finding) }))) ?? false
 
   const kindIds = [...kindsById.keys()]
+  // Sort by severity, and then by the order in which the kinds are registered.
   const rank = ({ kind }: ListedFinding): number =>
     findingSeverities.indexOf(kind.severity) * kindIds.length + kindIds.indexOf(kind.id)
   return [...byId.values()].filter((listed) => !isCovered(listed)).sort((a, b) => rank(a) - rank(b))
@@ -107,7 +120,10 @@ export function groupFindings(findings: readonly ListedFinding[], by: 'kind' | '
   return [...groupKeys].map((key) => findings.filter((listed) => listed[by] === key))
 }
 
-/** Combines two checks that overlapped in time. The later one says which nodes and guests exist. */
+/**
+ * Merges the reports of two overlapping runs, keeping newer readings. The later run decides which nodes and guests
+ * exist.
+ */
 export function mergeReports(a: Report, b: Report): Report {
   const [earlier, later] = a.checkedAtMs <= b.checkedAtMs ? [a, b] : [b, a]
   const merge = (part: 'ofChecks' | 'ofGuests' | 'ofFileSystems', time: 'readAtMs' | 'triedAtMs'): Readings => {
@@ -122,7 +138,8 @@ export function mergeReports(a: Report, b: Report): Report {
     ...later,
     ofChecks: merge('ofChecks', 'readAtMs'),
     ofGuests: merge('ofGuests', 'readAtMs'),
-    // Compared by attempt, because "no agent" is a result too. Without it, that VM would be asked again before others.
+    // Compare by attempt, because "no agent" is a result too. If we lost it, that VM would be queried again before
+    // others.
     ofFileSystems: merge('ofFileSystems', 'triedAtMs'),
   }
 }

@@ -1,9 +1,9 @@
 /**
  * Runs all health checks of a cluster within a budget of requests and time, and stores the report.
  *
- * A check that fails or times out does not fail the run: it becomes an "unknown" and keeps its earlier findings. Only
- * the finished report is stored, so a crash leaves the previous one. A person's run and the background run can overlap;
- * the one that ends later merges the two reports.
+ * A check that fails or times out doesn't fail the run. It is reported as unknown and keeps its earlier findings. Only
+ * the finished report is stored, so a crash leaves the previous one in place. A user's run and the background run can
+ * overlap, in which case the one that finishes last merges the two reports.
  */
 import { isTestCopy } from '../../cluster/backups/test-copy.ts'
 import { readSpareNodes, withoutSpares } from '../../cluster/hosts/spare-nodes.ts'
@@ -34,23 +34,27 @@ export interface CheckTarget {
 }
 
 interface Budget {
-  /** Each guest costs two requests. */
+  /** How many guests to read. Each costs two requests. */
   maxGuests: number
+  /** The limits for querying guest agents about their file systems. */
   agents: AgentBudget
-  /** For each iSCSI array. Without it, an array gets the limit of any slow read. */
+  /** The time limit for probing each iSCSI array. Defaults to the limit for any slow request. */
   arrayLimit?: Pick<CallOptions, 'wait'>
+  /** Controls when each request is sent. */
   gate: Gate
   signal: AbortSignal
 }
 
 const maxConcurrentChecks = 12
 
-/** Each request at once needs connections of its own, whose handshakes pay off only over many requests. */
+/**
+ * Start with few concurrent requests. Each needs its own connection, whose handshake only pays off over many requests.
+ */
 const requestsAtOnce = { min: 3, max: 8, growsEvery: 40 }
 
-/** Checks a cluster while somebody waits for the answer, and stores the report. */
+/** Checks a cluster while a user is waiting for the result, and stores the report. */
 export async function checkNow(target: CheckTarget): Promise<Report> {
-  // This is shorter than the limit of a command, so that a node that hangs costs only its own lines.
+  // This timeout is shorter than that of a command, so that a hanging node only costs us its own results.
   const signal = target.proxmox.pace.signal('long')
   const agents = { maxCount: maxAgentsWhileWaiting, signal: target.proxmox.pace.signal('routine') }
   return runChecks(target, {
@@ -62,7 +66,7 @@ export async function checkNow(target: CheckTarget): Promise<Report> {
   })
 }
 
-/** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
+/** Runs every check and stores the report. Whatever isn't read this time keeps its earlier findings and their date. */
 export async function runChecks({ proxmox, services, cluster }: CheckTarget, budget: Budget): Promise<Report> {
   const { health } = services
   const checkedAtMs = health.now()
@@ -72,20 +76,21 @@ export async function runChecks({ proxmox, services, cluster }: CheckTarget, bud
     readResources(proxmox),
     readSpareNodes({ proxmox, services, cluster }),
   ])
-  // The watcher needs up to a minute to confirm that an array is lost, and the checks of disks would hang on it.
+  // Probe the iSCSI arrays first. The cluster watcher takes up to a minute to confirm that one is lost, and the disk
+  // checks would hang on it.
   const { storages } = await probeStorages(gateCalls(proxmox, budget.gate), listed, isArray, budget.arrayLimit)
   const resources = { ...listed, storages }
   const subject = { proxmox, services, installation: services, cluster, resources, spares }
   let report = await readReport(subject, budget, checkedAtMs, previous)
 
-  // Another run may have stored its report while this one was reading.
+  // Another run may have stored its report in the meantime. The stamp shows that without fetching the whole report.
   const stored = (await health.reportStamp(cluster)) === stamp ? previous : await health.report(cluster)
   if (stored && stored.checkedAtMs !== previous?.checkedAtMs) report = mergeReports(stored, report)
   await health.saveReport(cluster, report)
   return report
 }
 
-/** Runs every check, and stores nothing. */
+/** Runs every check and returns the report without storing it. */
 export async function readReport(
   subject: Pick<CheckContext, 'proxmox' | 'services' | 'installation' | 'cluster' | 'resources' | 'spares'>,
   { maxGuests, agents, gate, signal }: Budget,
@@ -95,10 +100,12 @@ export async function readReport(
   const { proxmox, services, resources } = subject
   const nowSeconds = await proxmox.nodeTime('localhost').catch(() => Math.floor(checkedAtMs / 1000))
 
+  // `withLvmGuard` makes disk queries fail immediately on a node where LVM may hang.
   const gatedProxmox = gateCalls(
     withLvmGuard(proxmox, () => resources.storages),
     gate,
   )
+  // Skip the temporary copies that restore tests create.
   const guests = resources.guests.filter((guest) => !isTestCopy(guest))
   const guestsByNode = new Map(resources.nodes.map(({ name }): [string, Guest[]] => [name, []]))
   for (const guest of guests) guestsByNode.get(guest.node)?.push(guest)
@@ -122,11 +129,12 @@ export async function readReport(
     checkFileSystems(context, previous?.ofFileSystems ?? {}, { checkedAtMs, agents }),
   ])
 
-  // A process that is stopping has learned nothing about the cluster. After a timeout, the rest is rightly unknown.
+  // If the process is shutting down, discard the results. After a mere timeout, keep them, with the rest as unknown.
   if (signal.reason?.name === 'AbortError') throw signal.reason
   return { checkedAtMs, seenAtSeconds: nowSeconds, ofChecks, ofGuests, ofFileSystems }
 }
 
+/** Returns a function that reads a node's version and caches it. */
 function shareNodeVersions(proxmox: Proxmox): CheckContext['readNodeVersion'] {
   const versionByNode = new Map<string, Promise<string>>()
   return (node) => {
@@ -143,7 +151,7 @@ interface CheckRun {
   run(): Promise<Result[]>
 }
 
-/** Slow checks come last, so that a timeout costs as few results as possible. */
+/** Lists the checks to run on the cluster and each node. Slow ones come last, so that a timeout costs few results. */
 function listCheckRuns(context: CheckContext): CheckRun[] {
   const clusterRuns = checks
     .filter(({ checkCluster }) => checkCluster)
@@ -176,7 +184,8 @@ async function checkClusterAndNodes(context: CheckContext, previous: Readings, c
     await executeCheckRun(checkRun, previous, checkedAtMs),
   ]
 
-  // A slow check waits for its own node, so all nodes work at once. The client limits what each of them gets.
+  // Don't await slow checks here. Each only waits for its own node, so all nodes can work at the same time, and the
+  // client limits the requests per node.
   const entries: Promise<[string, Reading]>[] = []
   await mapParallel(listCheckRuns(context), maxConcurrentChecks, async (checkRun) => {
     const entry = execute(checkRun)

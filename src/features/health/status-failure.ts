@@ -1,8 +1,9 @@
 /**
- * Shortens the card of `status` during a failure to what a person on call needs: who is affected, what happens next, and what
- * to do. The sentences are those of the incident's own card, so the two cannot disagree.
+ * Shortens the reply of the `status` command during a failure to what the person on call needs: who is affected, what
+ * happens next, and what to do. We reuse the sentences from the incident's own chat message (card), so that the two
+ * can't disagree.
  *
- * Every line that warns or is unknown stays. Programs go on reading all lines and the table of nodes.
+ * Every line with a warning or an unknown value is kept. API clients still get all lines and the table of nodes.
  */
 
 import { joinInSentence } from '../../core/cards/name-list.ts'
@@ -19,7 +20,7 @@ import { isPowerCut } from '../incidents/power-cut.ts'
 import { describeAbsences, type Line, type Texts } from './status-lines.ts'
 
 interface Situation {
-  /** Without those that are off on purpose. */
+  /** The nodes that are down, except those that are switched off on purpose. */
   downNodes: readonly Node[]
   cutOffNodes: readonly string[]
   guests: readonly Guest[]
@@ -27,22 +28,26 @@ interface Situation {
   quorum: Line
 }
 
-/** Returns the card as it is unless a node is down or a critical incident is open. */
+/**
+ * Returns the card with an `abridged` version if a node is down or a critical incident is open, and otherwise
+ * unchanged.
+ */
 export function abridgeFailure(card: Message, situation: Situation, texts: Texts, context: RenderContext): Message {
   const { downNodes, incidents, quorum } = situation
   const { translate } = texts
 
-  // The lead of the command tells of a power cut.
-  const candidates = incidents.filter((open) => !isPowerCut(open))
+  // Pick the most important incident. Skip power cuts, which the command already shows in a notice at the top.
+  const candidates = incidents.filter((candidate) => !isPowerCut(candidate))
   const incident =
     candidates.find(({ kind }) => kind === 'quorum.lost') ??
     candidates.find(({ node, kind }) => kind === 'node.lost' && downNodes.some(({ name }) => name === node)) ??
     candidates.find(({ severity }) => severity === 'critical')
   if (!incident && downNodes.length === 0) return card
 
-  const title = incident && nameAffected(incident, situation, texts, context)
+  const title = incident && buildAffectedTitle(incident, situation, texts, context)
   const { title: incidentTitle, text, fields = [] }: Partial<Message> = incident ? incidentCard(incident, context) : {}
-  const isTold = ({ name }: Field): boolean =>
+  // The list of incidents adds nothing if we are already describing the only one.
+  const isRedundant = ({ name }: Field): boolean =>
     name === translate('incidents') && incident !== undefined && incidents.length === 1
   const notable = (card.fields ?? []).filter((field) => field.name === quorum.name || isNotable(field, texts))
 
@@ -51,14 +56,17 @@ export function abridgeFailure(card: Message, situation: Situation, texts: Texts
     fields: [
       ...fields.filter(({ weight }) => weight !== 'detail'),
       ...(title ? [] : describeDownNodes(situation, texts, context)),
-      ...notable.filter((field) => !isTold(field)),
+      ...notable.filter((field) => !isRedundant(field)),
     ],
   }
   return { ...card, title: title ?? card.title, actions: listActions(incident, texts), abridged }
 }
 
-/** A title for the failure of one node in a cluster that has quorum. Anything worse keeps the title that lists the problems. */
-function nameAffected(
+/**
+ * Returns a title that lists the affected guests, if a single node has failed and the cluster has quorum. For anything
+ * worse it returns `undefined`, so that the card keeps the title that lists the problems.
+ */
+function buildAffectedTitle(
   incident: Incident,
   { downNodes, cutOffNodes, quorum }: Situation,
   texts: Texts,
@@ -75,7 +83,10 @@ function nameAffected(
   return texts.translate(names.length === 1 ? 'affectsOne' : 'affectsMany', values)
 }
 
-/** An incident takes some seconds to open, and a planned shutdown opens none, so these names come from Proxmox's list. */
+/**
+ * Lists the nodes that are down, with their guests. We take those from Proxmox's list, because an incident takes a few
+ * seconds to open and a planned shutdown doesn't open one.
+ */
 function describeDownNodes(
   { downNodes, cutOffNodes, guests }: Situation,
   texts: Texts,
