@@ -1,12 +1,11 @@
 /**
- * Connects the audit trail, the record of who ordered what, to a running process.
+ * Sets up the audit trail, the record of who requested what, for a running process.
  *
- * Each entry is signed together with the one before it, so a changed entry breaks the chain. Cutting off the newest
- * entries would not, which is why the newest signature (the head) is also saved in a file on each host and posted to
- * the channels.
+ * Each entry's signature covers the previous entry, so modifying an entry breaks the chain. Removing the newest entries
+ * wouldn't, so we also save the newest signature (the "head") to a file on each host and post it to the chat channels.
  *
- * Processes also read the trail to learn which jobs have ended on other hosts. A job that somebody puts back into Redis
- * is then not run again.
+ * Processes also read the trail to learn which jobs have finished on other hosts. If someone puts such a job back into
+ * Redis, it isn't run again.
  */
 import { join } from 'node:path'
 import type { Head } from '../core/audit.ts'
@@ -32,14 +31,15 @@ import type { Runtime } from './runtime.ts'
 
 const texts = defineTexts({ en: en.audit, es: es.audit })
 
-/**
- * The audit trail, a signed chain: `log` writes it to Redis, `archive` has it in files on this host, and `trail` reads both.
- * `file` keeps its newest MACs (heads) outside Redis, to detect deleted entries.
- */
+/** The parts of the audit trail. */
 export interface Audit {
+  /** The entries in Redis. */
   log: AuditLog
+  /** The copy of the entries in files on this host. */
   archive: Archive
+  /** Reads entries from both `log` and `archive`. */
   trail: Trail
+  /** The saved heads, which are kept outside Redis so that we can detect deleted entries. */
   file: HeadFile
 }
 
@@ -67,17 +67,20 @@ export function openAudit(options: {
 
 const reportIntervalMs = 3600_000
 
-/** Logs and records a value with a wrong signature. Each kind is reported once an hour, since a forged value is read again and again. */
+/**
+ * Returns a callback that logs and audits a stored value with an invalid signature. Each kind of value is reported at
+ * most once an hour, because the same forged value gets read over and over.
+ */
 export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log'>): (purpose: string) => void {
   const reportedAt = new Map<string, number>()
   return (purpose) => {
-    // Only the first word is used: the rest can be the name of a field, which the forger has chosen.
+    // Use only the first word. The rest can be a field name, which the forger controls.
     const [kind = ''] = purpose.split(' ')
-    // A cookie does not come from Redis: anybody can send a wrong one.
+    // Ignore session cookies. They don't come from Redis, and anyone can send an invalid one.
     if (kind === 'web-session') return
 
-    const wasReportedLately = steadyNow() - (reportedAt.get(kind) ?? 0) < reportIntervalMs
-    if (wasReportedLately) return
+    const wasReportedRecently = steadyNow() - (reportedAt.get(kind) ?? 0) < reportIntervalMs
+    if (wasReportedRecently) return
 
     reportedAt.set(kind, steadyNow())
     log.error({ kind }, 'a value in Redis was not signed by this installation; ignored')
@@ -85,7 +88,10 @@ export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log
   }
 }
 
-/** Ended jobs of all hosts, according to the audit trail. An entry that was changed is logged and recorded. */
+/**
+ * Returns a tracker that reads the audit trail to learn which jobs have finished on any host. If it finds a modified
+ * entry, we log that and add it to the trail.
+ */
 export function openAuditedJobEnds(runtime: Runtime, dataDir: string, intervalMs?: number): AuditedJobEnds {
   const { audit, log, report, actedJobs } = runtime
   return new AuditedJobEnds({
@@ -104,10 +110,10 @@ export function openAuditedJobEnds(runtime: Runtime, dataDir: string, intervalMs
   })
 }
 
-/** Every process may notice the same loss; within this time only the first one posts it. */
+/** How long to suppress further data loss warnings in the chat, since every process may notice the same loss. */
 const lossNoticeSeconds = 60
 
-/** Says in the log and the channels that Redis has lost an entry, and saves it for `audit verify`. */
+/** Logs that Redis has lost an audit entry, saves its head for `audit verify`, and warns the chat channels. */
 async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
   const { audit, log, prefix, queueRedis } = runtime
   log.error({ head }, 'Redis has lost entries of the audit trail: quorum audit verify')
@@ -122,8 +128,8 @@ async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
 }
 
 /**
- * At each start and each day, saves the head of the trail on this host and copies the trail to files. One process a day
- * also posts the head to the channels.
+ * Starts the loops that, at startup and once a day, save the trail's head on this host and copy the trail to files.
+ * Each day, one of the processes also posts the head to the chat channels.
  */
 export function startAuditUpkeep({ audit, config, outbox, loops, labTime }: Runtime): void {
   const save = (at: string, head: Head) => audit.file.add(at, head)
@@ -151,7 +157,7 @@ export function startAuditUpkeep({ audit, config, outbox, loops, labTime }: Runt
     },
   })
 
-  // Each lab has a new trail, which nobody can read after it has ended.
+  // Don't archive in the lab (Quorum on a simulator). Each run has a new trail, which can't be read afterwards.
   if (labTime) return
 
   startArchiving({

@@ -1,8 +1,8 @@
 /**
- * Looks up what quorum.yaml says about a chat channel: its cluster, its language, and whether it takes commands.
+ * Looks up what quorum.yaml says about a chat channel: its cluster, its language, and whether it accepts commands. A
+ * channel is identified by a "target" such as `slack:C0123` or `web:general`.
  *
- * A channel is named by a target such as `slack:C0123` or `web:general`. If no channel is configured, commands are
- * taken everywhere.
+ * This file also provides the cached Proxmox clients for autocompletion.
  */
 import type { GetCardStyle } from '../chat/cards.ts'
 import type { Config } from '../config.ts'
@@ -14,7 +14,9 @@ import { strings } from './runtime.ts'
 
 export type Readers = ReturnType<typeof openQuorumCheckedReaders>
 
-/** A completion must answer within 3 s, so it reuses recent lists and waits only briefly for a slow cluster. */
+/**
+ * Autocompletion must respond within 3 seconds, so it reuses recent lists and only waits briefly for a slow cluster.
+ */
 const completionCaching = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
 
 export function describeChannels(config: Config) {
@@ -22,12 +24,17 @@ export function describeChannels(config: Config) {
   return {
     clusterOf: (target: string) => findChannel(target)?.cluster,
     languageOf: (target: string) => findChannel(target)?.language,
+    /** Returns the channels that receive messages about this cluster. */
     posts: (cluster: string) => listClusterChannels(config, cluster),
+    /** Returns the channels that accept commands, or `undefined` if none are configured and so all of them do. */
     taken: () => (config.channels.length === 0 ? undefined : config.channels.flatMap(({ post }) => post)),
   }
 }
 
-/** The language of a card, or else of its channel. Cards of the lab and of students are marked as simulated. */
+/**
+ * Returns a function that decides how to render a card (one of Quorum's chat messages). It uses the card's language, or
+ * else the channel's. Cards from the lab and from students' practice clusters are marked as simulated.
+ */
 export function createCardStyleGetter(config: Config, lab: boolean): GetCardStyle {
   const { languageOf } = describeChannels(config)
   return (card) => {
@@ -37,6 +44,6 @@ export function createCardStyleGetter(config: Config, lab: boolean): GetCardStyl
   }
 }
 
-/** For completion and forms: each answer of a cluster is reused for 3 s. */
+/** Returns a client for each cluster that caches lists for 3 seconds, for use by autocompletion and forms. */
 export const withCompletionCache = (readers: Readers) =>
   new Map(readers.names.map((name) => [name, withCache(readers.get(name), completionCaching)]))

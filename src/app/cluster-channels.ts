@@ -1,8 +1,11 @@
+/** Decides which chat channels receive the messages about a cluster, based on `channels` in quorum.yaml. */
 import type { Config } from '../config.ts'
 import type { Target } from '../core/message.ts'
 
-/** The channels for messages about a cluster. What is about no cluster concerns all channels. */
+/**
+ * Returns the channels that are assigned to this cluster or to no cluster. Without a `cluster`, returns all channels.
+ */
 export function listClusterChannels({ channels }: Pick<Config, 'channels'>, cluster: string | undefined): Target[] {
-  const concerned = cluster ? channels.filter((channel) => (channel.cluster ?? cluster) === cluster) : channels
-  return [...new Set(concerned.flatMap(({ post }) => post))]
+  const matchingChannels = cluster ? channels.filter((channel) => (channel.cluster ?? cluster) === cluster) : channels
+  return [...new Set(matchingChannels.flatMap(({ post }) => post))]
 }

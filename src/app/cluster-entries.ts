@@ -1,9 +1,9 @@
 /**
- * Gives each cluster its own entries of quorum.yaml.
+ * Works out which entries in quorum.yaml belong to which cluster.
  *
- * That file lists hosts and power devices by node name, and two clusters can both have a `pve1`. A plan for one cluster
- * must never reach the machine of the other. cluster/nodes/ownership.ts has the rule; this file supplies it with the
- * node names of each cluster.
+ * The file lists hosts and power devices by node name, but two clusters can both have a `pve1`. A command for one
+ * cluster must never reach the other cluster's machine. The rule itself is in cluster/nodes/ownership.ts. This file
+ * supplies it with a "scope", which knows the node or guest names in the other clusters.
  */
 
 import { sidOf } from '../cluster/guests/ha-state.ts'
@@ -22,10 +22,16 @@ import type { Runtime } from './runtime.ts'
 
 type Settings = Pick<Runtime, 'config' | 'nodes'>
 
-/** Returns the name of the only cluster. With several it returns '', so that shared services reach no cluster's machines. */
+/**
+ * Returns the cluster's name if there is exactly one. Otherwise returns `''`, so that services shared between clusters
+ * can't reach any cluster's machines.
+ */
 export const nameOnlyCluster = ({ clusters }: Config): string => (clusters.length === 1 ? clusters[0]!.name : '')
 
-/** It uses the node names that were last read, because a cluster is also powered on while none of them answers. */
+/**
+ * Returns the scope for entries that are keyed by node. It uses the last known node names rather than querying Proxmox,
+ * because we also need it to power on a cluster whose nodes are all off.
+ */
 export function scopeOfNodes(
   { config, nodes }: { config: Pick<Config, 'clusters'>; nodes: Runtime['nodes'] },
   cluster: string,
@@ -34,6 +40,7 @@ export function scopeOfNodes(
   return createScope(cluster, clusters, (other) => nodes.get(other)?.names ?? 'unknown')
 }
 
+/** Returns the `hosts` entries of this cluster, and a check that throws if a host's cluster is ambiguous. */
 export function limitHostsTo(cluster: string, settings: Settings): Pick<Services, 'hosts' | 'refuseAmbiguousHost'> {
   const { clusters, hosts } = settings.config
   const scope = scopeOfNodes(settings, cluster)
@@ -42,6 +49,7 @@ export function limitHostsTo(cluster: string, settings: Settings): Pick<Services
   return {
     hosts: listOwnHosts(hosts, scope).map(({ name, endpoint }) => ({ name, endpoint })),
     refuseAmbiguousHost(name, use) {
+      // An existing member doesn't need a `hosts` entry if the cluster has its own root password.
       if (use === 'member' && hasOwnPassword) return
 
       const lookup = findEntry('hosts', hosts, name, scope)
@@ -50,7 +58,10 @@ export function limitHostsTo(cluster: string, settings: Settings): Pick<Services
   }
 }
 
-/** Probes are listed by guest, and two clusters can both have a `vm:100`. */
+/**
+ * Returns the scope for entries that are keyed by guest, such as probes, since two clusters can both have a `vm:100`.
+ * This queries the other clusters for their guests.
+ */
 export async function readScopeOfGuests(clients: Clusters, cluster: string): Promise<ClusterScope> {
   const sidsByCluster = new Map<string, string[]>()
   const readSids = async (other: string): Promise<void> => {

@@ -1,11 +1,12 @@
 /**
- * Opens the Proxmox clients of all configured clusters, with the token that fits each use.
+ * Creates the Proxmox clients for all configured clusters, each with the right token for its purpose.
  *
- * The bot has only the read token, and workers have the acting one. Every node of a cluster serves the whole API, so
- * the clients learn the addresses of all nodes and ask another when one fails.
+ * The bot only has the `read` token, while workers have the `act` token, which can make changes. Every node of a
+ * cluster serves the whole API, so the clients discover all nodes' addresses and fail over to another node when one is
+ * down.
  *
- * A node that is cut off from the majority (has no quorum) still answers, but with old data. Commands must not show
- * that as the present state, while the watcher needs to see it. Hence the two kinds of read clients.
+ * A node that has lost quorum still responds, but with stale data. Commands must not present that as the current state,
+ * whereas the watcher (which monitors the cluster) needs to see it. That's why there are two kinds of read client.
  */
 
 import { createHash } from 'node:crypto'
@@ -27,7 +28,11 @@ import type { Clusters, Proxmox } from '../proxmox/port.ts'
 import { withQuorumCheck } from '../proxmox/quorum-check.ts'
 import type { Runtime } from './runtime.ts'
 
-/** Addresses, token and trusted certificate of a cluster. @throws Error if this process has none of its tokens */
+/**
+ * Returns the endpoints, token and TLS settings for a cluster's client. Falls back to the other token if this process
+ * doesn't have the requested one.
+ * @throws Error if this process has neither token
+ */
 export function clientOptions(cluster: Config['clusters'][number], token: 'read' | 'act'): ProxmoxOptions {
   const { read, act } = cluster.tokens
   const wanted = token === 'act' ? act : read
@@ -55,12 +60,10 @@ const openClients = <P extends Proxmox>(
     config.clusters.map((cluster) => create({ ...clientOptions(cluster, token), nodes: nodes.get(cluster.name) })),
   )
 
-/** While many orders are planned at once, each list is requested only this often. */
+/** The pause between requests for the same list while many commands are being planned at once. */
 const crowdIntervalMs = 2000
 
-/**
- * For commands: reads with the read token, and rejects answers of a node without quorum, since they are out of date.
- */
+/** Creates the read clients for commands. They reject responses from a node without quorum, which are out of date. */
 export const openQuorumCheckedReaders = (settings: Settings) =>
   openClients(settings, 'read', (options) => {
     const proxmox = withMemberTracking(createProxmox(options), options.nodes)
@@ -68,8 +71,8 @@ export const openQuorumCheckedReaders = (settings: Settings) =>
   })
 
 /**
- * Reads the addresses and certificates of the nodes again when the cluster's status shows that one has joined or left.
- * Otherwise a new node could not answer for the others until `keepNodesKnown` runs next.
+ * Returns a client that rediscovers the nodes' addresses and certificates whenever the cluster status shows that a node
+ * has joined or left. Otherwise we couldn't fail over to a new node until the next run of `keepNodesKnown`.
  */
 function withMemberTracking(proxmox: Proxmox, knownNodes: KnownNodes | undefined): Proxmox {
   let trackedNames: string | undefined
@@ -80,12 +83,14 @@ function withMemberTracking(proxmox: Proxmox, knownNodes: KnownNodes | undefined
     await proxmox.learnNodes().catch(() => {})
     isLearning = false
 
-    // A joining node is listed before it has its certificate. Then the next status causes another try.
+    // A joining node is listed before it has a certificate. In that case, leave `trackedNames` unchanged so that the
+    // next status request tries again.
     if (!knownNodes || joinNames(knownNodes.members) === names) trackedNames = names
   }
 
   async function clusterStatus(options?: CallOptions) {
     const status = await proxmox.clusterStatus(options)
+    // Don't act on the member list of a node without quorum.
     if (trackedNames !== undefined && !status.cluster?.quorate) return status
 
     const names = joinNames(status.members)
@@ -97,22 +102,26 @@ function withMemberTracking(proxmox: Proxmox, knownNodes: KnownNodes | undefined
   return { ...proxmox, clusterStatus }
 }
 
+/** Returns the sorted node names as one string, so that two member lists are easy to compare. */
 function joinNames(nodes: readonly { name: string }[]): string {
   const names = nodes.map(({ name }) => name)
   return names.sort().join()
 }
 
 /**
- * For the watcher: reads with the read token, and returns each answer unchecked, because the watcher compares the nodes
- * itself.
+ * Creates the read clients for the watcher. They skip the quorum check, because the watcher compares the nodes'
+ * responses itself.
  */
 export const openReaders = (settings: Settings) =>
   openClients(settings, 'read', (options) => withMemberTracking(createProxmox(options), options.nodes))
 
-/** For workers: reads and changes with the acting token. */
+/** Creates the clients for workers, which use the `act` token for both reads and changes. */
 export const openWriters = (settings: Settings) => openClients(settings, 'act', createProxmoxWriter)
 
-/** A simulated node names an address such as 172.16.1.104, which a real machine may have. No client connects without a fingerprint. */
+/**
+ * The known nodes of a simulated cluster. A simulated node reports an address such as 172.16.1.104, which may belong to
+ * a real machine. So we only return fingerprints for loopback addresses, and no client connects without one.
+ */
 class LabNodes extends KnownNodes {
   readonly #hosts: Config['hosts']
 
@@ -121,7 +130,9 @@ class LabNodes extends KnownNodes {
     this.#hosts = hosts
   }
 
-  /** A host that has joined still answers at its configured endpoint, so the lab can lose its first node. */
+  /**
+   * Uses a joined host's configured endpoint, where it still responds, so that the lab survives losing its first node.
+   */
   override learn(members: readonly KnownNode[]): void {
     const reachableMembers = members.map((member) => {
       const host = this.#hosts.find(({ name }) => name === member.name)
@@ -136,7 +147,8 @@ class LabNodes extends KnownNodes {
 }
 
 /**
- * Addresses of each cluster's nodes, kept in `dataDir` so that a restart does not depend on the configured endpoints.
+ * Returns the known node addresses for each cluster. They are stored in `dataDir`, so that a restarted process doesn't
+ * depend on the configured endpoints being up.
  */
 export function openNodes(
   { clusters, hosts }: Config,
@@ -145,6 +157,7 @@ export function openNodes(
 ): ReadonlyMap<string, KnownNodes> {
   return new Map(
     clusters.map((cluster) => {
+      // Hash the endpoints and TLS settings, so that the stored nodes are ignored if those change.
       const settings = JSON.stringify([cluster.endpoints, readTlsTrust(cluster)])
       const trust = createHash('sha256').update(settings).digest('base64url')
       const file = new KnownNodesFile(join(dataDir, 'nodes', `${cluster.name}.json`), trust)
@@ -156,11 +169,11 @@ export function openNodes(
 const learnIntervalMs = 60_000
 
 /**
- * Reads the addresses and certificates of all nodes now and every minute, so that any of them can be asked when others
- * fail.
+ * Discovers the addresses and certificates of all nodes now and every minute, so that clients can fail over to any of
+ * them.
  *
- * A process that finds a change tells the others through Redis. They then read the cluster themselves, since only a
- * trusted node may name a certificate.
+ * A process that notices a change announces it through Redis. The other processes then query the cluster themselves,
+ * because we only accept certificates from a node that we already trust.
  */
 export function keepNodesKnown(
   { loops, nodes, prefix, queueRedis, subscriber }: Runtime,
@@ -171,7 +184,8 @@ export function keepNodesKnown(
     const proxmox = clusters.get(cluster)
     const known = nodes.get(cluster)!
     const channel = `${prefix}:members:${cluster}`
-    const runNow = (work: Promise<unknown>): void => void bestEffort(work, 'the loop makes up for it within a minute')
+    const runInBackground = (work: Promise<unknown>): void =>
+      void bestEffort(work, 'the loop makes up for it within a minute')
 
     async function learn(): Promise<void> {
       await proxmox.learnNodes()
@@ -179,15 +193,15 @@ export function keepNodesKnown(
     }
 
     async function followChange(announcedNames: string): Promise<void> {
-      const isNews = announcedNames !== joinNames(known.members)
-      if (isNews) await Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()])
+      const hasChanged = announcedNames !== joinNames(known.members)
+      if (hasChanged) await Promise.all([proxmox.clusterStatus(), proxmox.learnNodes()])
       await afterLearning?.(cluster)
     }
 
-    known.onChange = () => runNow(queueRedis.publish(channel, joinNames(known.members)))
-    runNow(subscriber.subscribe(channel))
+    known.onChange = () => runInBackground(queueRedis.publish(channel, joinNames(known.members)))
+    runInBackground(subscriber.subscribe(channel))
     subscriber.on('message', (from: string, names: string) => {
-      if (from === channel) runNow(followChange(names))
+      if (from === channel) runInBackground(followChange(names))
     })
     loops.start({ name: 'node-addresses', cluster, intervalMs: learnIntervalMs }, learn)
   }

@@ -1,21 +1,21 @@
 /**
- * Tells expected failures from bugs.
+ * Distinguishes expected failures from bugs.
  *
- * An expected one, such as a token that Proxmox refuses or a Redis that is down, becomes an error whose text says what
- * to do. Everything else is left to the caller, who logs it and shows only an id.
+ * An expected failure, such as Proxmox rejecting a token or Redis being down, is converted to an error whose text tells
+ * the user what to do. Anything else is left to the caller, which logs it and only shows the user an ID.
  */
 import type { Config } from '../config.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { findWriteRefusal } from '../engine/store/write-probe.ts'
 import { explain } from '../proxmox/explain.ts'
 
-/** Turns an error of Proxmox or Redis into one that says what to do. Undefined means a bug in Quorum. */
+/** Returns a function that converts a Proxmox or Redis error to a user-facing one, or to `undefined` if it is a bug. */
 export function createErrorExplainer(config: Config) {
   return (error: unknown, cluster?: string): UserError | Unavailable | undefined => {
     if (error instanceof UserError) return error
-    const configured = config.clusters.find(({ name }) => name === cluster) ?? config.clusters[0]
-    const token = configured?.tokens.act ?? configured?.tokens.read
-    const explained = explain(error, { cluster: configured?.name ?? '', user: token?.id ?? '' })
+    const clusterConfig = config.clusters.find(({ name }) => name === cluster) ?? config.clusters[0]
+    const token = clusterConfig?.tokens.act ?? clusterConfig?.tokens.read
+    const explained = explain(error, { cluster: clusterConfig?.name ?? '', user: token?.id ?? '' })
     if (explained) return explained
     if (error instanceof Unavailable) return error
     if (isRedisUnavailable(error)) return new Unavailable('redis-gone', { service: 'Redis', cause: error })
@@ -27,7 +27,10 @@ const unreachableRedis =
   /Connection is closed|enableOfflineQueue|ECONNREFUSED|max retries per request|Command timed out/i
 const unreadyRedis = /^(?:LOADING|CLUSTERDOWN|TRYAGAIN) /
 
-/** Redis cannot be reached, is not ready, or refuses writes because it is a replica, is out of memory or cannot save. */
+/**
+ * Returns whether Redis is unreachable, isn't ready, or is rejecting writes (because it is a replica, is out of memory
+ * or can't save).
+ */
 const isRedisUnavailable = (error: unknown): boolean =>
   error instanceof Error &&
   (unreachableRedis.test(error.message) ||

@@ -1,13 +1,14 @@
 /**
- * Imports every file of commands/ or workers/, so that adding a command needs no entry in a list.
+ * Imports every file in commands/ or workers/, so that a new command doesn't have to be registered anywhere.
  *
- * The bundle has no such folders. There, src/tooling/bundle.mjs replaces this file with one that imports each by name.
+ * The production bundle doesn't have these folders, so src/tooling/bundle.mjs replaces this file with one that imports
+ * each file by name.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** @returns the default export of each file with its path in the folder, such as `vm/create`, sorted by file name */
+/** Returns each file's default export and its path within the folder (such as `vm/create`), sorted by file name. */
 export async function importFolder(folder: 'commands' | 'workers'): Promise<{ path: string; loaded: unknown }[]> {
   const root = fileURLToPath(new URL(`../../${folder}/`, import.meta.url))
   const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => /(?<!\.d)\.[jt]s$/.test(file))

@@ -1,13 +1,13 @@
 /**
- * Serves answer files, with which Proxmox's installer sets up a host without a keyboard.
+ * Serves the answer files that let the Proxmox installer set up a host unattended.
  *
- * `quorum medium pve4` prints the command that builds an installation medium with the URL of this listener. The
- * installer boots from it, sends the machine's serial number and MAC addresses, and asks for its file. At the end it
- * calls a second URL.
+ * `quorum medium pve4` prints the command that builds an installation medium with this listener's URL. The installer
+ * boots from that medium, sends the machine's serial number and MAC addresses, and requests its answer file. When it is
+ * done, it calls a second URL.
  *
- * The file makes the installer erase a disk, and contains the hash of root's password. So it is served only to the
- * configured machine, only once, and only within the time (the window) that `node prepare` has opened. If the answer is
- * lost after the window was used up, the file is not served again.
+ * The file makes the installer erase a disk, and it contains the hash of root's password. So we only serve it to the
+ * configured machine, only once, and only during the time window that `node prepare` opened. Even if our response gets
+ * lost, the file isn't served a second time.
  */
 
 import { X509Certificate } from 'node:crypto'
@@ -36,7 +36,10 @@ const texts = defineTexts({ en: installEn, es: installEs })
 const listInstallableHosts = ({ hosts }: Config): InstallableHost[] =>
   hosts.filter((host): host is InstallableHost => host.install?.passwordHash !== undefined && host.mac !== undefined)
 
-/** Returns the URL for installers: the configured one, or else that of the listener unless it listens on all addresses. */
+/**
+ * Returns the base URL for installers: the configured URL, or else the listener's address. Returns `undefined` if there
+ * is no listener, or if it listens on all addresses and no URL is configured.
+ */
 export function installUrl({ http }: Config, port = http.install?.listen.port): string | undefined {
   if (!http.install) return undefined
   if (http.install.url !== undefined) return http.install.url
@@ -46,11 +49,11 @@ export function installUrl({ http }: Config, port = http.install?.listen.port): 
   return `http${http.tls ? 's' : ''}://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** The installer pins our own certificate by this fingerprint. */
+/** Returns the fingerprint of our TLS certificate, which the installer pins, or `undefined` without TLS. */
 export const readFingerprint = ({ http }: Config): string | undefined =>
   http.tls && new X509Certificate(readFileSync(http.tls.cert)).fingerprint256
 
-/** Writes the command that prepares an installation medium, on a machine that has Proxmox's assistant. */
+/** Returns the shell command that builds an installation medium. It needs Proxmox's auto-install assistant. */
 export function mediumCommand(config: Config, url: string, host: string, recordCrypto: RecordCrypto): string {
   const parts = [
     'proxmox-auto-install-assistant prepare-iso proxmox-ve.iso --fetch-from http',
@@ -70,7 +73,7 @@ const openWindows = (runtime: Runtime) =>
     now: Date.now,
   })
 
-/** Unattended installation as commands see it; `url` is known where a listener is configured. */
+/** Returns the service that commands use to list installable hosts and to open and close their time windows. */
 export function openInstalls(runtime: Runtime): Installs {
   const { config } = runtime
   const windows = openWindows(runtime)
@@ -86,7 +89,7 @@ export function openInstalls(runtime: Runtime): Installs {
   }
 }
 
-/** Opens the listener for answer files, if it is configured and some host is to be installed. */
+/** Starts the HTTP listener for answer files, unless it isn't configured or no host is set up for installation. */
 export async function openInstallListener(
   runtime: Runtime,
 ): Promise<{ url: string; close(): Promise<void> } | undefined> {
@@ -105,8 +108,8 @@ export async function openInstallListener(
 }
 
 /**
- * Decides who gets an answer file, and reports each request in the chat. A host gets its file once, and only during the window
- * that `node prepare` has opened for it.
+ * Decides who gets an answer file, and reports requests in the chat. A host gets its file once, and only during the
+ * window that `node prepare` opened for it.
  */
 class AnswerFileService {
   url: string | undefined
@@ -118,6 +121,10 @@ class AnswerFileService {
     this.#windows = openWindows(runtime)
   }
 
+  /**
+   * Handles an installer's request for its answer file. `token` identifies the host, and `from` is the requester's
+   * address. Returns the file or the reason for refusing it.
+   */
   readonly ask = async (token: string, machine: Machine, from: string) => {
     const host = this.#findHost(token)
     const state = host && (await this.#windows.state(host.name))
@@ -130,15 +137,16 @@ class AnswerFileService {
     if (!isSameMachine(host, machine)) return refuse('wrong-machine')
     if (state.served) return refuse('served-before')
 
-    const answer = this.#writeAnswerFile(host, state, token, machine)
+    const answer = this.#buildAnswer(host, state, token, machine)
     if (answer instanceof UserError) {
       await this.#postMisfit(host, state, answer)
       return { refused: 'misfit' as const }
     }
 
     const { by } = state.window
-    // The file makes the installer erase a disk, so the audit trail is written first.
+    // Write the audit entry first, because the file makes the installer erase a disk.
     await this.#runtime.audit.log.append({ kind: 'effect', who: by, line: `answer file for ${host.name} to ${from}` })
+    // Claim the window. If several requests race, only one of them succeeds.
     if (!(await this.#windows.serve(host.name))) return refuse('served-before')
 
     const { disk } = host.install
@@ -152,6 +160,10 @@ class AnswerFileService {
     return { answer }
   }
 
+  /**
+   * Handles the installer's completion callback by announcing it and closing the window. Returns `false` if the caller
+   * isn't a machine that was served its file.
+   */
   readonly installed = async (token: string, machine: Machine, address: string | undefined): Promise<boolean> => {
     const host = this.#findHost(token)
     const state = host && (await this.#windows.state(host.name))
@@ -169,8 +181,11 @@ class AnswerFileService {
     return true
   }
 
-  /** The file is written before the window is used up, so that an installer that would not take it changes nothing. */
-  #writeAnswerFile(
+  /**
+   * Builds the answer file, or returns an error if the settings don't suit this installer. We do this before using up
+   * the window, so that an installer that would reject the file changes nothing.
+   */
+  #buildAnswer(
     host: InstallableHost,
     { window }: WindowState,
     token: string,
@@ -187,6 +202,7 @@ class AnswerFileService {
     }
   }
 
+  /** Reports in the chat why the settings don't suit the installer. */
   async #postMisfit(host: InstallableHost, state: WindowState, { code, values }: UserError): Promise<void> {
     const { misfit, why } = texts[state.window.language]
     const text = interpolateUnchecked(why[code as keyof typeof why], values)
@@ -196,7 +212,10 @@ class AnswerFileService {
   #findHost = (token: string): InstallableHost | undefined =>
     listInstallableHosts(this.#runtime.config).find(({ name }) => this.#windows.tokenOf(name) === token)
 
-  /** All refusals of a window share one card, so that nobody fills the channel by asking. */
+  /**
+   * Reports a refused request. All refusals in a window update the same chat message, so that repeated requests can't
+   * flood the channel.
+   */
   async #postRefusal(
     host: InstallableHost,
     state: WindowState,

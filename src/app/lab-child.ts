@@ -1,8 +1,8 @@
 /**
- * Runs the bot or the worker of `quorum lab` as a child process, and defines the messages that it exchanges with the
- * lab.
+ * Runs the bot or worker of `quorum lab` (Quorum on a simulated cluster) as a child process, and defines the IPC
+ * messages that it exchanges with the parent.
  *
- * They are separate processes so that a person can kill one and watch its jobs go on, and so that a new build can
+ * They are separate processes so that a user can kill one and watch its jobs continue, and so that a new build can
  * restart both while the simulated cluster keeps its state.
  */
 
@@ -13,7 +13,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { UpsConfig } from '../config/assemble.ts'
 import type { ClockSample } from './lab-time.ts'
 
-/** Sent to the child over its private channel, so that no secret is in a file or in the environment. */
+/** The child's settings. They are sent over IPC so that no secret ends up in a file or in the environment. */
 export interface LabSettings {
   cluster: {
     endpoints: string[]
@@ -27,43 +27,48 @@ export interface LabSettings {
   hosts: { name: string; endpoint: string }[]
   /** Used only by the worker. */
   rootPassword: string
+  /** The URL of the simulator's control API. */
   control: string
-  /** The port of the page where people enter secrets. The worker needs it for its links. */
+  /** The port of the web page where users enter secrets. The worker needs it to build links. */
   linkPort: number
   redisUrl: string | undefined
   prefix: string
-  /** How often the lab has been reset. */
+  /** How many times the lab has been reset. */
   resets?: number
-  /** The JSON log of bot and worker goes here, so that the terminal stays readable. */
+  /** The file for the bot's and worker's JSON logs, which keeps them out of the terminal. */
   logFile: string
 }
 
-/** The first message to a child has the settings too; later ones only report a new speed of the clock. */
+/** Updates the child's simulated clock after a speed change. The first message also contains the `LabSettings`. */
 export interface ClockMessage {
   clock: ClockSample
 }
 
 export interface ReadyMessage {
-  /** Address of the web chat, from the bot. */
+  /** The web chat's URL. Only the bot sends this. */
   chatUrl?: string | undefined
 }
 
-/** Asks the bot to forget the cluster. It answers with a `ReadyMessage`. */
+/** Asks the bot to discard what it knows about the cluster. The bot replies with a `ReadyMessage`. */
 export const forgetMessage = 'forget'
 
 const restartAfterMs = 300
-/** This wait follows an exit before the child was ready, such as from a mistake in a file that was just saved. */
+/** The longer restart delay for a child that exited before it was ready, such as after saving a file with a bug. */
 const retryAfterMs = 3000
+/** How long a child gets to exit after SIGTERM before we send SIGKILL. */
 const killAfterMs = 4000
 
-/** The bot or the worker of the lab, as a process that is started again whenever it ends. */
+/** Supervises the lab's bot or worker process, restarting it whenever it exits. */
 export class LabChild {
-  /** The address of the web chat if this is the bot. Rejects if the first start fails. */
+  /**
+   * Resolves when the child is first ready, with the web chat's URL if it is the bot. Rejects if the first start fails.
+   */
   readonly ready: Promise<string | undefined>
   readonly #name: 'lab-bot' | 'lab-worker'
   readonly #settings: LabSettings
   readonly #readClock: () => ClockSample
   #process!: ChildProcess
+  /** The last process that reported ready. It differs from `#process` while a new one is starting. */
   #readyProcess: ChildProcess | undefined
   #isStopping = false
   #isRestarting = false
@@ -75,7 +80,7 @@ export class LabChild {
     this.ready = new Promise((resolve, reject) => this.#start(resolve, reject))
   }
 
-  /** After the first start `resolve` and `reject` have no effect. */
+  /** Forks the child. `resolve` and `reject` settle `ready`, so they have no effect after the first start. */
   #start(resolve: (chatUrl: string | undefined) => void, reject: (error: Error) => void): void {
     let isReady = false
 
@@ -107,7 +112,7 @@ export class LabChild {
     if (this.#process.connected) this.#process.send({ clock: this.#readClock() } satisfies ClockMessage)
   }
 
-  /** Resolves when the bot has done it. One that is just starting is asked when it is ready. */
+  /** Sends `forgetMessage` and waits for the bot's reply. If the bot is starting or exits, retries once it is ready. */
   async forgetCluster(): Promise<void> {
     while (!this.#isStopping) {
       const child = this.#process
@@ -128,24 +133,24 @@ export class LabChild {
     }
   }
 
-  /** Ends the process without waiting for its jobs. It is not started again. */
+  /** Kills the process without waiting for its jobs, and doesn't restart it. */
   kill(): Promise<void> {
     this.#process.kill('SIGKILL')
     return this.stop()
   }
 
-  /** Ends the process; it is started again because it has ended. */
+  /** Terminates the process, which makes the `exit` handler start a new one. */
   restart(): void {
     this.#isRestarting = true
-    this.#end(this.#process)
+    this.#terminate(this.#process)
   }
 
   stop(): Promise<void> {
     this.#isStopping = true
-    return this.#end(this.#process)
+    return this.#terminate(this.#process)
   }
 
-  #end(child: ChildProcess): Promise<void> {
+  #terminate(child: ChildProcess): Promise<void> {
     if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
 
     return new Promise((resolve) => {

@@ -1,3 +1,7 @@
+/**
+ * Tracks the language of the user of `quorum lab`, so that messages that don't reply to a command, such as incident
+ * alerts, can be shown in that language.
+ */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { type Language, pickLanguage } from '../core/language.ts'
 import type { Dispatch } from '../dialog/dispatch.ts'
@@ -6,10 +10,7 @@ import type { DispatchServices } from '../orders/events.ts'
 
 type Handler = Pick<Dispatch, 'handleLine' | 'click'>
 
-/**
- * The language of the person who uses the lab, for cards that answer no command, such as incidents. The bot learns it and the
- * worker needs it, so it is kept in a file.
- */
+/** Stores the language in a file, because the bot detects it but the worker process needs it too. */
 export class LabLanguage {
   readonly #file: string
   #browserLanguage: Language | undefined
@@ -23,14 +24,19 @@ export class LabLanguage {
     return pickLanguage(readFileSync(this.#file, 'utf8')) ?? 'en'
   }
 
-  /** Only a change counts, so that somebody who writes Spanish in an English browser keeps Spanish. */
+  /**
+   * Adopts the browser's language, but only when it changes. That way a user who writes Spanish in an English browser
+   * keeps getting Spanish.
+   */
   noteBrowser(locales: readonly string[]): void {
     const language = pickLanguage(...locales) ?? this.#browserLanguage ?? 'en'
     if (language !== this.#browserLanguage) this.#write(language)
     this.#browserLanguage = language
   }
 
-  /** Returns a handler that also learns from each typed line. */
+  /**
+   * Wraps a handler so that each typed message updates the language, from the user's preference or the message's text.
+   */
   observe(handler: Handler, { preferences, catalogue }: DispatchServices): Handler {
     return {
       click: (clicked) => handler.click(clicked),
@@ -44,6 +50,7 @@ export class LabLanguage {
     }
   }
 
+  /** Replaces the file atomically, so that the worker never reads it half-written. */
   #write(language: Language): void {
     writeFileSync(`${this.#file}.new`, language)
     renameSync(`${this.#file}.new`, this.#file)

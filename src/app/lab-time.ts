@@ -1,32 +1,35 @@
-/** One reading of the simulated clock, from which another process computes its time. */
+/** A snapshot of the lab's simulated clock, from which another process can extrapolate the simulated time. */
 export interface ClockSample {
-  /** Milliseconds of real time. */
+  /** The real time of the snapshot, in milliseconds. */
   at: number
-  /** Milliseconds of simulated time. */
+  /** The simulated time at that moment, in milliseconds. */
   shows: number
+  /** How many times faster than real time the simulated clock runs. */
   speed: number
 }
 
 /**
- * Computes the simulated time in the bot and the worker, in milliseconds. A change to a slower speed arrives a little late;
- * the time then stays the same until the simulated clock has caught up, because it must never go back.
+ * Computes the simulated time, in milliseconds, in the lab's bot and worker processes.
+ *
+ * When the simulator slows down, we hear about it slightly late and have already run ahead. Time must never go
+ * backwards, so it then stands still until the simulated clock catches up.
  */
 export class LabTime {
-  #reading: ClockSample
+  #sample: ClockSample
   #latest = 0
   readonly #realTime: () => number
 
-  constructor(reading: ClockSample, realTime: () => number = Date.now) {
-    this.#reading = reading
+  constructor(sample: ClockSample, realTime: () => number = Date.now) {
+    this.#sample = sample
     this.#realTime = realTime
   }
 
-  follow(reading: ClockSample): void {
-    this.#reading = reading
+  follow(sample: ClockSample): void {
+    this.#sample = sample
   }
 
   now = (): number => {
-    const { at, shows, speed } = this.#reading
+    const { at, shows, speed } = this.#sample
     this.#latest = Math.max(this.#latest, Math.round(shows + (this.#realTime() - at) * speed))
     return this.#latest
   }

@@ -1,9 +1,9 @@
 /**
- * Runs the files of dist/bundle with V8's code cache, because compiling them would take a third of each start.
+ * Loads the files in dist/bundle using V8's code cache, because compiling them would take a third of the startup time.
  *
- * Node 20 has no such cache for its own loaders. So the bundle is CommonJS, and this file stands in for `require` between
- * its files. src/tooling/bundle.mjs writes the caches when it builds the bundle; nothing is written at run time.
- * They serve only the start: V8 rejects them once `limitGarbage` has changed its flags.
+ * Node 20 has no such cache for its own module loaders. So the bundle is CommonJS, and this file replaces `require`
+ * between the bundle's files. src/tooling/bundle.mjs writes the caches at build time, and nothing is written at run
+ * time. The caches only help during startup, since V8 rejects them once `limitGarbage` has changed its flags.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -11,17 +11,20 @@ import { basename, dirname, join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { Script } from 'node:vm'
 
-/** Larger files, such as discord.js or all commands, are mostly code that never runs. Compiled, it would only take memory. */
+/**
+ * The largest file that we compile in full. Larger ones, such as discord.js or the bundle of all commands, are mostly
+ * code that never runs, and compiling it would only waste memory.
+ */
 const maxEagerBytes = 1_000_000
 
 const modules = new Map<string, { exports: unknown }>()
 
-/** Runs a file once, and returns its exports. */
+/** Like `require` for a bundled file: runs the file the first time and returns its exports. */
 export function loadBundled(file: string): unknown {
   const loaded = modules.get(file)
   if (loaded) return loaded.exports
 
-  // Stored before the file runs, because two files can require each other.
+  // Register the module before running it, because two files can require each other.
   const module = { exports: {} }
   modules.set(file, module)
 
@@ -31,20 +34,24 @@ export function loadBundled(file: string): unknown {
   try {
     compile(file).runInThisContext()(module.exports, Object.assign(require, requirePackage), module, file, folder)
   } catch (error) {
-    // The next import would otherwise get half of the exports instead of this error.
+    // Forget the module, or the next import would get incomplete exports instead of this error.
     modules.delete(file)
     throw error
   }
   return module.exports
 }
 
-/** @public */
+/**
+ * Compiles a bundled file and writes its code cache. Called by src/tooling/bundle.mjs.
+ * @public
+ */
 export function writeCodeCache(file: string): void {
-  // V8 compiles a function at its first call, so the cache would hold little more than the top level of the file.
+  // Compile eagerly. V8 normally compiles a function on its first call, so the cache would hold little more than the
+  // file's top level.
   if (statSync(file).size <= maxEagerBytes) setFlagsFromString('--no-lazy')
   const script = compile(file)
 
-  // The default comes back first, because V8 rejects a cache that was written under other flags.
+  // Restore the default first, because V8 rejects a cache that was written with different flags.
   setFlagsFromString('--lazy')
   writeFileSync(getCachePath(file), script.createCachedData())
 }
@@ -52,9 +59,12 @@ export function writeCodeCache(file: string): void {
 function compile(file: string): Script {
   const source = `(function (exports, require, module, __filename, __dirname) {${readFileSync(file, 'utf8')}\n})`
   const cachedData = existsSync(getCachePath(file)) ? readFileSync(getCachePath(file)) : undefined
-  // The cache stores this name for stack traces. A whole path would be that of the machine that built the package.
+  // Use the base name, because the cache stores it for stack traces and a full path would be the build machine's.
   return new Script(source, { filename: basename(file), cachedData })
 }
 
-/** A cache fits only the Node that wrote it. Any other finds none, and parses the source. */
+/**
+ * Returns the cache's path. A cache only works for the Node version and platform that wrote it, so others find no file
+ * and parse the source instead.
+ */
 const getCachePath = (file: string): string => `${file}.${process.version}-${process.platform}-${process.arch}.cache`

@@ -1,9 +1,10 @@
 /**
- * The schema of quorum.yaml: every key, its kind of value and its default. The reference documentation is generated
- * from it, and cross-checks.ts has the rules that involve several values.
+ * The zod schema of quorum.yaml, with every key, its type and its default. The reference documentation is generated
+ * from it. Rules that involve several values are in cross-checks.ts.
  *
- * The schema depends on the process that reads the file, because a secret or a file is required only where it is used.
- * Defaults are given with zod's `prefault`, which parses them like input, so they are written as in the file: `'2s'`.
+ * The schema depends on which process reads the file, because a secret or file is only required by the processes that
+ * use it. Defaults use zod's `prefault`, which parses them like user input, so they are written as they would be in the
+ * file: `'2s'`.
  */
 import { z } from 'zod'
 import { eventKinds, severities } from '../core/cluster-events.ts'
@@ -70,6 +71,10 @@ const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for examp
 })
 
 const soloDelay = duration('1s', '24h')
+/**
+ * The `approvals.solo` setting, for requests that nobody else can approve. It parses to a delay in milliseconds before
+ * the requester confirms again, `'name'` to confirm by typing the target's name, or `undefined` for `off`.
+ */
 const soloMode = z
   .unknown()
   .transform((value, context): number | 'name' | undefined => {
@@ -81,14 +86,15 @@ const soloMode = z
   })
   .register(expectations, { expects: 'off, name, or a duration from 1s to 24h' })
 
-const steps = list(
+const escalationSteps = list(
   map({ after: duration('0s', '24h'), notify: list(oneOf('channel', 'person', 'pager', 'next'), '[channel, person]') }),
   '[{ after: 0s, notify: [channel] }]',
 )
 
-/** A severity for each kind of event, instead of its own. */
+/** An optional severity for each kind of event, which overrides its default. */
 const eventSeverities = Object.fromEntries(eventKinds.map((kind) => [kind, oneOf(...severities).optional()]))
 
+/** The guest or node that Quorum itself runs on. */
 const quorumLocation = map({ guest: wholeNumber(100, 999_999_999).optional(), node: nodeName.optional() })
 
 const token = map({ id: tokenId, secret: tokenSecret })
@@ -128,7 +134,7 @@ const roleGrant = map({
 
 const person = map({
   name,
-  // Somebody who has a push contact needs no account; cross-checks.ts requires one of the two.
+  // A user with a push contact doesn't need a chat account. cross-checks.ts requires at least one of the two.
   ids: list(identity, '["slack:U1", "discord:42"]', 0).prefault([]),
   language: language.optional(),
   tz: timeZone.optional(),
@@ -147,7 +153,11 @@ const oncall = map({
   tz: timeZone.prefault('UTC'),
   rotation: map({ everyone: list(name, '[ana, luis]'), handoff: handoff.prefault('mon 09:00') }).optional(),
   quiet: quietHours.optional(),
-  policy: map({ critical: steps.optional(), warning: steps.optional(), info: steps.optional() }).prefault({}),
+  policy: map({
+    critical: escalationSteps.optional(),
+    warning: escalationSteps.optional(),
+    info: escalationSteps.optional(),
+  }).prefault({}),
   pager: map({ url: safeUrl, key: tokenSecret.optional(), hookSecret: secret.optional() }).optional(),
   severity: map(eventSeverities).prefault({}),
 })
@@ -160,14 +170,17 @@ const guestKey = matching(
   'Write "vm:NUMBER", "ct:NUMBER" or "CLUSTER/vm:NUMBER", in quotes.',
 )
 
-/** Numbers of students. All their clusters run in one process. */
+/** The default and maximum number of students in a class. All their simulated clusters run in one process. */
 export const classSizes = { usual: 30, largest: 60 }
 
-/** The keys of quorum.yaml. `role` decides which secrets must be set; relative paths start at `folder`. */
+/**
+ * Builds the schema for one kind of process. `role` decides which secrets are required, and relative paths are resolved
+ * against `folder`.
+ */
 export function fileSchema(role: ProcessRole, folder: string) {
-  // A secret is required only in the process that uses it.
-  const secretFor = <T extends z.ZodType>(kind: T, ...place: string[]) =>
-    findSecretUse(role, place) === 'needs' ? kind : kind.optional()
+  // Make a secret optional unless this process needs it.
+  const secretFor = <T extends z.ZodType>(schema: T, ...path: string[]) =>
+    findSecretUse(role, path) === 'needs' ? schema : schema.optional()
 
   const reachesClusters = role !== 'lab' && role !== 'tool'
   const tls = map({
@@ -187,7 +200,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
     runsQuorumOn: quorumLocation.optional(),
   })
   const clustersExample = '[{ name: main, endpoints: […], token: { id: …, secret: … } }]'
-  // The lab brings clusters of its own.
+  // The lab (Quorum on a simulator) provides its own clusters, so it doesn't require any.
   const clusters = role === 'lab' ? list(cluster, clustersExample, 0).prefault([]) : list(cluster, clustersExample)
 
   const host = map({
@@ -200,7 +213,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
     install: installMap(secretFor(passwordHash, 'hosts', '*', 'install', 'passwordHash')).optional(),
   })
 
-  // Only the bot serves TLS.
+  // Only the bot serves TLS, so other processes don't need to be able to read these files.
   const tlsFile = file(folder, { mustBeReadable: role === 'bot' })
   const http = map({
     listen: listenAddress.optional(),
@@ -223,12 +236,12 @@ export function fileSchema(role: ProcessRole, folder: string) {
   })
   const power = map({ redfish: redfish.optional(), webhook: secretUrl.optional(), mac: mac.optional() })
 
-  // Only workers send push notifications.
-  const ntfyAuthority = file(folder, { mustBeReadable: role === 'worker' || role === 'root-worker' })
+  // Only workers send push notifications, so only they need to read the CA file.
+  const ntfyCaFile = file(folder, { mustBeReadable: role === 'worker' || role === 'root-worker' })
   const ntfy = map({
     url: secretFor(ntfyTopicUrl, 'people', '*', 'ntfy', 'url'),
     token: tokenSecret.optional(),
-    tls: map({ ca: ntfyAuthority }).optional(),
+    tls: map({ ca: ntfyCaFile }).optional(),
   })
   const pushoverUser = map({ user: secretFor(pushoverKey, 'people', '*', 'pushover', 'user') })
   const personWithContacts = map({ ...person.shape, ntfy: ntfy.optional(), pushover: pushoverUser.optional() })

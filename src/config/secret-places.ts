@@ -1,26 +1,27 @@
 /**
- * Which kind of process may read which secret of quorum.yaml.
+ * Defines which kind of process may read which secret in quorum.yaml.
  *
- * The bot takes input from everybody in the chat, so it does not get the token for acting or root's password, unless
- * one token serves for both reading and acting. The same table also marks the values that an error message must never
- * quote.
+ * The bot handles input from everyone in the chat, so it doesn't get the `act` token (which can change the cluster) or
+ * root's password. The exception is a cluster that uses a single token for both reading and acting. The same table also
+ * tells us which values an error message must never quote.
  */
 import type { Path } from './faults.ts'
 
 /**
- * Which process is asking. `root-worker` is `quorum worker --root`; `tool` is any short command (`doctor`,
- * `register`, `audit verify`, `secret set`, `web-login`).
+ * The kind of process that is reading the configuration. `root-worker` is `quorum worker --root`, and `tool` is any
+ * short-lived command (`doctor`, `register`, `audit verify`, `secret set`, `web-login`).
  */
 export type ProcessRole = 'bot' | 'worker' | 'root-worker' | 'lab' | 'tool'
 
-/** `needs`: the secret must be set. `may`: it is used if it is set. */
+/** How a process uses a secret: `needs` if it must be set, or `may` if it is used when available. */
 export type SecretUse = 'needs' | 'may'
 
 /**
- * Which kind of process uses which secret. For all others it is not read and not in their `Config`. `*` is any index or key.
+ * The processes that use each secret, by its path in quorum.yaml, where `*` is any index or key. Other processes don't
+ * read the secret, and it isn't in their `Config`.
  *
- * The bot has the token `read`, workers also `act`, and only the root worker root's password. Only the bot has the tokens of
- * the chats. The lab has no secret of real clusters or of alerts.
+ * The bot gets the `read` token, workers also get `act`, and only the root worker gets root's password. Workers never
+ * get the chat tokens. The lab (Quorum on a simulator) gets no secrets for real clusters or alerts.
  */
 const usesByPlace: Readonly<Record<string, Partial<Record<ProcessRole, SecretUse>>>> = {
   'clusters.*.token': { bot: 'needs', worker: 'needs', 'root-worker': 'needs', tool: 'may' },
@@ -46,22 +47,24 @@ const usesByPlace: Readonly<Record<string, Partial<Record<ProcessRole, SecretUse
   'power.*.webhook': { worker: 'needs', 'root-worker': 'needs' },
 }
 
-const places = Object.keys(usesByPlace).map((name) => ({ name, parts: name.split('.') }))
+const secretPaths = Object.keys(usesByPlace).map((name) => ({ name, parts: name.split('.') }))
 
 const isAtOrBelow = (parts: readonly string[], path: Path): boolean =>
   path.length >= parts.length && parts.every((part, i) => part === '*' || part === String(path[i]))
 
-/** The place in the table that `path` is or lies below. Nothing there may be printed. */
+/** Returns the secret's entry in the table if `path` is a secret or part of one. Such a value must never be printed. */
 export const secretPlace = (path: Path): string | undefined =>
-  places.find(({ parts }) => isAtOrBelow(parts, path))?.name
+  secretPaths.find(({ parts }) => isAtOrBelow(parts, path))?.name
 
-/** How `role` uses the value at `path`; `open` if that is no secret. */
+/** Returns how `role` uses the secret at exactly `path`, or `open` if the table has no such secret. */
 export function findSecretUse(role: ProcessRole, path: Path): SecretUse | 'never' | 'open' {
-  const place = places.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
+  const place = secretPaths.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
   return place ? (usesByPlace[place.name]?.[role] ?? 'never') : 'open'
 }
 
-/** Whether `role` reads the value at `path`, which may be a part of a secret, such as the `secret` of a token. */
+/**
+ * Returns whether `role` reads the value at `path`, which may be part of a secret, such as a token's `secret` field.
+ */
 export function mayRead(role: ProcessRole, path: Path): boolean {
   const place = secretPlace(path)
   return place === undefined || usesByPlace[place]?.[role] !== undefined

@@ -1,11 +1,17 @@
-/** Lets a push contact be written as its one required value: `ntfy: URL` means `ntfy: { url: URL }`. */
+/**
+ * Expands the short form of push notification settings in quorum.yaml, where a section is written as just its one
+ * required value. For example, `ntfy: URL` means `ntfy: { url: URL }`.
+ */
 
 type Values = Record<string, unknown>
 
 export const isMap = (value: unknown): value is Values =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Runs before references are filled in, since only the long form tells which process may read a secret. */
+/**
+ * Returns the file's contents with all shorthands expanded. This must run before `${…}` references are resolved,
+ * because the rules for which process may read a secret use the long form's paths.
+ */
 export function expandShorthands(file: unknown): unknown {
   if (!isMap(file)) return file
 
@@ -17,7 +23,7 @@ export function expandShorthands(file: unknown): unknown {
   return expanded
 }
 
-/** @param mainKeys for each key of the section, the key below it that a single value stands for */
+/** @param mainKeys maps each key that allows a shorthand to the nested key that the single value belongs under */
 function expand(section: unknown, mainKeys: Record<string, string>): unknown {
   if (!isMap(section)) return section
 

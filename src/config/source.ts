@@ -1,10 +1,10 @@
 /**
- * Parses a YAML file into plain values, and remembers where each one stands, so that a later check can report
+ * Parses a YAML file into plain values and remembers each value's position, so that later validation can report
  * `clusters[0].poll` with its line and column.
  *
- * Before parsing, the text is cleaned of what pasting adds, its `${…}` references are masked, and its size is checked.
- * None of this moves a value. Syntax errors get Quorum's own texts, because the parser's messages quote the file, which
- * can contain secrets.
+ * Before parsing, we clean up copy-and-paste artifacts, mask `${…}` references and check the size limits. None of this
+ * moves a value. Syntax errors use our own texts, because the parser's messages quote the file, which can contain
+ * secrets.
  */
 import { type Document, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import { type Fault, type Path, pathText } from './faults.ts'
@@ -16,11 +16,11 @@ import { YamlReader } from './yaml-reader.ts'
 
 export interface Source {
   data: unknown
-  /** The position of a value, or of the innermost existing one around it. */
+  /** Returns the position of the value at `path`, or of its closest ancestor if the value is missing. */
   at(path: Path): { line: number; column: number }
-  /** The position of the key of that value. */
+  /** Returns the position of the value's key. */
   atKey(path: Path): { line: number; column: number }
-  /** A scalar as written, without quotes; undefined for maps and lists. */
+  /** Returns a scalar's original text without quotes, or `undefined` for maps and lists. */
   written(path: Path): string | undefined
 }
 
@@ -28,7 +28,10 @@ export interface SourceFault extends Fault {
   cause: SyntaxCause
 }
 
-/** Reads YAML 1.2, and so JSON. A key without a value counts as absent. `${…}` needs no quotes, also inside of `{ }`. */
+/**
+ * Parses YAML 1.2, which includes JSON. A key without a value is treated as missing, and `${…}` doesn't need quotes,
+ * even inside `{ }`. `source` is `undefined` if the text has syntax errors or exceeds a limit.
+ */
 export function readSource(text: string): { source?: Source; faults: SourceFault[] } {
   const lines = new LineCounter()
   const toPosition = (offset: number) => {
@@ -52,7 +55,7 @@ export function readSource(text: string): { source?: Source; faults: SourceFault
     ...findDuplicateKeyOffsets(doc).map((offset) => faultAt(offset, 'DUPLICATE_KEY')),
   ]
 
-  // A file that is indented with tabs has many other errors, which would hide the cause.
+  // A file that is indented with tabs causes many other errors. Report only the tabs, so that the cause is clear.
   const tabFaults = syntaxFaults.filter(({ cause }) => cause === 'TAB_AS_INDENT')
   if (syntaxFaults.length > 0) return { faults: firstOfEachLine(tabFaults.length > 1 ? tabFaults : syntaxFaults) }
 
@@ -76,13 +79,16 @@ export function readSource(text: string): { source?: Source; faults: SourceFault
   return { source, faults }
 }
 
-/** One missing quote causes many errors in its line, of which the first is the helpful one. */
+/** Keeps only the first error on each line. One missing quote causes many errors, and the first is the useful one. */
 function firstOfEachLine(faults: SourceFault[]): SourceFault[] {
   const ordered = faults.toSorted((a, b) => a.line - b.line || a.column - b.column)
   return ordered.filter((fault, i) => fault.line !== ordered[i - 1]?.line)
 }
 
-/** The parser's own check compares each key with all others, which takes seconds in a large map. */
+/**
+ * Returns the offsets of duplicate keys. We don't use the parser's own check, because it compares every pair of keys
+ * and takes seconds on a large map.
+ */
 function findDuplicateKeyOffsets(doc: Document): number[] {
   const offsets: number[] = []
   visit(doc, {

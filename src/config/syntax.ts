@@ -1,10 +1,10 @@
-/** The sentence and the hint for each way in which a file can fail to be usable YAML. */
+/** The error text and hint for each kind of YAML syntax error, including exceeded limits and stray characters. */
 import type { ErrorCode } from 'yaml'
 import type { FaultText } from './faults.ts'
 import type { StrayCharacter } from './pasted-yaml.ts'
 import { type ExceededLimit, yamlLimits } from './yaml-limits.ts'
 
-/** Why a text is no usable YAML: an error of the parser, or one of Quorum's own. */
+/** Why a text isn't usable YAML: an error code from the parser (in capitals) or from our own checks. */
 export type SyntaxCause = ErrorCode | ExceededLimit | StrayCharacter | 'unknown-alias' | 'circular-alias' | 'bad-key'
 
 const otherError: FaultText = {
@@ -12,7 +12,7 @@ const otherError: FaultText = {
   hint: 'Look at this line and the one above: an unclosed quote or bracket, a missing ": ", or wrong indentation.',
 }
 
-/** The parser's own messages quote the file, which can contain secrets. */
+/** Our replacements for the parser's messages, which quote the file and so could reveal secrets. */
 const problems: Partial<Record<SyntaxCause, FaultText>> = {
   'too-deep': {
     says: 'is nested too deeply',

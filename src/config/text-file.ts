@@ -1,16 +1,18 @@
 /**
- * Reads the small text files of the configuration, whichever editor or system saved them. Windows tools can write
- * UTF-16, a byte order mark and CRLF, and read as plain UTF-8 those would end up in keys and passwords.
+ * Reads small configuration files regardless of which editor or system saved them. Windows tools may write UTF-16, a
+ * byte order mark and CRLF line endings. If we read such a file as plain UTF-8, the extra bytes would end up in keys
+ * and passwords.
  */
 import { closeSync, openSync, readSync } from 'node:fs'
 
-/** Why a file gives no text. `unreadable` carries the error of the system. */
+/** Why a file couldn't be read as text. `unreadable` includes the file system's error. */
 export type FileProblem = { cause: 'too-large' } | { cause: 'not-text' } | { cause: 'unreadable'; error: unknown }
 
 /**
- * Reads a text file as editors save it: UTF-8 or UTF-16, with or without a byte order mark, with any line end.
- * It stops reading at the limit, so that a huge file costs neither time nor memory.
- * @param options.allowsAnsi reads what is not UTF-8 as Windows-1252, the "ANSI" of Notepad and Excel in Spanish and English
+ * Reads a UTF-8 or UTF-16 file, with or without a byte order mark, and normalizes its line endings to `\n`. Reading
+ * stops at the limit, so a huge file doesn't cost time or memory.
+ * @param options.allowsAnsi decode invalid UTF-8 as Windows-1252, which English and Spanish versions of Notepad and
+ *   Excel call "ANSI"
  */
 export function readTextFile(
   path: string,
@@ -32,10 +34,10 @@ export function readTextFile(
 
 export const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
 
-/** Whether the text comes from bytes that are not valid in its encoding, such as an ñ that was saved as Windows-1252. */
+/** Returns whether the text was decoded from invalid bytes, such as an ñ saved as Windows-1252 and read as UTF-8. */
 export const hasUndecodedBytes = (text: string): boolean => text.includes('\uFFFD')
 
-/** A file that two editors have written to can have lines of both encodings. */
+/** Decodes only the invalid lines as Windows-1252, because a file edited with two editors can mix both encodings. */
 function decodeAnsiLines(unicode: string, bytes: Buffer): string {
   const ansiLines = decodeWindows1252(bytes).split('\n')
   return unicode
@@ -44,10 +46,10 @@ function decodeAnsiLines(unicode: string, bytes: Buffer): string {
     .join('\n')
 }
 
-/** Without `stream`, some versions of Node decode this encoding as Latin-1, which lacks curly quotes and dashes. */
+/** Decodes Windows-1252. Without `stream`, some Node versions use Latin-1, which has no curly quotes or dashes. */
 const decodeWindows1252 = (bytes: Buffer): string => new TextDecoder('windows-1252').decode(bytes, { stream: true })
 
-/** A pipe has no size and delivers in pieces, so the size of the file is not asked for. */
+/** Reads up to `byteCount` bytes. It doesn't rely on the file's size, since a pipe has none and delivers chunks. */
 function readBeginning(path: string, byteCount: number): Buffer {
   const buffer = Buffer.alloc(byteCount)
   const descriptor = openSync(path, 'r')
@@ -64,21 +66,24 @@ function readBeginning(path: string, byteCount: number): Buffer {
   }
 }
 
-/** Without a byte order mark, UTF-16 shows in the zero byte of its first ASCII character (YAML 1.2, section 5.2). */
+/**
+ * Detects the encoding from the first two bytes. Without a byte order mark, UTF-16 is recognizable by the zero byte in
+ * its first ASCII character (YAML 1.2, section 5.2).
+ */
 function detectEncoding([first, second]: Buffer): string {
   if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || first === 0) return 'utf-16be'
   return 'utf-8'
 }
 
-/** The end of a sentence that begins with the name of the file. */
+/** Describes the problem in a phrase that follows the file's name, such as "is too large: the limit is 64 KiB". */
 export function describeFileProblem(problem: FileProblem, limitBytes: number): string {
   if (problem.cause === 'too-large') return `is too large: the limit is ${limitBytes / 1024} KiB`
   if (problem.cause === 'not-text') return 'is not text in UTF-8 or UTF-16'
   return describeReadError(problem.error)
 }
 
-/** Why a file could not be read, in words. */
+/** Describes a file system error in a short phrase, such as "does not exist". */
 export function describeReadError(error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code
   if (code === 'ENOENT' || code === 'ENOTDIR') return 'does not exist'

@@ -1,8 +1,9 @@
 /**
- * Finds the secrets that a process is given although only other processes use them.
+ * Finds secrets that are passed to a process although only other processes use them, such as root's password in the
+ * bot's environment.
  *
- * The name of a variable decides nothing. What counts is where quorum.yaml refers to it: `${RACK_2}` as the password of
- * a host is a secret of the root worker alone.
+ * We classify a variable by where quorum.yaml refers to it, not by its name. For example, if `${RACK_2}` is a host's
+ * password, only the root worker needs it.
  */
 import {
   chooseEnvFile,
@@ -17,7 +18,7 @@ import { parseEnvText } from './env-syntax.ts'
 import type { Path } from './faults.ts'
 import type { Env } from './references.ts'
 
-/** The file into which each variable of quorum.yaml belongs. */
+/** The env file that each variable belongs in, by variable name. */
 export type VariableFiles = ReadonlyMap<string, EnvFileName>
 
 export interface UnneededSecret {
@@ -25,31 +26,38 @@ export interface UnneededSecret {
   belongsIn: EnvFileName
 }
 
-/** @param data quorum.yaml with its references as they are written */
+/**
+ * Finds every `${NAME}` reference in quorum.yaml and decides which env file that variable belongs in.
+ * @param data the file's contents before references are resolved
+ */
 export function assignVariables(data: unknown): VariableFiles {
-  const places = new Map<string, Path[]>()
+  const pathsByVariable = new Map<string, Path[]>()
   const visit = (value: unknown, path: Path): void => {
     if (typeof value === 'object' && value !== null) {
       for (const [key, item] of Object.entries(value)) visit(item, [...path, key])
     } else {
+      // Match `${NAME}`, but not the escaped form `$${NAME}`.
       for (const [, name = ''] of String(value).matchAll(/(?<!\$)\$\{(\w+)\}/g))
-        places.set(name, [...(places.get(name) ?? []), path])
+        pathsByVariable.set(name, [...(pathsByVariable.get(name) ?? []), path])
     }
   }
 
   visit(data, [])
-  return new Map([...places].map(([name, paths]) => [name, chooseEnvFile(paths)]))
+  return new Map([...pathsByVariable].map(([name, paths]) => [name, chooseEnvFile(paths)]))
 }
 
+/** Returns the variables that are set in `env` but belong in a file that none of `roles` reads. */
 export function findUnneededSecrets(files: VariableFiles, env: Env, roles: readonly EnvRole[]): UnneededSecret[] {
-  const ownFiles = new Set(roles.flatMap((role) => envFilesByRole[role]))
-  const given = [...files].filter(([name, file]) => env[name] && !ownFiles.has(file))
-  return given.map(([name, belongsIn]) => ({ name, belongsIn }))
+  const filesForRoles = new Set(roles.flatMap((role) => envFilesByRole[role]))
+  const unneeded = [...files].filter(([name, file]) => env[name] && !filesForRoles.has(file))
+  return unneeded.map(([name, belongsIn]) => ({ name, belongsIn }))
 }
 
 /**
- * What the files would give a process at its next start. With quorum.env alone they say nothing, since one process may
- * do everything, or its service may withhold variables.
+ * Returns the unneeded secrets that a process would load from its env files at its next start.
+ *
+ * If the installation only has quorum.env, the result is empty because we can't tell: a single process may be doing
+ * everything, or its service manager may withhold some variables.
  */
 export function findMisplacedSecrets(files: VariableFiles, env: Env, role: EnvRole): UnneededSecret[] {
   if (!hasProcessFiles(env)) return []

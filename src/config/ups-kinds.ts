@@ -1,4 +1,4 @@
-/** The keys of a cluster's UPS, which is read through Network UPS Tools (NUT). */
+/** The schema for a cluster's `ups` section in quorum.yaml. The UPS is read through Network UPS Tools (NUT). */
 import { hostAndPort } from './address.ts'
 import { duration, leaf, map, matching } from './kinds.ts'
 
@@ -21,6 +21,13 @@ const upsName = matching(
 
 export const upsRuleDefaults = { countdown: '60s', forceAfter: '2m', stableFor: '5m' }
 
+/**
+ * When and how to shut down the cluster during a power cut:
+ * - `runtimeLeft`: the remaining battery time at which the countdown starts.
+ * - `countdown`: how long users have to abort the shutdown.
+ * - `forceAfter`: how long a guest gets to shut down before it is stopped by force.
+ * - `stableFor`: how long mains power must be back before the cluster is started again.
+ */
 const shutdown = map({
   runtimeLeft: duration('10s', '24h'),
   countdown: duration('1s', '1h').prefault(upsRuleDefaults.countdown),

@@ -1,9 +1,9 @@
 /**
- * Converts a parsed YAML document into plain values, in place of the library's `toJS`.
- *
- * It records the position of every key and value for error messages, counts values while it expands aliases so that a
- * small file cannot grow without limit, and keeps a scalar as text if converting would change it. For example, the
- * password `007` stays `'007'`, and a Discord id of 18 digits is not rounded.
+ * Converts a parsed YAML document into plain values. We use this instead of the library's `toJS` because it also:
+ * - records the position of every key and value for error messages;
+ * - counts values while expanding aliases, so that a small file can't grow without limit;
+ * - keeps a scalar as a string if converting it would change it. For example, the password `007` stays `'007'`, and an
+ *   18-digit Discord ID isn't rounded.
  */
 import {
   type Alias,
@@ -24,16 +24,16 @@ import type { SyntaxCause } from './syntax.ts'
 import { hasUndecodedBytes } from './text-file.ts'
 import { type ExceededLimit, yamlLimits } from './yaml-limits.ts'
 
-/** Turns YAML nodes into plain values, and notes the position of each. */
 export class YamlReader {
-  /** The offset of each value in the file. All three maps are keyed by the path as JSON. */
+  /** The offset of each value in the file. This map and the next two are keyed by `JSON.stringify(path)`. */
   readonly values = new Map<string, number>()
   /** The offset of each key in the file. */
   readonly keys = new Map<string, number>()
-  /** Each scalar as it was written. */
+  /** The original text of each scalar. */
   readonly texts = new Map<string, string>()
+  /** The invalid keys and values that were found. */
   readonly refused: { offset: number; path: Path; cause: SyntaxCause }[] = []
-  /** Once it is set, nothing more is read. */
+  /** The size limit that was exceeded, if any. Once this is set, reading stops. */
   exceededLimit: ExceededLimit | undefined
 
   readonly #aliasTargets: ReadonlyMap<Alias, Node>
@@ -45,7 +45,10 @@ export class YamlReader {
     this.#aliasTargets = resolveAliases(doc)
   }
 
-  /** @param aliasOffset where the alias stands through which this node is read; its faults are reported there */
+  /**
+   * Converts a node and its children.
+   * @param aliasOffset the offset of the alias through which we reached this node, if any. Errors are reported there.
+   */
   read(node: unknown, path: Path, aliasOffset?: number): unknown {
     this.#countValue(path)
     if (this.exceededLimit) return undefined
@@ -70,8 +73,8 @@ export class YamlReader {
 
   #readAlias(alias: Alias, path: Path, offset: number): unknown {
     const target = this.#aliasTargets.get(alias)
-    if (!target) return this.#refuse(offset, path, 'unknown-alias')
-    if (this.#aliasTargetsBeingRead.has(target)) return this.#refuse(offset, path, 'circular-alias')
+    if (!target) return this.#addError(offset, path, 'unknown-alias')
+    if (this.#aliasTargetsBeingRead.has(target)) return this.#addError(offset, path, 'circular-alias')
 
     this.#aliasTargetsBeingRead.add(target)
     const value = this.read(target, path, offset)
@@ -84,12 +87,14 @@ export class YamlReader {
     this.#characterCount += written.length
     this.texts.set(JSON.stringify(path), written)
 
+    // Quoted values and passwords may contain unusual characters on purpose, so only reject encoding errors in them.
     const isVerbatim = type !== 'PLAIN' || path.at(-1) === 'password'
     const strayCharacter = findStrayCharacter(written)
-    if (strayCharacter && (!isVerbatim || hasUndecodedBytes(written))) this.#refuse(offset, path, strayCharacter)
+    if (strayCharacter && (!isVerbatim || hasUndecodedBytes(written))) this.#addError(offset, path, strayCharacter)
 
     if (typeof value === 'string') return unmask(value)
-    // As numbers, passwords would lose leading zeros, and ids of Discord their last digits.
+    // Keep the original text if parsing changed it. As numbers, passwords would lose leading zeros and Discord IDs
+    // would lose their last digits.
     return value === null || String(value) === written ? value : written
   }
 
@@ -102,7 +107,7 @@ export class YamlReader {
       const cause = this.#checkKey(key)
       if (cause) {
         this.#countValue(path)
-        this.#refuse(offset, path, cause)
+        this.#addError(offset, path, cause)
         continue
       }
 
@@ -119,7 +124,7 @@ export class YamlReader {
     return findStrayCharacter(readKeyName(key))
   }
 
-  #refuse(offset: number, path: Path, cause: SyntaxCause): undefined {
+  #addError(offset: number, path: Path, cause: SyntaxCause): undefined {
     this.refused.push({ offset, path, cause })
     return undefined
   }
@@ -127,7 +132,7 @@ export class YamlReader {
 
 const readKeyName = (key: Scalar): string => unmask(String(key.value ?? ''))
 
-/** The library's own `resolve` walks the whole document for each alias. */
+/** Maps each alias to its target in one pass. The library's `resolve` walks the whole document for every alias. */
 function resolveAliases(doc: Document): Map<Alias, Node> {
   const anchors = new Map<string, Node>()
   const targets = new Map<Alias, Node>()
@@ -144,7 +149,10 @@ function resolveAliases(doc: Document): Map<Alias, Node> {
   return targets
 }
 
-/** The address of Proxmox's web interface ends with a colon, so YAML takes it for a key without a value. */
+/**
+ * Recovers a pasted Proxmox web UI URL, such as `https://pve1:8006/#v1:0:`. It ends with a colon, so YAML parses it as
+ * a map with one key and no value. Returns `undefined` for a real map.
+ */
 function findBrowserAddress([pair, ...others]: Pair[]): string | undefined {
   if (others.length > 0 || !isScalar(pair?.key)) return undefined
   return /^\S{1,300}#v1:/.exec(String(pair.key.value))?.[0]
