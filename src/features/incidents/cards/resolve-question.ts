@@ -1,6 +1,6 @@
 /**
- * The confirmation that appears when somebody presses Resolve on an incident whose problems are not over. It is a reply
- * to the clicked message, and is replaced by the answer.
+ * Asks for confirmation when a user presses Resolve on an incident whose problems aren't over. The question is posted
+ * as a reply to the message that they clicked, and is then replaced by the outcome.
  */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
@@ -10,14 +10,14 @@ import { createRenderContext } from './incident-lines.ts'
 import { incidentTitle } from './incident-title.ts'
 
 /**
- * The key of the card that asks whether to resolve an incident whose problems are not over: `i-4f2a9c.resolve.web.ops`. It
- * ends like the key of the clicked card, `i-4f2a9c.web.ops`, so that the same roles count for it.
+ * Inserted into the key of the clicked message (card) to form the question's key, so that `i-4f2a9c.web.ops` becomes
+ * `i-4f2a9c.resolve.web.ops`. Both keys end the same way, which makes the same roles apply to them.
  */
 const questionKeyInfix = '.resolve.'
 
 export const isResolveQuestion = ({ card }: Pick<Click, 'card'>): boolean => /^i-[a-z0-9]+\.resolve\./.test(card)
 
-/** Asks the person who pressed Resolve, where they pressed it. */
+/** Posts the question in the place where the user pressed Resolve. */
 export async function askToResolve(
   { card: thread, target }: Click,
   incident: Incident,
@@ -44,7 +44,7 @@ export async function askToResolve(
   })
 }
 
-/** Replaces the question by its answer, without buttons. */
+/** Replaces the question and its buttons with `title`. */
 export async function closeQuestion(
   { card: key, target }: Click,
   title: string,

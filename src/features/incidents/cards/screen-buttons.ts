@@ -1,4 +1,4 @@
-/** The buttons that show the screens of VMs. A screen often tells at once why a VM with a process does not work. */
+/** Builds the buttons that show a VM's screen. The screen often reveals immediately why a running VM isn't working. */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { AffectedGuest } from '../incidents.ts'
@@ -12,8 +12,9 @@ const texts = defineTexts({
 const maxScreens = 3
 
 /**
- * Containers have no screen, and are left out.
- * @param guestsOnCard with several, each button names its VM
+ * Returns a `vm screen` button for each of the first few VMs. Containers have no screen, so they are skipped.
+ *
+ * @param guestsOnCard How many guests the chat message is about. If there are several, each button names its VM.
  */
 export function listScreenCommands(
   guests: readonly Pick<AffectedGuest, 'guest' | 'name'>[],

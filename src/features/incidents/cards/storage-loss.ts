@@ -1,6 +1,9 @@
 /**
- * Words the incident of a lost NAS or array. It has a problem for each storage on each node, and the card names them all:
- * those that are still lost, or once none is, all that were.
+ * Builds the title and text for the incident of a lost NAS or disk array, such as "Storage nas is unavailable on pve1
+ * and pve2".
+ *
+ * Such an incident has one problem for each storage on each node. We list the ones that are still lost or, once none
+ * is, all that were.
  */
 
 import { joinInSentence } from '../../../core/cards/name-list.ts'
@@ -31,29 +34,36 @@ const texts = defineTexts({
   },
 })
 
-/** Slack allows 150 characters, and the title of a resolved incident has a prefix. */
+/** Slack allows 150 characters in a title, and we need room for the prefix of a resolved incident. */
 const maxTitleLength = 130
 
-function collect({ problems }: Incident, select: (loss: Problem) => string | readonly string[] | undefined): string[] {
+/** Returns the distinct values that `select` extracts from the storage losses to be shown, in sorted order. */
+function collectFromLosses(
+  { problems }: Incident,
+  select: (loss: Problem) => string | readonly string[] | undefined,
+): string[] {
   const losses = problems.filter(({ kind }) => kind === 'storage.lost')
   const shown = losses.some(isActive) ? losses.filter(isActive) : losses
   return [...new Set(shown.flatMap((loss) => select(loss) ?? []))].sort((a, b) => a.localeCompare(b))
 }
 
-/** Names that are too long for the title begin the text instead. */
+/**
+ * Returns the title and text, or `undefined` if the incident isn't about lost storage. If the names don't fit in the
+ * title, it shows counts instead and the names move to the start of the text.
+ */
 export function describeStorageLoss(
   incident: Incident,
   context: RenderContext,
 ): { title: string; text: string } | undefined {
-  const storages = collect(incident, getLostStorage)
+  const storages = collectFromLosses(incident, getLostStorage)
   if (incident.kind !== 'storage.lost' || storages.length === 0) return undefined
 
-  const nodes = collect(incident, ({ node }) => node)
-  const guests = collect(incident, ({ dependents }) => dependents?.guests)
-  const groups = collect(incident, ({ dependents }) => dependents?.assumedGroups).filter((name) =>
+  const nodes = collectFromLosses(incident, ({ node }) => node)
+  const guests = collectFromLosses(incident, ({ dependents }) => dependents?.guests)
+  const groups = collectFromLosses(incident, ({ dependents }) => dependents?.assumedGroups).filter((name) =>
     storages.includes(name),
   )
-  const [unreadStorage] = collect(incident, (loss) =>
+  const [unreadStorage] = collectFromLosses(incident, (loss) =>
     loss.dependents?.hasUnreadGuests ? getLostStorage(loss) : undefined,
   )
 

@@ -1,8 +1,8 @@
 /**
  * Finds the guests that an incident has left on other nodes, and offers to move them back (failback).
  *
- * When pve1 fails, Proxmox's high availability restarts its guests elsewhere, and they can stay there after pve1 has
- * returned. The incident remembers where each one ran before.
+ * When pve1 fails, HA restarts its guests elsewhere, and they may stay there after pve1 is back. The incident remembers
+ * where each of them was running before.
  */
 import { interpolate } from '../../../core/language.ts'
 import { type Action, runAction } from '../../../core/message.ts'
@@ -10,7 +10,7 @@ import type { Strings } from '../../../core/ports.ts'
 import { type AffectedGuest, type Incident, isActive } from '../incidents.ts'
 import { followsGuests } from '../outage.ts'
 
-/** A guest that ran on `from` when the incident began, and was last seen on `node`. */
+/** A guest that was running on `from` when the incident began, and was last seen on a different `node`. */
 export interface DisplacedGuest extends AffectedGuest {
   from: string
   node: string
@@ -19,13 +19,16 @@ export interface DisplacedGuest extends AffectedGuest {
 const isDisplaced = (guest: AffectedGuest): guest is DisplacedGuest =>
   guest.from !== undefined && guest.node !== undefined && guest.from !== guest.node
 
-/** Only the failure of a node or of the cluster displaces guests. In other incidents somebody has wanted the move. */
+/** Lists the guests that a node or cluster failure has displaced. In other incidents, any move was intentional. */
 export const listDisplacedGuests = (incident: Incident): DisplacedGuest[] =>
   followsGuests(incident) ? incident.affected.filter(isDisplaced) : []
 
 export const failbackLineOf = ({ id }: Incident): string => `ha failback ${id}`
 
-/** The button of a resolved card. An incident that somebody has resolved while its node is still offline has none. */
+/**
+ * Returns the failback button for a resolved incident, or `undefined` if there is nothing to move. There is no button
+ * either if a user resolved the incident while a problem, such as the offline node, is still active.
+ */
 export function suggestFailback(incident: Incident, strings: Strings): Action | undefined {
   const guests = listDisplacedGuests(incident).filter(({ isDeleted }) => !isDeleted)
   if (guests.length === 0 || incident.problems.some(isActive)) return undefined

@@ -1,9 +1,10 @@
 /**
- * For `ha failback`: finds the guests that failures have displaced, and the node where each ran before (its `home`).
+ * Finds the guests that failures have moved to other nodes, and the node where each ran before (its `home`). Used by
+ * the `ha failback` command.
  *
- * An incident records that VM 100 went from pve1 to pve2, but that may be days ago. Since then an admin may have
- * migrated it on purpose, or deleted it and reused its VMID. So each record is checked against the current guests and
- * the nodes' migration tasks, and is returned as `unchanged`, `moved`, `deleted` or `replaced`.
+ * An incident records that VM 100 went from pve1 to pve2, but that may have been days ago. Since then, an admin may
+ * have migrated it on purpose, or deleted it and reused its VMID. So we check each record against the current guests
+ * and the nodes' migration tasks, and classify it as `unchanged`, `moved`, `deleted` or `replaced`.
  */
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { findUnreplacedGuests } from '../../../cluster/ha/drain/drain-return.ts'
@@ -20,19 +21,24 @@ interface Displacement {
   guest: DisplacedGuest
 }
 
-/** What the cluster shows now. Times are seconds on its clock. */
+/** The current state of the cluster. Times are in seconds on its clock. */
 interface CurrentCluster {
   guestByVmid: ReadonlyMap<number, Guest>
   lastMigrationByVmid: ReadonlyMap<number, number>
-  /** The nodes on which incidents have last seen each guest. HA's recovery is no migration and leaves no such task. */
+  /**
+   * The nodes on which incidents last saw each guest. We need these because an HA recovery leaves no migration task.
+   */
   recoveryNodesBySid: ReadonlyMap<string, readonly string[]>
 }
 
-/** Incidents that began this close before the latest one count as one event, such as a power cut in stages. */
+/** Incidents that began up to this long before the latest one count as the same failure, such as a staged power cut. */
 const sameEventSeconds = 24 * 3600
 const taskLimit = 5000
 
-/** Without a choice, the latest incident whose guests are still displaced is taken, with those of the day before it. */
+/**
+ * Limits the failback to one incident or one home node. By default, we use the latest incident whose guests are still
+ * displaced, together with the incidents of the 24 hours before it.
+ */
 export interface FailbackFilter {
   incident?: string | undefined
   node?: string | undefined
@@ -41,8 +47,9 @@ export interface FailbackFilter {
 const getOpenedAtSeconds = ({ openedAt }: Incident): number => Math.floor(Date.parse(openedAt) / 1000)
 
 /**
- * The guests of the chosen incidents that are not on the node where they ran before.
- * @param incidents those of one cluster, the newest first
+ * Returns the guests of the chosen incidents that aren't on the node where they ran before.
+ *
+ * @param incidents The incidents of one cluster, newest first.
  */
 export async function findAwayGuests(
   proxmox: Proxmox,
@@ -50,8 +57,10 @@ export async function findAwayGuests(
   choice: FailbackFilter,
   signal: AbortSignal,
 ): Promise<AwayGuest[]> {
-  const all = incidents.flatMap((incident) => listDisplacedGuests(incident).map((guest) => ({ incident, guest })))
-  const chosen = all.filter(
+  const allDisplacements = incidents.flatMap((incident) =>
+    listDisplacedGuests(incident).map((guest) => ({ incident, guest })),
+  )
+  const chosen = allDisplacements.filter(
     ({ incident, guest }) =>
       incident.id === (choice.incident ?? incident.id) && guest.from === (choice.node ?? guest.from),
   )
@@ -61,7 +70,7 @@ export async function findAwayGuests(
   const cluster: CurrentCluster = {
     guestByVmid: new Map(guests.map((guest) => [guest.vmid, guest])),
     lastMigrationByVmid: await readLastMigrations(proxmox, nodes, getOpenedAtSeconds(chosen.at(-1)!.incident), signal),
-    recoveryNodesBySid: groupRecoveryNodes(all),
+    recoveryNodesBySid: groupRecoveryNodes(allDisplacements),
   }
 
   const displacements = selectLatest(chosen, cluster).filter((displacement) => !isOnOriginalNode(displacement, cluster))
@@ -69,7 +78,10 @@ export async function findAwayGuests(
   return displacements.map((displacement) => toAwayGuest(displacement, cluster, unreplacedSids))
 }
 
-/** A migration is a task of the node that the guest leaves. That of an offline node is noticed by the guest's place. */
+/**
+ * Returns the start time of each guest's latest migration, by VMID. A migration is a task on the node that the guest
+ * leaves. We can't see an offline node's tasks, but the guest's current location reveals such a move.
+ */
 async function readLastMigrations(
   proxmox: Proxmox,
   nodes: readonly Node[],
@@ -102,6 +114,7 @@ function isOnOriginalNode({ guest }: Displacement, { guestByVmid }: CurrentClust
   return guestByVmid.get(vmidOfSid(guest.guest))?.node === guest.from
 }
 
+/** Returns what has happened to the guest since the incident displaced it. */
 function judgeChange({ incident, guest }: Displacement, cluster: CurrentCluster): AwayGuest['since'] {
   const vmid = vmidOfSid(guest.guest)
   const current = cluster.guestByVmid.get(vmid)
@@ -113,8 +126,10 @@ function judgeChange({ incident, guest }: Displacement, cluster: CurrentCluster)
 }
 
 /**
- * One displacement for each guest. One that several failures in a row have moved belongs where it ran before the first.
- * @param displacements the newest first
+ * Picks one displacement per guest, from the latest failure that still has displaced guests. If several failures in a
+ * row have moved a guest, its home is where it ran before the first.
+ *
+ * @param displacements Sorted newest first.
  */
 function selectLatest(displacements: readonly Displacement[], cluster: CurrentCluster): Displacement[] {
   const isUnchanged = (displacement: Displacement): boolean => judgeChange(displacement, cluster) === 'unchanged'
@@ -134,10 +149,11 @@ function selectLatest(displacements: readonly Displacement[], cluster: CurrentCl
   return [...bySid.values()].sort((a, b) => vmidOfSid(a.guest.guest) - vmidOfSid(b.guest.guest))
 }
 
+/** Returns the IDs of the guests whose VMID hasn't been reused since their incident. */
 async function findSameGuests(proxmox: Proxmox, displacements: readonly Displacement[]): Promise<Set<string>> {
   const guests = displacements.map(({ incident, guest }) => ({
     sid: guest.guest,
-    // A guest that was created just before the failure can seem newer than the incident.
+    // A guest that was created just before the failure can appear to be newer than the incident, so use the later time.
     seenAtSeconds: Math.max(getOpenedAtSeconds(incident), Math.ceil((guest.createdAtMs ?? 0) / 1000)),
   }))
   return new Set(await findUnreplacedGuests(proxmox, guests))

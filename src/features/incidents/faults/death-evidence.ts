@@ -1,52 +1,69 @@
 /**
- * Searches a node's system log for the reason why a guest's process ended: a kill by the kernel for lack of memory
- * (OOM), a crash of QEMU, or a crash of a container's init.
+ * Searches a node's system log for the reason why a guest's process ended: the kernel killed it for lack of memory
+ * (OOM), QEMU crashed, or a container's init crashed.
  *
- * An OOM kill names its victim's control group, such as `/qemu.slice/100.scope`, and so the guest. A crash names only a
- * process, so it is matched with the guest that systemd or qmeventd (Proxmox's cleanup daemon) notes as ended right
- * afterwards. A shutdown from inside the guest logs the same cleanup as a killed process, so it is never named as the
- * cause.
+ * An OOM kill logs its victim's control group, such as `/qemu.slice/100.scope`, which identifies the guest. A crash
+ * only logs a process, so we match it with the guest whose end systemd or qmeventd (Proxmox's cleanup daemon) logs
+ * right afterwards.
+ *
+ * We never report a shutdown from inside the guest as the cause, because it logs the same cleanup as a killed process.
  */
 import type { LogLine } from '../../../cluster/nodes/logs/parse-log.ts'
 import type { DeathCause } from './guest-fault.ts'
 
-/** systemd and qmeventd note the end of a guest's process within this time after its crash. */
+/** systemd and qmeventd log the end of a guest's process within this time after it crashes. */
 const cleanupSeconds = 5
 
 const isKernel = ({ program, pid }: LogLine): boolean => program === 'kernel' && pid === undefined
 const isSystemd = ({ program, pid }: LogLine): boolean => program === 'systemd' && pid === 1
 
-/** The kernel's summary of a kill (`mm/oom_kill.c`). VMs run in `/qemu.slice/VMID.scope`, containers below `/lxc/VMID`. */
+/**
+ * Matches the kernel's summary of an OOM kill (see `mm/oom_kill.c`), such as:
+ *
+ *     oom-kill:constraint=CONSTRAINT_MEMCG,nodemask=(null),task_memcg=/lxc/101,task=init,pid=4242
+ *
+ * VMs run in the control group `/qemu.slice/VMID.scope`, and containers under `/lxc/VMID`.
+ */
 const oomKill = /^oom-kill:constraint=(\w+),.*task_memcg=([^,]*),task=([^,]*),pid=(\d+)/
 const vmGroup = /^\/qemu\.slice\/(\d+)\.scope/
-/** A container stops only when its init is killed, which runs at the top of its group or in `init.scope`. */
+/** A container only stops if its init is killed, which runs at the top of its control group or in `init.scope`. */
 const containerInitGroup = /^\/lxc\/(\d+)(?:\/ns)?(?:\/init\.scope)?$/
+/** Matches the line after that summary, such as `Out of memory: Killed process 4242 (kvm)`. */
 const killedProcess = /[Oo]ut of memory.*: Killed process (\d+) /
-/** All that is left of a kill where the kernel has limited its messages. */
+/** Matches systemd's line about an OOM kill, which is the only trace if the kernel has rate-limited its messages. */
 const scopeKilled = /^(\d+)\.scope: Failed with result 'oom-kill'/
 
-/** The kernel names the thread that crashed, and at the end the file of its code (`arch/x86/mm/fault.c`, `kernel/traps.c`). */
+/**
+ * Matches the start of a crash line, such as `CPU 0/KVM[4242]: segfault at`, and captures the thread's name. The full
+ * line ends with the file of the crashed code (see the kernel's `arch/x86/mm/fault.c` and `kernel/traps.c`).
+ */
 const crashedThread = /^(?:traps: )?(.{1,15})\[\d+\]:? (?:segfault at|general protection fault|trap invalid opcode)/
-/** A virtual CPU is the thread `CPU 0/KVM`. Others have names such as `worker`, and are known only by the file. */
+/** Matches QEMU's main and virtual CPU threads. Others have names like `worker`, so we recognize them by `qemuFile`. */
 const qemuThread = /^(?:kvm|CPU \d+\/KVM)$/
 const qemuFile = ' in qemu-system-'
-/** The kernel logs process ids as the node sees them, where 1 is the node's own systemd. */
+/**
+ * Matches a crash of a container's init. The kernel logs PIDs as the node sees them, so PID 1 is the node's systemd.
+ */
 const initSegfault = /^(?:systemd|init)\[(?!1\])\d+\]: segfault at/
-/** The first is from glibc, the others from GLib. Proxmox patches QEMU to log them as the program `QEMU`. */
+/**
+ * Matches a failed assertion from glibc (the first alternative) or GLib. Proxmox patches QEMU to log these under the
+ * program name `QEMU`.
+ */
 const failedAssertion = /Assertion .* failed|assertion failed|code should not be reached/
+/** Matches systemd's line for the end of a guest, such as `100.scope: Deactivated successfully`. */
 const unitEnded =
   /^(?:(\d+)\.scope|pve-container@(\d+)\.service): (?:Deactivated successfully|Succeeded|Failed with result)/
 const cleanupBegun = /^Starting cleanup for (\d+)$/
 
-/** What the log shows about one guest, and when. */
+/** What the log shows about the death of one guest, and when. */
 export interface DeathEvidence {
-  /** `vm:100`. */
+  /** The guest's ID, such as `vm:100`. */
   guest: string
   atSeconds: number
   cause: DeathCause
 }
 
-/** All evidence in the lines, which are oldest first. */
+/** Returns all evidence in the log lines, which must be sorted oldest first. */
 export function findDeathEvidence(lines: readonly LogLine[]): DeathEvidence[] {
   return [...findScopeKills(lines), ...findOomKills(lines), ...findCrashes(lines)]
 }
@@ -75,7 +92,9 @@ function findKilledGuest(group: string, task: string): string | undefined {
   return containerId !== undefined && isInit ? `ct:${containerId}` : undefined
 }
 
-/** The scope of a VM has no memory limit of its own, so the node's memory ran out. */
+/**
+ * Finds the OOM kills that systemd logged. A VM's scope has no memory limit, so the node must have run out of memory.
+ */
 function findScopeKills(lines: readonly LogLine[]): DeathEvidence[] {
   return lines.filter(isSystemd).flatMap((line) => {
     const vmid = scopeKilled.exec(line.text)?.[1]
@@ -86,7 +105,10 @@ function findScopeKills(lines: readonly LogLine[]): DeathEvidence[] {
   })
 }
 
-/** A crash names only a process id. It counts for a guest if that is the only one of its type that ends right afterwards. */
+/**
+ * Finds crashes. The log only gives a process ID, so we attribute a crash to a guest if it is the only one of its type
+ * (VM or container) that ends right afterwards.
+ */
 function findCrashes(lines: readonly LogLine[]): DeathEvidence[] {
   const ends = lines.flatMap((line) => {
     const guest = findEndedGuest(line)

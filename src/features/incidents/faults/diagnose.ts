@@ -1,10 +1,13 @@
 /**
- * Looks for the cause of guests that have died or frozen.
+ * Finds out why guests have died or frozen.
  *
- * For a death it reads the node's system log, and whether the guest is set to start at boot, which decides if somebody
- * is paged. That option is also read for a guest whose probe fails. For a VM that QEMU has frozen after an I/O error,
- * it checks the storages of its disks. It only reads, so it can be repeated, and what cannot be read in time becomes a
- * cause such as `log-unread` instead of an error.
+ * - For a guest that died, we search its node's system log. We also read whether it is set to start at boot (`onboot`),
+ *   which decides whether anyone is paged.
+ * - For a guest whose network probe fails, we only need `onboot`.
+ * - For a VM that QEMU has frozen after an I/O error, we check the storages of its disks.
+ *
+ * A diagnosis only reads, so it is safe to repeat. Anything that can't be read in time results in a cause such as
+ * `log-unread` instead of an error.
  */
 import { type LogSource, readNodeLog } from '../../../cluster/nodes/logs/read-log.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -25,16 +28,16 @@ import {
 type Requests = LogSource & Pick<Proxmox, 'guestConfig' | 'resources' | 'pace'>
 
 const maxConfigs = 100
-/** The clocks of a node and of the cluster may differ a little. */
+/** Allows for a small difference between a node's clock and the cluster's. */
 const clockToleranceSeconds = 5
 
-/** The diagnosis of each problem, by its key. What Proxmox refuses or does not answer is unknown, and no error. */
+/** Returns the diagnosis of each problem, by its key. A failed request leaves the cause unknown and doesn't throw. */
 export async function diagnoseFaults(
   proxmox: Requests,
   problems: readonly FaultProblem[],
   stopSignal: AbortSignal,
 ): Promise<Map<string, FaultDiagnosis>> {
-  // A page for a guest that died waits for its diagnosis, so what has not answered by then stays unknown.
+  // Limit the total time, because the page for a dead guest waits for its diagnosis.
   const signal = AbortSignal.any([stopSignal, proxmox.pace.signal('usual')])
   const options = { signal, wait: 'usual' } as const
   const deaths = problems.filter((problem) => isDeath(problem) && !getReportedCause(problem.fault))
@@ -45,7 +48,7 @@ export async function diagnoseFaults(
     problems.some(isFreeze) ? readStorages(proxmox, options) : [],
   ])
 
-  // If this worker is stopping, its aborted reads must not be stored as unknown causes. Another worker repeats them.
+  // If this worker is stopping, don't store its aborted requests as unknown causes. Another worker will repeat them.
   stopSignal.throwIfAborted()
 
   const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): FaultDiagnosis => {
@@ -90,7 +93,7 @@ async function readDeathCauses(
   return new Map(causesByNode.flat())
 }
 
-/** One read of the log covers all guests of the node. */
+/** Finds the cause of each death on a node, reading its log only once. */
 async function readCausesOnNode(
   proxmox: Requests,
   node: string,

@@ -1,8 +1,8 @@
 /**
- * The answer of the `why` command for a guest that has died, is frozen or does not answer.
+ * Builds the reply of the `why` command for a guest that has died, is frozen or isn't responding.
  *
- * A stopped guest counts as dead only if an open incident says so, and the cause comes from that incident. A VM with
- * the status `io-error` was frozen by QEMU after a failed disk access; its cause is looked up afresh.
+ * A stopped guest only counts as dead if an open incident says so, and we take the cause from that incident. A VM with
+ * the status `io-error` was frozen by QEMU after a failed disk access, and we look up its cause again each time.
  */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Answer } from '../../../core/command.ts'
@@ -27,17 +27,19 @@ import {
 import { faultTexts } from './texts.ts'
 
 interface GuestFacts {
-  /** HA may still manage a guest that no longer exists. */
+  /** Undefined if the guest no longer exists, although HA may still manage it. */
   guest: Guest | undefined
-  /** As its own node reports it. */
+  /** The guest's status according to its own node. */
   status: string | undefined
   isInBackup: boolean
   storages: readonly StorageOnNode[]
-  /** Those that are not resolved. */
+  /** The unresolved incidents. */
   incidents: readonly Incident[]
 }
 
-/** Resolves to nothing if the guest is neither frozen nor stopped with an open incident about that. */
+/**
+ * Explains a guest that is frozen, or that is stopped and has an open incident for that. Otherwise returns `undefined`.
+ */
 export async function explainFault(
   proxmox: Pick<Proxmox, 'guestConfig'>,
   { guest, status, isInBackup, storages, incidents }: GuestFacts,
@@ -58,7 +60,7 @@ export async function explainFault(
     return card && isInBackup ? postponeStart(card, context) : card
   }
 
-  // Somebody may have made room since the incident began, so the storages count as they are now.
+  // Check the storages as they are now, because an admin may have freed up space since the incident began.
   const config = await observe(proxmox.guestConfig(guest, options))
   const cause: FreezeCause = config.isKnown
     ? findFreezeCause(config.value, guest.node, storages)
@@ -69,7 +71,10 @@ export async function explainFault(
   return describeFault(problem, text, incident, context)
 }
 
-/** A guest that has died is backed up like any other, and the lock refuses its start meanwhile. */
+/**
+ * Changes the reply to advise waiting, without buttons. A dead guest is backed up like any other, and can't be started
+ * while the backup holds its lock.
+ */
 function postponeStart(card: Answer, { strings: { ha } }: RenderContext): Answer {
   const value = `${ha.reasons['backup-runs']} ${ha.outlook.waitForLock}`
   const fields = (card.fields ?? []).map((field) =>
@@ -78,7 +83,10 @@ function postponeStart(card: Answer, { strings: { ha } }: RenderContext): Answer
   return { ...card, fields, actions: [] }
 }
 
-/** The answer for a running guest whose probe or agent is silent. It needs no incident, which somebody may have resolved. */
+/**
+ * Explains a running guest whose network probe or agent isn't responding. This doesn't depend on an incident, since a
+ * user may have resolved it.
+ */
 export function explainSilence(
   guest: Guest,
   { signal, atMs, agent }: SignalVerdict,

@@ -1,6 +1,8 @@
 /**
- * Finds the guests that are off because their start has failed, for `down`. The tasks show that before an incident opens,
- * and also for a guest under HA. A task can stay listed for months, so resolving its incident dismisses it.
+ * Finds the guests that are off because their last start failed, for the `down` command.
+ *
+ * We use the task list, which shows this before an incident opens, and for HA guests too. A task can stay in that list
+ * for months, so we ignore a failed start once a user has resolved its incident.
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { findFailedStarts } from '../../../core/evidence/failed-start.ts'
@@ -19,6 +21,7 @@ interface Context {
 
 const maxIncidents = 50
 
+/** Returns the failed starts in the form of incident problems, so that they can be displayed the same way. */
 export async function readFailedStarts(
   { proxmox, services, cluster, signal }: Context,
   guests: readonly ObservedGuest[],

@@ -1,11 +1,14 @@
 /**
- * Writes the texts and buttons for guests with a "fault", for the chat card of their incident and for the `why`
- * command.
+ * Builds the texts and buttons for guests with a fault, for their incident's chat message and for the `why` command.
+ * There are four kinds of fault:
  *
- * There are four kinds: a guest died (it stopped without a request), a VM froze (QEMU paused it after an I/O error),
- * it halted (it is in another state in which it does not run), or a guest is silent (it runs and does not answer).
+ * - Died: the guest stopped although nobody asked it to.
+ * - Frozen: QEMU paused the VM after an I/O error.
+ * - Halted: the VM is in some other state in which it doesn't run.
+ * - Silent: the guest is running but doesn't respond.
+ *
  * The cause is added by a later diagnosis, so it may still be missing. Guests with the same cause share a sentence, so
- * a full storage that freezes twenty VMs is named once.
+ * a full storage that freezes twenty VMs is only mentioned once.
  */
 import { percentOf } from '../../../core/cards/marks.ts'
 import { joinFirstNames, joinInSentence } from '../../../core/cards/name-list.ts'
@@ -58,6 +61,7 @@ export function faultIncidentTitle(incident: Incident, context: RenderContext): 
 
   const { titles } = faultTexts[context.language]
   const faults = keepNewestPerGuest(faultsOf(incident))
+  // Start with the most general wording, and use a more specific one if it fits all of the faults.
   let line = faults.every(isDeath) ? faultTitle(faults, context) : formatFaultTitle(titles.wasHalted, faults)
   if (faults.every(isFreeze)) line = formatFaultTitle(titles.wasFrozen, faults)
   if (faults.every(isSilenceEvent)) line = formatFaultTitle(titles.wasSilent, faults)
@@ -71,7 +75,7 @@ const formatFaultTitle = (texts: readonly Template<'count' | 'guest'>[], faults:
     guest: faults[0] ? affectedTitle(faults[0].fault) : '',
   })
 
-/** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
+/** Returns a title such as `VM 100 (web1) stopped, cause unknown`. It only mentions a cause that all guests share. */
 export function faultTitle(faults: readonly FaultProblem[], { language }: RenderContext): string {
   const { titles, shortCauses } = faultTexts[language]
   if (faults.length > 0 && faults.every(isSilenceEvent)) {
@@ -84,6 +88,8 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
   if (faults.every(isDeath)) title = formatFaultTitle(titles.died, faults)
   if (faults.every(isFreeze)) title = formatFaultTitle(titles.frozen, faults)
 
+  // Collect the short text of each cause. `checking` means not diagnosed yet, and `unknown` that there is no short
+  // text.
   const causes = new Set(
     faults.map((problem) => {
       const code = getCause(problem)?.code
@@ -98,7 +104,7 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
   return interpolate(cause === 'unknown' ? titles.unknown : titles.known, { title, cause })
 }
 
-/** Which values there are depends on the stored cause, so the texts of causes are filled unchecked. */
+/** Returns the placeholder values for a fault's cause. They vary by cause, so callers use `interpolateUnchecked`. */
 function getTemplateValues(problem: FaultProblem): Values {
   const { node } = problem
   const cause = getCause(problem)
@@ -112,7 +118,7 @@ function getTemplateValues(problem: FaultProblem): Values {
   return { node, storage, percent, used: formatSize(usedBytes), total: formatSize(totalBytes) }
 }
 
-/** The faults by what `describe` says of them, the most frequent first. */
+/** Groups the faults by the text that `describe` returns for them, largest group first. */
 function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultProblem) => string) {
   const groups = groupBy(faults, describe)
   return [...groups].sort(([, a], [, b]) => b.length - a.length)
@@ -121,13 +127,13 @@ function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultP
 const describeCause = (problem: FaultProblem, { language }: RenderContext): string =>
   interpolateUnchecked(faultTexts[language].causes[getCause(problem)?.code ?? 'checking'], getTemplateValues(problem))
 
-/** The cause that all guests have in common, or else a line for each cause. */
+/** Describes the cause that all guests share or, if they differ, returns one line per cause. */
 export function describeCauses(faults: readonly FaultProblem[], context: RenderContext): string {
   const causes = [...new Set(faults.map((problem) => describeCause(problem, context)))]
   return causes.length === 1 ? causes[0]! : `\n${describeNamedCauses(faults, context)}`
 }
 
-/** A line for each cause, which begins with its guests. */
+/** Returns one line for each of the most common causes, beginning with the guests that it affects. */
 export function describeNamedCauses(faults: readonly FaultProblem[], context: RenderContext): string {
   const texts = faultTexts[context.language]
   const sentences = groupFaults(faults, (problem) => describeCause(problem, context))
@@ -141,6 +147,7 @@ export function describeNamedCauses(faults: readonly FaultProblem[], context: Re
   return sentences.join('\n')
 }
 
+/** Returns what is broken, what happens next and what to do, for the chat message of an open incident. */
 export function faultIncidentOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
   const active = activeFaultsOf(incident)
   const outlook = faultOutlook(active, context)
@@ -157,7 +164,7 @@ export function faultIncidentOutlook(incident: Incident, context: RenderContext)
   }
 }
 
-/** Which guests are frozen or stopped, since when, and why. */
+/** Describes which guests are affected in what way, since when, and why. */
 export function describeGuestFaults(
   faults: readonly FaultProblem[],
   incident: Pick<Incident, 'timeline'>,
@@ -208,7 +215,7 @@ function describeSince(
   })
 }
 
-/** Says why a warning pages the person on call, or why it does not. */
+/** Explains why this warning does or doesn't page the person on call. */
 function describeUrgency(incident: Incident, context: RenderContext): string {
   if (incident.severity !== 'warning' || !dependsOnGuest(incident)) return ''
 
@@ -251,7 +258,7 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
   const groups = groupFaults(faults, (problem) => {
     const code = getCause(problem)?.code
     const action = (code && actionsByCause[code]) ?? (isFreeze(problem) ? 'checkStorage' : 'startOrResolve')
-    // The placeholder for the guests is kept, and is filled in once they are grouped.
+    // Leave the `{guests}` placeholder in place for now, so that guests with the same advice end up in one group.
     return interpolateUnchecked(actions[action], { ...getTemplateValues(problem), guests: '{guests}' })
   })
 
@@ -280,7 +287,7 @@ function listCommands(
     return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
   }
 
-  // A look at the screen comes before a reset, and after a remedy that does no harm.
+  // Offer to look at the screen before a reset, but after a harmless remedy such as resuming.
   const shown = faults.slice(0, maxButtons)
   const screens = listScreenCommands(listGuests(shown.filter((problem) => !isDeath(problem))), language)
   const remedies = shown.map(toRemedy)
@@ -289,28 +296,30 @@ function listCommands(
   const storage = faults.map(getTemplateValues).find((values) => values.storage !== undefined)?.storage
   if (storage === undefined) return commands
 
-  // An incident's button carries its command in its id, which has no room for a long name or one with a dot.
+  // Only add the storage button if the command fits in the button's ID, which can't hold a long name or a dot.
   const showStorageCommand = { line: `storage show ${storage}`, label: interpolate(texts.showStorage, { storage }) }
   const fitsButton =
     lineOfAction(commandButton(showStorageCommand.line, showStorageCommand.label).id) === showStorageCommand.line
   return fitsButton ? [showStorageCommand, ...commands] : commands
 }
 
-/** The lines of the nodes' logs that the causes rest on. */
+/** Returns the lines from the nodes' logs that the causes are based on. */
 export function listFaultEvidence(incident: Incident): string[] {
   const faults = incident.state === 'resolved' ? faultsOf(incident) : activeFaultsOf(incident)
   const lines = faults.map(getCause).flatMap((cause) => (cause && 'lines' in cause ? cause.lines : []))
   return lines.slice(0, maxLogLines)
 }
 
-/** A fault that took the place of another continues its downtime. */
+/**
+ * Returns when the guest's downtime began, following the chain of any earlier faults that this one directly replaced.
+ */
 function findDowntimeStart({ fault: { guest }, at }: FaultProblem, incident: Incident): string {
   return faultsOf(incident)
     .filter((problem) => problem.fault.guest === guest && !isAgentSilent(problem))
     .reduceRight((start, earlier) => (earlier.over === start ? earlier.at : start), at)
 }
 
-/** For a resolved incident: which guests were left as they were, and how long the others were down. */
+/** Summarizes a resolved incident: how each guest ended up, and how long those that recovered were down. */
 export function describeFaultOutcome(incident: Incident, context: RenderContext): string {
   const { leftDown, outcome } = context.strings.incidents
   const { stopped, downtimes } = faultTexts[context.language]
@@ -320,7 +329,7 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
 
   const running = listEndedBy('guest.back')
   const answering = listEndedBy('guest.answers')
-  // A guest whose agent was silent may have worked all the time.
+  // Don't report a downtime if only the agent was silent, since the guest may have been working the whole time.
   const wereDown = [...running, ...answering.filter((problem) => !isAgentSilent(problem))]
   const times = wereDown
     .map((problem) => ({ ...problem, at: findDowntimeStart(problem, incident) }))

@@ -1,47 +1,51 @@
 /**
- * The model of a "fault": something that happens to one guest while its node works.
+ * The data model of a "fault", which is something that happens to a single guest while its node is working:
  *
- * A guest has died if it stopped although nobody asked for it, or if its start has failed.
- * A VM is frozen if QEMU has paused it after an I/O error,
- * and halted if it stays in another state in which it does not run. A guest is silent if it runs and its probe, or only its
- * guest agent, no longer answers. A halt and a silent agent have their cause from the start; the others get a `diagnosis` later.
+ * - A guest has died if it stopped although nobody asked it to, or if its start failed.
+ * - A VM is frozen if QEMU has paused it after an I/O error.
+ * - A VM is halted if it stays in some other state in which it doesn't run.
+ * - A guest is silent if it is running, but its network probe or just its guest agent no longer responds.
+ *
+ * For a halt or a silent agent, we know the cause from the start. The other faults get their `diagnosis` later.
  */
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import type { Incident, Problem } from '../incidents.ts'
 
 export interface GuestFault {
-  /** As HA names it: `vm:100`. */
+  /** The guest's HA service ID, such as `vm:100`. */
   guest: string
   name?: string | undefined
-  /** Milliseconds on Proxmox's clock: the earliest time at which a guest can have died. */
+  /** The earliest time at which the guest can have died, in milliseconds on Proxmox's clock. */
   notBeforeMs?: number | undefined
-  /** The error of the start that has left it off. */
+  /** If the guest is off because its start failed, the error. */
   startError?: string | undefined
-  /** Of a guest whose probe fails: what else was known of it then. */
+  /** If the guest's probe fails, what else we knew about it at the time. */
   silence?: { cause: SilenceCause; isManagedByHa: boolean } | undefined
-  /** Milliseconds on the clock of incidents: when a worker began to look for the cause. */
+  /** When a worker began to look for the cause, in milliseconds on the clock that incidents use. */
   claimedAtMs?: number | undefined
-  /** Absent until the cause has been looked for. */
+  /** Not set until we have looked for the cause. */
   diagnosis?: FaultDiagnosis | undefined
 }
 
 export interface FaultDiagnosis {
   cause: FaultCause
-  /** Whether a guest that died or is silent is set to start at boot. `ha`: HA keeps it running, whatever that option says. */
+  /** Whether a dead or silent guest is set to start at boot. `ha` means that HA keeps it running regardless of that. */
   onboot?: 'yes' | 'no' | 'unknown' | 'ha'
 }
 
 export type FaultCause = DeathCause | FreezeCause | HaltCause | SilenceCause
 
-/** Which signals are silent. With `only-probe` the agent answers, and with `probe` nothing is known of it. */
+/**
+ * What isn't responding. With `only-probe` the agent still responds, and with `probe` we know nothing about the agent.
+ */
 export type SilenceCause = { code: 'probe' | 'only-probe' | 'probe-and-agent' | 'agent' }
 
-/** `status` is QEMU's word for the state of the VM. */
+/** `status` is QEMU's name for the VM's state. */
 type HaltCause = { code: 'halted' | 'odd-state'; status: string }
 
 export type DeathCause =
-  /** `lines`: what the node's log says, redacted. */
+  /** `lines` are the relevant lines of the node's log, with secrets redacted. */
   | { code: 'node-out-of-memory' | 'memory-limit' | 'segfault' | 'abort' | 'init-crash'; lines: string[] }
   | { code: 'no-evidence' | 'no-privilege' | 'log-unread' }
   | { code: 'failed-start'; error: string }
@@ -73,13 +77,13 @@ export const isAgentSilent = ({ kind }: { kind: string }): boolean => kind === '
 
 export const isSilenceEvent = (event: { kind: string }): boolean => isProbeSilent(event) || isAgentSilent(event)
 
-/** @param agent the state of the guest's agent while its probe fails */
+/** Returns the cause for a failing probe, given the state of the guest's agent at the time. */
 export function toProbeCause(agent: unknown): SilenceCause {
   if (agent === 'answers') return { code: 'only-probe' }
   return { code: agent === 'silent' || agent === 'missing' ? 'probe-and-agent' : 'probe' }
 }
 
-/** The cause, if the event itself has named it. */
+/** Returns the cause if the event itself reported it, so that we don't have to search for it. */
 export const getReportedCause = ({ startError, silence }: GuestFault): FaultCause | undefined =>
   startError === undefined ? silence?.cause : { code: 'failed-start', error: startError }
 
@@ -89,6 +93,7 @@ export const faultsOf = ({ problems }: Pick<Incident, 'problems'>): FaultProblem
 export const activeFaultsOf = (incident: Pick<Incident, 'problems'>): FaultProblem[] =>
   faultsOf(incident).filter(({ over }) => over === undefined)
 
+/** Extracts the fault from an event, or returns `undefined` if the event doesn't begin one. */
 export function readFault({ kind, guest, cause, raw, values = {} }: ClusterEvent): GuestFault | undefined {
   if (!beginsFault({ kind }) || guest === undefined) return undefined
 
@@ -110,14 +115,16 @@ export function readFault({ kind, guest, cause, raw, values = {} }: ClusterEvent
   return { guest, name, notBeforeMs }
 }
 
-/** Guests that die within this time of each other are assumed to have one cause. */
+/** We assume that guests that die within this time of each other have a common cause. */
 const dieTogetherMs = 60_000
-/** A VM on a full storage freezes only when it writes to a new block, so they follow each other more slowly. */
+/** The same for freezes. It is longer because a VM on a full storage only freezes when it writes to a new block. */
 const freezeTogetherMs = 5 * 60_000
-/** Guests are asked in turns, so those that hang at once are noticed one after the other. */
+/** The same for silent guests. They are checked in turns, so we notice simultaneous hangs one after the other. */
 const silentTogetherMs = 2 * 60_000
 
-/** Whether the event is one more of the faults that the incident has had lately. */
+/**
+ * Returns whether the event is close enough in time to the incident's latest fault of the same kind to belong with it.
+ */
 export function isAmongFaults(incident: Incident, event: Pick<ClusterEvent, 'kind' | 'at'>): boolean {
   const newest = incident.problems.findLast(({ kind }) => kind === event.kind)
   if (!newest) return false

@@ -1,10 +1,10 @@
 /**
- * Adds the cause to incidents about guests that died or froze. The incident opens first, because reading a node's log
- * can take seconds.
+ * Adds the cause to incidents about guests that died or froze. The incident is opened without it, because reading a
+ * node's log can take seconds.
  *
- * Every worker looks for faults without a diagnosis. One claims them by storing the time in the incident, which
- * succeeds for only one worker; then it diagnoses them and stores the result. If it crashes in between, the claim
- * expires and another worker repeats the diagnosis, which only reads.
+ * Every worker process looks for faults that have no diagnosis. It claims them by storing the current time in the
+ * incident, which only succeeds for one worker. That worker then diagnoses them and stores the result. If it crashes in
+ * between, the claim expires and another worker repeats the diagnosis, which is safe because it only reads.
  */
 
 import { waitLimitsMs } from '../../../proxmox/http/time-limits.ts'
@@ -14,10 +14,10 @@ import { raiseVersion } from '../timeline.ts'
 import { activeFaultsOf, type FaultDiagnosis, type FaultProblem, type GuestFault } from './guest-fault.ts'
 import { escalationSeverity, isMeantToRun } from './urgency.ts'
 
-/** A claim that is older than this is taken to belong to a crashed worker. */
+/** We assume that a claim older than this belongs to a worker that has crashed. */
 const claimTimeoutMs = 2 * waitLimitsMs.usual
 
-/** Resolves to the diagnosis of each fault, by the key of its problem. */
+/** Returns the diagnosis of each fault, by the key of its problem. */
 export type Diagnose = (
   faults: readonly FaultProblem[],
   signal: AbortSignal,
@@ -27,7 +27,7 @@ interface Options {
   diagnose(faults: readonly FaultProblem[]): ReturnType<Diagnose>
   readIncidents(): Promise<Incident[]>
   commit(before: Incident, after: Incident): Promise<'stored' | 'conflict'>
-  /** Milliseconds, the clock of incidents. */
+  /** The clock that incidents use, in milliseconds. */
   now(): number
 }
 
@@ -44,7 +44,7 @@ async function diagnoseIncident(incident: Incident, { diagnose, readIncidents, c
 
   const diagnoses = await diagnose(faults)
 
-  // People and events change the incident in the meantime, so the result goes into its newest version.
+  // Users and events may have changed the incident in the meantime, so retry with its latest version until it's stored.
   for (;;) {
     const current = (await readIncidents()).find(({ id }) => id === incident.id)
     if (!current || (await commit(current, recordDiagnoses(current, diagnoses, now()))) === 'stored') return
@@ -67,14 +67,15 @@ function claimFaults(incident: Incident, faults: readonly FaultProblem[], now: n
 }
 
 /**
- * Adds the diagnoses, and begins the escalation if they show that a guest which is meant to run has died.
- * @param diagnoses by the key of their problem
+ * Adds the diagnoses to the incident, and starts the escalation if they show that a guest that is meant to run is down.
+ *
+ * @param diagnoses Keyed by the key of their problem.
  */
 function recordDiagnoses(incident: Incident, diagnoses: ReadonlyMap<string, FaultDiagnosis>, now: number): Incident {
   const diagnosed: FaultProblem[] = []
   const problems = incident.problems.map((problem) => {
     const { key, fault } = problem
-    // A guest that has failed again in the meantime has a second problem with this key, which nobody has claimed yet.
+    // Only fill in claimed faults. A guest that has failed again since has a second, unclaimed problem with this key.
     if (fault?.claimedAtMs === undefined || !diagnoses.has(key)) return problem
 
     diagnosed.push({ ...problem, fault: { ...fault, claimedAtMs: undefined, diagnosis: diagnoses.get(key) } })
@@ -88,11 +89,15 @@ function recordDiagnoses(incident: Incident, diagnoses: ReadonlyMap<string, Faul
   if (incident.state === 'acknowledged')
     return isKnownToAcknowledger(incident, diagnosed) ? next : alertAgain(next, now)
 
+  // If the incident only becomes critical with this diagnosis, time its escalation from now.
   const isEscalating = escalationSeverity(incident) === 'critical'
   return isEscalating ? next : { ...next, alertedAt: new Date(now).toISOString() }
 }
 
-/** The person has seen the guests that were on the card when they acknowledged it, and expects these to fail again. */
+/**
+ * Returns whether all the urgent guests were already part of the incident when it was acknowledged. That user has seen
+ * them, and expects that they may fail again.
+ */
 function isKnownToAcknowledger({ timeline }: Incident, diagnosed: readonly FaultProblem[]): boolean {
   const ackIndex = timeline.findLastIndex(({ act }) => act?.kind === 'ack')
   const knownGuests = new Set(timeline.slice(0, ackIndex).map(({ event }) => event?.guest))

@@ -1,6 +1,9 @@
+/**
+ * The texts about guests that have died, frozen, halted or stopped responding. Where an entry is a pair, the first text
+ * is for one guest and the second for several.
+ */
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
-/** What cards say of guests that died, froze or do not answer. With two texts, the first is for one guest and the second for several. */
 const en = {
   lines: {
     'failed-start': ['{guest} did not start on {node}', '{count} guests did not start'],
@@ -30,7 +33,7 @@ const en = {
     unknown: '{title}, cause unknown',
     known: '{title}: {cause}',
   },
-  /** The end of a title. */
+  /** The short form of each cause, which is appended to a title. */
   shortCauses: {
     'node-out-of-memory': '{node} ran out of memory',
     'memory-limit': 'memory limit reached',

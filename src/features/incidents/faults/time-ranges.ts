@@ -1,9 +1,9 @@
 /**
- * Gives a range for a time that Quorum did not see, and for a duration that begins or ends at one.
+ * Formats times and durations as ranges when Quorum wasn't watching at the moment something happened.
  *
- * An event has the time at which it was noticed. If that was the first look after a time in which nobody watched, the
- * change may be as old as that time: a node that is found off at 09:00 has been off "since some time between 06:00 and
- * 09:00".
+ * An event carries the time at which we noticed it. If that was our first look after a gap in monitoring, the change
+ * may have happened at any point during the gap. For example, a node that we find offline at 09:00 has been off "since
+ * some time between 06:00 and 09:00".
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
@@ -23,7 +23,7 @@ const texts = defineTexts({
 
 type History = Pick<Incident, 'timeline'>
 
-/** Milliseconds: the earliest time of what was noticed at `at`. */
+/** Returns the earliest time, in milliseconds, at which something that we noticed at `at` may have happened. */
 function findEarliestMs(at: string, { timeline }: History): number {
   for (const { event } of timeline) {
     const sinceMs = event?.values?.unwatchedSinceMs
@@ -35,7 +35,7 @@ function findEarliestMs(at: string, { timeline }: History): number {
 const findUncertainSeconds = (at: string, incident: History): number =>
   (Date.parse(at) - findEarliestMs(at, incident)) / 1000
 
-/** The moment or its range, to follow "since". */
+/** Formats a time, or the range in which it lies, for use after the word "since". */
 export function describeMoment(at: string, incident: History, locale: Locale): string {
   const until = timestampMarkup(Date.parse(at), locale)
   if (findUncertainSeconds(at, incident) === 0) return until
@@ -45,13 +45,15 @@ export function describeMoment(at: string, incident: History, locale: Locale): s
   })
 }
 
-/** A sentence, which is empty for an incident whose beginning was seen. */
+/**
+ * Returns a sentence saying that the incident began while we weren't watching, or an empty string if we saw it begin.
+ */
 export function describeUnseenBeginning(incident: Incident, locale: Locale): string {
   if (findUncertainSeconds(incident.openedAt, incident) === 0) return ''
   return interpolate(texts[locale.language].began, { range: describeMoment(incident.openedAt, incident, locale) })
 }
 
-/** `5 min`, or `5 min – 3 h 5 min`, for the seconds that were measured from the time `at` to the time `over`. */
+/** Formats the `seconds` measured from `at` to `over`, as `5 min` or, if either is uncertain, `5 min – 3 h 5 min`. */
 export function formatSpan(
   seconds: number,
   { at, over }: { at: string; over?: string | undefined },

@@ -1,9 +1,11 @@
 /**
- * Decides whether a guest that stopped without a request, or no longer answers its probe, pages anybody.
+ * Decides whether to page anyone about a guest that has stopped unexpectedly or no longer responds to its network
+ * probe.
  *
- * It may only have been shut down from inside, so the event is a mere warning. But a guest with Proxmox's option
- * `onboot` (start at boot) is meant to run all the time, and its stop is escalated as critical. The same holds if the
- * option cannot be read. For other guests only the chat channels are told. A silent guest agent alone wakes nobody.
+ * The guest may just have been shut down from inside, so the event is only a warning. But a guest with Proxmox's
+ * `onboot` option (start at boot) is meant to run all the time, so we escalate its failure as critical. We do the same
+ * if HA manages it or the option can't be read. For other guests, we only notify the chat channels. A silent guest
+ * agent alone never pages anyone.
  */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { Severity } from '../../../core/cluster-events.ts'
@@ -12,16 +14,21 @@ import { activeFaultsOf, type FaultProblem, isAgentSilent, isDeath, isSilenceEve
 
 type Steps = OncallPlan['policy'][Severity]
 
-/** Whether the guest decides who is alerted, and not the kind of event. */
+/** Returns whether it depends on the guest, and not just on the kind of event, who is alerted. */
 export const dependsOnGuest = (event: { kind: string }): boolean => isDeath(event) || isSilenceEvent(event)
 
 const isGuestWarning = (incident: Incident): boolean => dependsOnGuest(incident) && incident.severity === 'warning'
 
-/** A guest whose `onboot` cannot be read counts as one that has it: a missed outage costs more than a needless page. */
+/**
+ * Returns whether the diagnosis shows that the guest should be running. If `onboot` couldn't be read, we assume so,
+ * because a missed outage costs more than a needless page.
+ */
 export const isMeantToRun = ({ fault }: FaultProblem): boolean =>
   fault.diagnosis?.onboot !== undefined && fault.diagnosis.onboot !== 'no'
 
-/** The severity by which people are notified: a warning counts as critical while a guest that is meant to run is stopped. */
+/**
+ * Returns the severity used for notifying users. A warning counts as critical while a guest that should run is down.
+ */
 export function escalationSeverity(incident: Incident): Severity {
   if (!isGuestWarning(incident)) return incident.severity
 
@@ -29,12 +36,14 @@ export function escalationSeverity(incident: Incident): Severity {
   return isUrgent ? 'critical' : 'warning'
 }
 
-/** The steps of the policy for an incident. For guests that do not start at boot, only the channels remain of them. */
+/**
+ * Returns the on-call policy's steps for an incident. For guests that don't start at boot, they only notify channels.
+ */
 export function escalationSteps(incident: Incident, { policy }: Pick<OncallPlan, 'policy'>): Steps {
   const severity = escalationSeverity(incident)
   if (!isGuestWarning(incident) || severity === 'critical') return policy[severity]
 
-  // The card is all that a silent agent gets.
+  // A silent agent only gets the initial message in the channels.
   if (activeFaultsOf(incident).every(isAgentSilent) && isSilenceEvent(incident))
     return [{ afterMs: 0, notify: ['channel'] }]
 

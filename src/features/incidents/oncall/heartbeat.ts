@@ -1,12 +1,12 @@
 /**
- * A dead man's switch, because Quorum cannot report its own failure. It calls an external monitor at a fixed interval,
- * and the monitor raises the alarm when the calls stop.
+ * A dead man's switch for Quorum itself, which can't report its own failure. We call an external monitor at a fixed
+ * interval, and the monitor raises the alarm when the calls stop.
  *
- * A heartbeat is sent only while the path of an alert works: every cluster is being polled, and a test message passes
- * through Redis to the bot. Its loop also requires that no critical loop fails.
+ * We only send a heartbeat while an alert could get through: every cluster is being polled, and a test message makes it
+ * through Redis to the bot. The loop that calls this class also requires that no critical background loop is failing.
  *
- * Every worker tries, and a Redis key with an expiry lets one of them send in each period. If that worker crashes
- * before it sends, the period has no heartbeat.
+ * Every worker process tries to send, and an expiring Redis key lets only one of them do so in each period. If that
+ * worker crashes before it sends, the period has no heartbeat.
  */
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Secret } from '../../../core/secret.ts'
@@ -17,7 +17,7 @@ import type { Redis } from '../../../engine/store/redis.ts'
 const maxLateMs = 30_000
 const maxCheckIntervalMs = 5000
 const requestTimeoutMs = 10_000
-/** A cluster may miss this many polls before the heartbeat stops. */
+/** How many polls a cluster may miss before the heartbeat stops. */
 const toleratedPolls = 5
 
 interface WatchedCluster {
@@ -31,7 +31,7 @@ interface Options {
   outbox: Outbox
   cards: Pick<CardStore, 'get'>
   intervalMs: number
-  /** When each cluster was polled last, and how often it should be. */
+  /** Returns when each cluster was last polled, and how often it should be. */
   watched(): Promise<readonly WatchedCluster[]>
   /** Sends the heartbeat to the external monitor. */
   send(): Promise<void>
@@ -39,15 +39,16 @@ interface Options {
 }
 
 /**
- * The probe is a message that is sent only to test the way through Redis and the bot. Its title is the time of sending.
- * It has a platform of its own, so that it does not wait behind the messages of a chat platform.
+ * The pseudo chat platform for probes, which are messages that only test the path through Redis to the bot. A probe's
+ * title is the time at which it was sent. With their own platform, probes don't have to queue behind real chat
+ * messages.
  */
 export const probePlatform = 'probe'
 const probeKey = 'heartbeat'
-/** A shorter interval also means that problems stop the heartbeat sooner. */
+/** Returns how late a poll or probe may be. With a short interval, problems also stop the heartbeat sooner. */
 const lateAfterMs = (intervalMs: number) => Math.min(maxLateMs, 2 * intervalMs)
 
-/** The bot "delivers" probes by doing nothing: that a probe arrived there is the result. */
+/** The bot's sender for probes. It does nothing, because all that matters is that the probe reached it. */
 export const probeSender = {
   platform: probePlatform,
   post: async () => 'delivered',
@@ -61,7 +62,7 @@ export class Heartbeat {
     this.#options = options
   }
 
-  /** `sendIfDue` must be called this often. */
+  /** How often `sendIfDue` must be called. */
   get checkIntervalMs(): number {
     return Math.min(this.#options.intervalMs / 4, maxCheckIntervalMs)
   }
@@ -72,6 +73,7 @@ export class Heartbeat {
     await this.#sendProbe()
     if (!(await this.isWell())) return false
 
+    // Reserve this period. First shorten the key's expiry in case a clock change has made it too long.
     await capExpiry(redis, `${prefix}:heartbeat`, intervalMs)
     const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, intervalMs - 50), 'NX')
     if (reserved !== 'OK') return false
@@ -79,14 +81,14 @@ export class Heartbeat {
     try {
       await send()
     } catch (error) {
-      // Lets this or another worker try again soon.
+      // Release the reservation, so that this or another worker can try again soon.
       await redis.del(`${prefix}:heartbeat`)
       throw error
     }
     return true
   }
 
-  /** Sends the next probe when the last one has arrived. */
+  /** Sends the next probe, unless the previous one is still on its way. */
   async #sendProbe(): Promise<void> {
     const { outbox, cards, now } = this.#options
     const card = await cards.get(probeKey)
@@ -97,7 +99,10 @@ export class Heartbeat {
     await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, order: card?.order ?? 0 })
   }
 
-  /** Whether every cluster is polled and the probes arrive. A time from before the clock was set back proves neither. */
+  /**
+   * Returns whether every cluster is being polled and the probes are arriving. We compare absolute time differences,
+   * because a timestamp from before the clock was set back proves neither.
+   */
   async isWell(): Promise<boolean> {
     const { cards, watched, now, intervalMs } = this.#options
     const nowMs = now()
@@ -109,18 +114,20 @@ export class Heartbeat {
     if (clusters.some(isPollLate)) return false
 
     const card = await cards.get(probeKey)
+    // `sent` is the version of the probe that was last delivered, so 0 means that none has arrived yet.
     if (!card || card.sent === 0) return false
     if (card.sent === card.version) return true
 
-    // A probe may still be on its way, but not for long.
+    // A probe is still on its way, which is fine as long as it isn't late.
     const sentAtMs = Number(card.message.title)
     return Math.abs(nowMs - sentAtMs) <= lateMs
   }
 }
 
 /**
- * Sends one heartbeat. A monitor that has no route for POST gets a GET: Uptime Kuma before version 2 accepts nothing else.
- * @throws if the monitor accepts neither
+ * Sends one heartbeat. Falls back to GET if the monitor has no POST route, as with Uptime Kuma before version 2.
+ *
+ * @throws if the monitor accepts neither.
  */
 export async function sendHeartbeat(url: Secret): Promise<void> {
   const request = async (method: 'POST' | 'GET'): Promise<Response> => {
