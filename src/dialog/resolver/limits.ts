@@ -1,7 +1,9 @@
 /**
- * Separates a wish from its limit: the part of a sentence that begins with a word such as "not", "if" or "except".
+ * Handles the restriction ("limit") in a free-text request, which is the part that starts with a word such as "not",
+ * "if" or "except". In "stop everything on pve1 except db", the limit is "except db".
  *
- * How far such a word reaches is a guess. So a wish with a limit gets its form, filled as far as that is clear, and never a plan.
+ * We can only guess how far such a word reaches. So a request with a limit is never planned directly. Instead, the user
+ * gets the command's form, prefilled as far as the meaning is clear.
  */
 
 import { describeArg } from '../../core/values/args.ts'
@@ -13,30 +15,43 @@ import { isName, type Word } from './words.ts'
 
 export const hasLimit = (words: readonly Word[] = []): boolean => words.some((word) => hasTerm(word, 'not', 'if'))
 
-/** A limit ends with its clause, unless more names follow ("except db, web"), or at an order ("if it is idle stop db"). */
+/**
+ * Returns the words that belong to a limit. A limit starts at one of the sentence's `doubts` (negations, conditions and
+ * exceptions). It ends with its clause unless more names follow ("except db, web"), or at an instruction ("if it is
+ * idle stop db").
+ */
 export function listLimitWords({ words, doubts }: Sentence): Word[] {
-  let doubt: Word | undefined
+  let limitStart: Word | undefined
   return words.filter((word, index) => {
     const before = words[index - 1] ?? word
-    const isOrder = isWordOf('premise', doubt) && word.form === 'imperative' && !isGrammar(before.term)
-    if (isOrder || (word.clause !== before.clause && !isName(word) && !isWordOf('goal', word))) doubt = undefined
-    if (doubts.includes(word)) doubt = word
-    return doubt !== undefined
+    const startsInstruction = isWordOf('premise', limitStart) && word.form === 'imperative' && !isGrammar(before.term)
+    if (startsInstruction || (word.clause !== before.clause && !isName(word) && !isWordOf('goal', word)))
+      limitStart = undefined
+    if (doubts.includes(word)) limitStart = word
+    return limitStart !== undefined
   })
 }
 
-/** Turns off a switch that is negated ("don't start it"), and takes excepted guests and nodes out of a list. */
-export function applyLimit(wish: Candidate, limit: readonly Word[], { catalogue, inventory }: MatchContext): Candidate {
-  if (limit[0]?.term !== 'not') return wish
+/**
+ * Applies a negation or exception to a candidate command. It turns off a negated flag ("don't start it") and removes
+ * excluded guests and nodes from lists. Conditions such as "if …" leave the candidate unchanged.
+ */
+export function applyLimit(
+  candidate: Candidate,
+  limit: readonly Word[],
+  { catalogue, inventory }: MatchContext,
+): Candidate {
+  if (limit[0]?.term !== 'not') return candidate
 
-  const { shape } = wish.entry.command.args
-  const values = { ...wish.request.values }
+  const { shape } = candidate.entry.command.args
+  const values = { ...candidate.request.values }
   const isKept = (name: string): boolean => !limit.some(({ thing }) => (thing?.guest?.name ?? thing?.value) === name)
   const negated = limit.find(({ term }) => !isGrammar(term))?.term ?? ''
   if (negated in shape && describeArg(shape[negated]).kind === 'boolean') values[negated] = 'false'
-  // A path cannot leave out a guest, so it would give the right on the excepted one too.
+  // A permission's path can't exclude a guest, so drop it rather than grant access to that guest too.
   if (limit.some(isName)) delete values.path
   if (values.nodes) values.nodes = values.nodes.split(',').filter(isKept).join()
+  // Replace "all guests on the node" with an explicit list that omits the excluded ones.
   if ('vmids' in shape && values.node && limit.some(isName)) {
     const kept = inventory.guests.filter(
       ({ node, name, template }) => node === values.node && !template && isKept(name),
@@ -44,5 +59,5 @@ export function applyLimit(wish: Candidate, limit: readonly Word[], { catalogue,
     values.vmids = kept.map(({ vmid }) => vmid).join()
     delete values.node
   }
-  return readRequest({ ...wish.request, values }, catalogue, inventory)
+  return readRequest({ ...candidate.request, values }, catalogue, inventory)
 }

@@ -1,3 +1,11 @@
+/**
+ * Matches a free-text sentence against one phrase of a command, and scores the match from 0 to 1. interpret.ts calls
+ * this for every phrase that may fit, and picks the best.
+ *
+ * For "please restart web1" and the phrase `restart {guest}`, "restart" is a keyword and "web1" fills the `{guest}`
+ * slot (called a "place"). The score is the weighted share of the sentence that the match accounts for, reduced for
+ * anything that the command needs but the sentence doesn't provide.
+ */
 import type { Entry } from '../../syntax/catalogue.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { isPastDay } from './days.ts'
@@ -12,49 +20,51 @@ import { isDottedNumber, isUnknown, type Word } from './words.ts'
 
 export interface MatchContext extends FillContext {
   index: PhraseIndex
-  /** If the cluster could not be read, no names are known, and any unknown word may be one. */
+  /** This is `false` if the cluster's names couldn't be fetched, in which case any unknown word may be a name. */
   areNamesKnown: boolean
 }
 
 export interface Match {
   pattern: Pattern
-  /** The pattern's command, or the one for containers. */
+  /** The pattern's command, or its `ct` equivalent if the guest is a container. */
   entry: Entry
   values: Record<string, string>
-  /** The words that stand for the terms of the phrase. */
+  /** The words that match the phrase's terms. */
   keywords: Word[]
-  /** The keywords and the words of the arguments. */
+  /** The keywords plus the words that the arguments took. */
   used: Set<Word>
-  /** Words of other clauses, which give a reason: "drain pve3, it needs a new fan". */
+  /** The words of side remarks in other clauses, such as the reason in "drain pve3, it needs a new fan". */
   asides: Set<Word>
-  /** The places of the phrase that the sentence has no value for. */
+  /** The phrase's slots for which the sentence has no value. */
   emptyPlaces: string[]
-  /** Its guest or node is a word that the cluster has no name for. */
+  /** Whether we used an unknown word as the name of the guest or node. */
   hasGuessedName: boolean
-  /** From 0 to 1: how much of the sentence the phrase accounts for, less what the sentence lacks. */
+  /** How much of the sentence the phrase accounts for, from 0 to 1, reduced for anything that is missing. */
   score: number
 }
 
-/** Each circumstance multiplies the score of a match, or the weight of a word that is left over. */
+/** Multipliers for a match's score. The last three apply to the weight of an unmatched word instead. */
 const factors = {
   missingOptionalTerm: 0.96,
   emptyGuestPlace: 0.8,
   emptyPlace: 0.7,
   guessedName: 0.9,
-  /** A read that would only open a form answers nothing. */
+  /** A read-only command with missing arguments would only open a form, and not answer the question. */
   incompleteRead: 0.5,
-  /** "How do I remove a dead node" asks about the removal, not about dead nodes. */
+  /**
+   * Penalizes read-only commands for how-to questions. "How do I remove a dead node" isn't asking which nodes are dead.
+   */
   readAsHowTo: 0.85,
-  /** Storages are often called after what they hold, such as `vms` and `backups`. */
+  /** Storages often have everyday names such as `vms` or `backups`, so such a word may not mean the storage. */
   wordAsStorage: 0.78,
   aside: 0.25,
-  /** A description that leads up to an order. It only decides between changes that fit the order equally. */
+  /** A description that precedes an instruction counts very little. It only breaks ties between changes. */
   asideBeforeOrder: 0.05,
-  /** A word of another phrase of the same command. */
+  /** A word that occurs in another phrase of the same command. */
   relatedWord: 0.35,
 }
 
-/** The words that only say what kind of thing an argument is: "the vm web", "4G of memory". */
+/** For each kind of value, the words that merely label it, as in "the vm web" or "4G of memory". */
 const kindTerms: Readonly<Record<string, readonly Term[]>> = {
   guest: ['vm', 'container', 'server'],
   template: ['vm', 'template'],
@@ -76,17 +86,23 @@ const kindTerms: Readonly<Record<string, readonly Term[]>> = {
   scope: ['vm', 'container', 'server', 'pool', 'node', 'storage'],
 }
 
-/** Fills a phrase from the sentence and scores it. There is no match if the sentence lacks a word that the phrase needs. */
+/**
+ * Fills a phrase's arguments from the sentence and scores the result. Returns `undefined` if a required word is
+ * missing.
+ */
 export function matchPattern(pattern: Pattern, context: MatchContext): Match | undefined {
   const { sentence } = context
-  const candidates = pattern.terms.map((term) => sentence.words.filter((word) => standsFor(word, term, pattern)))
-  const isInWholePhrase = ({ clause }: Word) => candidates.every((words) => words.some((one) => one.clause === clause))
-  const keywords = candidates.flatMap((words) => words.find(isInWholePhrase) ?? words[0] ?? [])
-  const missingTerms = pattern.terms.filter((_, index) => candidates[index]!.length === 0)
+  // Find a keyword for each of the phrase's terms, preferring a clause that contains all of them.
+  const wordsPerTerm = pattern.terms.map((term) => sentence.words.filter((word) => standsFor(word, term, pattern)))
+  const isInWholePhrase = ({ clause }: Word) =>
+    wordsPerTerm.every((words) => words.some((other) => other.clause === clause))
+  const keywords = wordsPerTerm.flatMap((words) => words.find(isInWholePhrase) ?? words[0] ?? [])
+  const missingTerms = pattern.terms.filter((_, index) => wordsPerTerm[index]!.length === 0)
   if (!missingTerms.every((term) => isOptional(term, pattern))) return undefined
 
   const used = new Set(keywords)
   const asides = findAsides(sentence, keywords, pattern.entry)
+  // Fill the arguments. A side remark may supply values, but not a guest or node if the main request has its own.
   const hasTargetOutsideAsides = sentence.words.some((word) => isTarget(word) && !asides.has(word) && !used.has(word))
   const available = sentence.words.filter(
     (word) => !asides.has(word) || (word.thing && !(hasTargetOutsideAsides && isTarget(word))),
@@ -96,17 +112,17 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   const filler = new ArgumentFiller(pattern, context, pool)
   filler.fill()
   filler.fillNewName()
-  // Such a phrase is everyday language without the name: "I need ana".
-  const needed = pattern.terms.includes('group')
+  // Without these names, a phrase such as "I need ana" is just everyday language.
+  const requiredPlaces = pattern.terms.includes('group')
     ? ['colleague', 'grantee', 'host']
     : ['colleague', 'grantee', 'host', 'group']
-  if (needed.some((place) => pool.emptyPlaces.has(place))) return undefined
+  if (requiredPlaces.some((place) => pool.emptyPlaces.has(place))) return undefined
 
   const hasGuessedName = keywords.length > 0 && guessName(filler, pool, context)
 
-  // "Reboot a node" leaves the place empty on purpose, and the command's form asks for it.
-  const announced = sentence.words.filter(({ term }) => pool.emptyPlaces.has(term === 'vm' ? 'guest' : term))
-  for (const word of announced.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
+  // "Reboot a node" deliberately leaves the slot empty for the form, so count "node" or "vm" as used.
+  const placeholderWords = sentence.words.filter(({ term }) => pool.emptyPlaces.has(term === 'vm' ? 'guest' : term))
+  for (const word of placeholderWords.filter(({ term }) => term === 'vm' || term === 'node')) used.add(word)
 
   const emptyPlaces = [...pool.emptyPlaces]
   const isIncomplete = emptyPlaces.length > 0 || (missingTerms.length > 0 && used.size === keywords.length)
@@ -120,7 +136,10 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
   return { ...match, score: score * factors.missingOptionalTerm ** missingTerms.length }
 }
 
-/** What the arguments of a command take from a line that has none of its phrases, such as "with 4 cores". */
+/**
+ * Extracts a command's arguments from a follow-up that matches none of its phrases, such as "with 4 cores". `left` has
+ * the words that weren't used.
+ */
 export function fillArguments(entry: Entry, context: MatchContext): { values: Record<string, string>; left: Word[] } {
   const pool = new WordPool(context.sentence.words, new Set(), [])
   const filler = new ArgumentFiller({ entry, language: 'en', text: '', args: '', terms: [], places: [] }, context, pool)
@@ -128,6 +147,7 @@ export function fillArguments(entry: Entry, context: MatchContext): { values: Re
   return { values: filler.values, left: pool.listUnused(({ term }) => !(term in filler.values)) }
 }
 
+/** Returns whether a word matches a phrase's term, directly or as an equivalent, such as "need" for `new`. */
 function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
   if (word.term === term) return true
   if (term === 'new') return word.term === 'need' && entry.path.endsWith(' create')
@@ -137,9 +157,12 @@ function standsFor(word: Word, term: Term, { entry }: Pattern): boolean {
 
 const isTarget = ({ thing, term }: Word): boolean => term === 'value' && (thing?.kind === 'node' || !!thing?.guest)
 
-/** The words of the clauses that have no keyword and say something of their own. A clause that gives an order is no aside. */
+/**
+ * Returns the words of side remarks: clauses that have no keyword but some content of their own. A clause that gives an
+ * instruction or adds details to the request isn't a side remark.
+ */
 function findAsides({ words, requested }: Sentence, keywords: readonly Word[], { path, command }: Entry): Set<Word> {
-  const makesSomething = / (?:create|clone|add)$/.test(path)
+  const createsSomething = / (?:create|clone|add)$/.test(path)
   const isAside = (clause: number): boolean => {
     if (keywords.some((word) => word.clause === clause)) return false
     const clauseWords = words.filter((word) => word.clause === clause)
@@ -147,17 +170,17 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[], {
     const isAboutOtherThings = clauseWords.some(isUnknown) && !clauseWords.some(({ thing }) => thing)
     if (first?.form === 'imperative' && requested.has(first) && !isAboutOtherThings) return false
 
-    // An address is an argument of the new guest even in a statement: ", the gateway is 10.0.0.1".
+    // An address is an argument for the new guest even inside a statement, as in ", the gateway is 10.0.0.1".
     const hasAddress = clauseWords.some(({ thing }) => thing?.kind === 'address')
     if (hasAddress && 'ip' in command.args.shape && clause > keywords[0]!.clause) return false
 
-    // "New vm, wiki, ubuntu iso" and ", call it wiki" go on with the request.
+    // In "new vm, wiki, ubuntu iso" and ", call it wiki", the later clauses continue the request.
     const isLabel = (word: Word) => hasTerm(word, 'name', 'iso', 'template', 'all') || word.thing?.kind === 'system'
     const isDetail =
       (clauseWords.some(isLabel) || clauseWords.length === 1) &&
       clause > keywords[0]!.clause &&
       !clauseWords.some((word) => hasTerm(word, 'be', 'because', 'subject'))
-    if (clauseWords.some(({ isNewName, term }) => isNewName || term === 'nogroup') || (isDetail && makesSomething))
+    if (clauseWords.some(({ isNewName, term }) => isNewName || term === 'nogroup') || (isDetail && createsSomething))
       return false
     return clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term))
   }
@@ -166,8 +189,9 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[], {
 }
 
 /**
- * Takes an unknown word for the guest or node that the phrase lacks, so that the command itself can say that there is none of
- * that name. Returns whether it did.
+ * Uses an unknown word as the missing guest or node, so that the command itself can report that no such name exists.
+ * There must be exactly one such word, and a sign that it is a name, such as a digit or a preceding "vm". Returns
+ * whether a word was used.
  */
 function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPool, context: MatchContext): boolean {
   const place = ['guest', 'node'].find((kind) => emptyPlaces.has(kind))
@@ -191,7 +215,9 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
   return true
 }
 
-/** The node in "db on pve3", which is not what a change is about. */
+/**
+ * Returns the node in a phrase such as "db on pve3", where it is the guest's location and not the target of the change.
+ */
 export function findLocation(guest: Word, words: readonly Word[]): Word | undefined {
   const after = words.slice(words.indexOf(guest) + 1)
   const node = after.find((word) => !hasTerm(word, 'filler', 'node', 'vm', 'server'))
@@ -200,7 +226,10 @@ export function findLocation(guest: Word, words: readonly Word[]): Word | undefi
 
 type UnscoredMatch = Omit<Match, 'score'>
 
-/** The words that neither the phrase nor its arguments account for. */
+/**
+ * Returns the words that neither the phrase nor its arguments account for. Labels and repetitions count as accounted
+ * for.
+ */
 export function listUnmatchedWords({ keywords, used, values: { name } }: UnscoredMatch, { words }: Sentence): Word[] {
   const kinds = [...used].flatMap((word) => (keywords.includes(word) ? [] : (kindTerms[word.thing?.kind ?? ''] ?? [])))
   const accounted = new Set([...kinds, ...keywords.map(({ term }) => term)])
@@ -212,37 +241,39 @@ export function listUnmatchedWords({ keywords, used, values: { name } }: Unscore
   return words.filter((word) => !used.has(word) && !isRepeated(word))
 }
 
+/** Returns the weight of the used words as a fraction of the weight of all used and unmatched words. */
 function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext): number {
   const related = index.termsOf(match.pattern.entry)
 
-  // Whatever people add to "I'm on it", it stays an acknowledgement.
+  // "I'm on it" remains an acknowledgement whatever the user adds to it.
   const isAcknowledgement = match.pattern.terms.includes('ack')
-  // An order outranks the description that leads up to it, however long that is. unaccounted.ts still checks its words.
-  const order = [...sentence.requested].find(
+  // An instruction outweighs the description before it, however long that is. unaccounted.ts still checks those words.
+  const imperative = [...sentence.requested].find(
     ({ form, clause }) => form === 'imperative' && match.keywords.some((keyword) => keyword.clause === clause),
   )
-  const isOrder = order !== undefined && isChange(match) && match.entry.command.risk !== 'destroys'
+  const isInstruction = imperative !== undefined && isChange(match) && match.entry.command.risk !== 'destroys'
   const weighAside = ({ clause }: Word): number => {
     if (isAcknowledgement) return 0
-    return isOrder && clause < order.clause ? factors.asideBeforeOrder : factors.aside
+    return isInstruction && clause < imperative.clause ? factors.asideBeforeOrder : factors.aside
   }
 
-  let leftWeight = 0
+  let unmatchedWeight = 0
   for (const word of listUnmatchedWords(match, sentence)) {
     const isRelated = (related.has(word.term) && !isUnknown(word)) || index.isFillerOf(match.entry, word)
-    leftWeight +=
+    unmatchedWeight +=
       weightWhenLeft(word) * (match.asides.has(word) ? weighAside(word) : 1) * (isRelated ? factors.relatedWord : 1)
   }
 
   const usedWeight = [...match.used].reduce((sum, word) => sum + weightWhenUsed(word), 0)
-  return usedWeight / (usedWeight + leftWeight)
+  return usedWeight / (usedWeight + unmatchedWeight)
 }
 
+/** Returns a multiplier of at most 1 that penalizes guesses and missing values. */
 function scoreCompleteness(match: UnscoredMatch, { isHowTo }: Sentence): number {
   const { entry, values, used, keywords, hasGuessedName, emptyPlaces } = match
   let factor = hasGuessedName ? factors.guessedName : 1
 
-  // A question about how to do something names no guest.
+  // A how-to question doesn't name a guest, so barely penalize its empty slots.
   for (const place of emptyPlaces) {
     const placeFactor = place === 'guest' || place === 'group' ? factors.emptyGuestPlace : factors.emptyPlace
     factor *= isHowTo ? placeFactor ** 0.1 : placeFactor

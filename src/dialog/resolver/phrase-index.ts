@@ -1,8 +1,9 @@
 /**
- * An index of the phrases with which people ask for each command, such as `(restart|bounce) {guest}`.
+ * Indexes the phrases that users may say for each command, such as `(restart|bounce) {guest}`, so that we can find the
+ * commands that a free-text sentence may mean.
  *
- * Each alternative is written out and reduced to a pattern: its terms (the meanings of its words) and its places for
- * values. match.ts scores the patterns whose terms a sentence has.
+ * Each alternative is expanded and reduced to a `Pattern`, which has terms (the meanings of its words) and places
+ * (slots for values). match.ts then scores the patterns whose terms occur in the sentence.
  */
 
 import type { Phrase } from '../../core/command.ts'
@@ -13,45 +14,51 @@ import { Lexicon, type Term } from './lexicon.ts'
 import { isSilent } from './weights.ts'
 import { readPhrase, type Word } from './words.ts'
 
-/** One wording of a command's phrase. */
+/** One expansion of a command's phrase. */
 export interface Wording {
   entry: Entry
   language: Language
-  /** With its places: `restart {guest}`. */
+  /** The phrase, including its slots, such as `restart {guest}`. */
   text: string
-  /** The arguments that it implies, which may have places too: `guest:{node}`. */
+  /** The arguments that the phrase implies. They may refer to slots too, as in `guest:{node}`. */
   args: string
 }
 
 export interface Pattern extends Wording {
   terms: readonly Term[]
-  /** The kinds of value that it has a place for. */
+  /** The names of the phrase's slots, such as `guest`. */
   places: readonly string[]
 }
 
-/** People leave out these words of a command's name: "nodes" is "node list". In a phrase, only `show` may be left out. */
+/**
+ * Users often omit these words from a command's name, saying "nodes" for `node list`. In a phrase, only `show` is
+ * optional.
+ */
 const optionalTerms: Term[] = ['list', 'show', 'status']
 
 export const isOptional = (term: Term, { text, entry }: Wording): boolean =>
   term === 'show' || (text === entry.path && optionalTerms.includes(term))
 
-/** It bounds the time that a line of many known words takes. */
+/** Caps the number of patterns that we score, which bounds the time spent on a sentence with many known words. */
 const maxCandidates = 150
 
+/** Matches the name inside a slot, such as `guest` in `{guest}`. */
 const placePattern = /(?<=\{)\w+(?=\})/g
 
 export class PhraseIndex {
   readonly lexicon = new Lexicon()
   readonly #patterns: Pattern[]
+  /** Caches the results of `termsOf`. */
   readonly #termsByKey = new Map<string, Set<Term>>()
+  /** For each command, the terms and kinds of value that a request for it may contain without changing its meaning. */
   readonly #fillersByFile = new Map<string, readonly string[]>()
 
   constructor(catalogue: Catalogue) {
-    // `ct start` is found as `vm start`, whose file has the phrases of both.
+    // Index each command file once. `ct start` is found through `vm start`, whose file has the phrases of both.
     const entries = catalogue.entries.filter(({ path, file }) => path === file)
     const names = entries.map((entry): Wording => ({ entry, language: 'en', text: entry.path, args: '' }))
 
-    // An alias gets the term of its command's name, so the names are read first.
+    // Compile the command names first, because an alias gets the same term as its command's name.
     const namePatterns = names.map((name) => compile(name, this.lexicon))
     for (const entry of entries) this.#learnAliases(entry, catalogue)
 
@@ -70,8 +77,8 @@ export class PhraseIndex {
   }
 
   /**
-   * The patterns that have the most in common with a sentence come first.
-   * @param query terms, and kinds of value in braces
+   * Returns the patterns whose required terms all occur in a sentence, best overlap first.
+   * @param query the sentence's terms, and its kinds of value in braces, such as `{guest}`
    */
   search(query: ReadonlySet<string>): Pattern[] {
     return this.#patterns
@@ -86,14 +93,14 @@ export class PhraseIndex {
       .map(({ pattern }) => pattern)
   }
 
-  /** Whether a word adds nothing to a request for this command. */
+  /** Returns whether a word can be ignored in a request for this command. */
   isFillerOf({ file }: Entry, { term, thing, isCorrected }: Word): boolean {
     return !isCorrected && this.#fillersByFile.get(file)!.includes(thing ? `{${thing.kind}}` : term)
   }
 
   /**
-   * The terms of a command's phrases.
-   * @param args leaves out the phrases that imply other arguments than these, such as `overwrite:true`
+   * Returns all terms that occur in a command's phrases.
+   * @param args if set, skips the phrases that imply different arguments, such as `overwrite:true`
    */
   termsOf({ path }: Entry, args?: string): ReadonlySet<Term> {
     const isCounted = (pattern: Pattern): boolean =>
@@ -128,14 +135,14 @@ function compile({ entry, language, text, args }: Wording, lexicon: Lexicon): Pa
   return { entry, language, text, args, terms, places: text.match(placePattern) ?? [] }
 }
 
-/** Most Spanish phrases have the same terms as an English one. */
+/** Returns a key for deduplicating patterns. Most Spanish phrases reduce to the same terms as an English one. */
 function toPatternKey({ entry, terms, places, args, text }: Pattern): string {
-  // "Frozen" and "degraded" are one term, so only its exact words tell which entry of the glossary is meant.
+  // Keep all glossary phrases. "Frozen" and "degraded" share a term, so only the exact words identify the entry.
   if (entry.path === 'glossary') return `${entry.path} ${text}`
   return `${entry.path} ${terms.toSorted()} {${places}} ${args} ${text.endsWith('?')}`
 }
 
-/** Every wording of a command's phrases, with each `(a|b)` written out. */
+/** Returns all of a command's phrases in every language, with each `(a|b)` expanded. */
 export function wordingsOf(entry: Entry): Wording[] {
   return languages.flatMap((language) =>
     (entry.command.phrases?.[language] ?? []).flatMap((phrase: Phrase) => {
@@ -145,6 +152,7 @@ export function wordingsOf(entry: Entry): Wording[] {
   )
 }
 
+/** Recursively expands the innermost `(a|b)` group, and collects the results in `expanded`. */
 function expand(text: string, expanded: string[] = []): string[] {
   const group = /\([^()]*\)/.exec(text)?.[0]
   if (group === undefined) expanded.push(text.replace(/ {2,}/g, ' ').trim())
@@ -154,7 +162,7 @@ function expand(text: string, expanded: string[] = []): string[] {
 
 const indexes = new WeakMap<Catalogue, PhraseIndex>()
 
-/** The index is built when the first inexact line arrives, so that workers never pay for it. */
+/** Returns the catalogue's index, building it on first use so that worker processes never pay for it. */
 export function getPhraseIndex(catalogue: Catalogue): PhraseIndex {
   const index = indexes.get(catalogue) ?? new PhraseIndex(catalogue)
   indexes.set(catalogue, index)

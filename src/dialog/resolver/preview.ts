@@ -1,9 +1,10 @@
 /**
- * Finds out what a guessed command would do, without doing it.
+ * Does a dry run of a command that we guessed from a free-text message, before offering it to the user.
  *
- * The resolver turns a sentence into candidates, which are exact command lines. Each is planned with the person's own
- * role and cluster, as if they had typed it. The plan gives the title for its button, or shows that the command would
- * be refused. A candidate that lacks arguments, or whose plan could have an effect, is offered without a plan.
+ * The resolver turns a sentence into candidates, which are exact command lines. We plan each one with the user's own
+ * role and cluster, as if they had typed it. The plan provides a title for its button, or shows that the command would
+ * be rejected. A candidate is offered without a plan if it is missing arguments, or if planning it could have side
+ * effects.
  */
 
 import { readNames, withIsoImages } from '../../core/cards/choices.ts'
@@ -24,20 +25,26 @@ import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
 import { quoteArg, writeLine } from '../../syntax/write-line.ts'
 import type { Candidate } from './reading.ts'
 
-/** An inexact line, and where it was typed. */
+/** A message that isn't an exact command, with the context needed to reply to it. */
 export interface InexactLine {
   said: TypedLine
   locale: Locale
-  /** The `cluster:NAME` of the line, with a space before it; empty if it has none. */
+  /** The `cluster:NAME` to append to commands, with a leading space. Empty if there is none. */
   clusterArgument: string
   services: DispatchServices
 }
 
-/** Reads an exact line as if the person had typed it, with their role and in their cluster. @throws UserError */
+/**
+ * Parses a command line into an order as if the user had typed it, with their role and cluster.
+ * @throws UserError if the command is invalid or the user may not run it
+ */
 export const orderOf = (line: string, { said, locale, clusterArgument, services }: InexactLine): Promise<Order> =>
   readOrder({ ...said, text: line + clusterArgument }, locale, services)
 
-/** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
+/**
+ * Fetches the names in the cluster that the user is allowed to see. Returns `undefined` if they have no role or the
+ * cluster isn't responding.
+ */
 export async function readInventory(
   inexactLine: InexactLine,
   { mayNameIso, mayNameGroup }: { mayNameIso: boolean; mayNameGroup: boolean },
@@ -48,40 +55,49 @@ export async function readInventory(
     const { pools } = await requesterRights(order, services)
     const proxmox = limitToPools(services.clusters.get(order.cluster), pools)
 
-    // The plans of the line need the current states too, which are not worth a wait here.
+    // Planning will need the guests' current states too. Start fetching them now, without waiting.
     const planReader = services.planReaders?.get(order.cluster)
     planReader?.memo?.readAhead(planReader.resources())
     const names = await readNames(proxmox, pools || !mayNameGroup ? undefined : services)
     return mayNameIso ? await withIsoImages(names, proxmox) : names
   } catch {
-    // Many lines need no name, and the command of any other reports the cause itself.
+    // Many messages need no names. For the others, the command will report the underlying error itself.
     return undefined
   }
 }
 
+/**
+ * The result of a dry run:
+ * - `answer`: the command replied with information and has nothing to change.
+ * - `form`: arguments are missing.
+ * - `ready`: the command is complete, but we didn't plan it.
+ * - `planned`: the command has a plan to confirm.
+ * - `refused`: the command would be rejected.
+ */
 export type Preview = { candidate: Candidate } & (
   | { kind: 'answer'; order: Order; answer: Answer }
-  /** `title` says what a click does. */
+  /** `title` describes what clicking the button does. */
   | { kind: 'ready' | 'form'; order: Order; title: string }
   | { kind: 'planned'; order: Order; title: string; plan: ChangePlan }
   | { kind: 'refused'; error: UserError }
 )
 
-/** Plans a candidate, so that no button is offered whose command would be refused. */
-export async function preview(asked: Candidate, inexactLine: InexactLine): Promise<Preview> {
+/** Plans a candidate without running it, so that we don't offer a button whose command would be rejected. */
+export async function preview(original: Candidate, inexactLine: InexactLine): Promise<Preview> {
   const { services, locale } = inexactLine
-  const candidate = withDefaults(asked, inexactLine)
+  const candidate = withDefaults(original, inexactLine)
   const { command } = candidate.entry
-  const title = nameAct(candidate, locale.language, services.catalogue)
+  const title = buildFallbackTitle(candidate, locale.language, services.catalogue)
 
   try {
     const order = await orderOf(candidate.line, inexactLine)
     if (listMissingArguments(order, command).length > 0) return { candidate, kind: 'form', order, title }
 
+    // Only called for validation. It throws if a value is invalid.
     convertArguments(order, command)
     if (!isSafeToPlan(candidate)) return { candidate, kind: 'ready', order, title }
 
-    // Its plan would be outdated by the work that it may wait for.
+    // If the command may have to wait for other work, a plan made now would be out of date by then.
     const dependencies = candidate.isChange ? await findDependencies(order, services) : undefined
     if (dependencies && dependencies.blockers.length + dependencies.overtaken.length > 0) {
       await refuseMistypedName(order, dependencies.earlier, services)
@@ -100,14 +116,17 @@ export async function preview(asked: Candidate, inexactLine: InexactLine): Promi
   }
 }
 
-/** Builds a title such as "Update pve2" from a command and its first argument. It is used if no plan gives a title. */
-function nameAct({ entry, values }: Candidate, language: Language, catalogue: Catalogue): string {
+/** Builds a fallback title such as "Update pve2" from a command and its first argument, for when there is no plan. */
+function buildFallbackTitle({ entry, values }: Candidate, language: Language, catalogue: Catalogue): string {
   const [subject = ''] = entry.command.positionals ?? []
   const named = values[subject] === undefined ? values : { [subject]: values[subject] }
   return labelLine(writeLine(entry, named), language, catalogue)
 }
 
-/** A sentence that names no target gets the form, where the person can choose the rest too. */
+/**
+ * Adds the default values that the command's phrases define. A candidate without any values is left as it is, since the
+ * user will get the form and can choose everything there.
+ */
 function withDefaults(candidate: Candidate, { said, locale, services }: InexactLine): Candidate {
   const defaults = candidate.entry.command.phrases?.defaults?.({ atMs: said.at ?? services.now(), tz: locale.tz }) ?? {}
   const missing = Object.entries(defaults).filter(([name]) => !(name in candidate.values))
@@ -120,8 +139,8 @@ function withDefaults(candidate: Candidate, { said, locale, services }: InexactL
 }
 
 /**
- * A plan only reads, with two exceptions. It may contact an address that the line names, and a command such as `language` or
- * `learn next` does its work there.
+ * Returns whether planning has no side effects. Planning normally only reads, but it may contact an address in the
+ * command, and commands such as `language` or `learn next` do their actual work while planning.
  */
 function isSafeToPlan({ entry: { command }, values: { host, url } }: Candidate): boolean {
   const hasAddress = [host, url].some((value) => /[.:]/.test(value ?? ''))

@@ -1,8 +1,8 @@
 /**
- * Finds what the sizes and numbers of a sentence measure, and whether they are totals or additions.
+ * Works out what the sizes and numbers in a free-text request measure, and whether they are totals or increments.
  *
- * In "4G ram 40G disk", the first size becomes memory and the second a disk. In "add 4G to web", the size is `+4G`.
- * The functions that label words change them in place.
+ * In "4G ram 40G disk", the first size is memory and the second is a disk. In "add 4G to web", the size is `+4G`. The
+ * `label…` functions modify the words in place, mainly their `thing` (the value that a word denotes, and its kind).
  */
 
 import { parseSize, writeSize } from '../../core/values/size.ts'
@@ -10,15 +10,15 @@ import type { Entity } from './entities.ts'
 import { hasTerm, isWordOf } from './lexicon.ts'
 import type { Word } from './words.ts'
 
-/** Without a unit, a number up to this one counts gigabytes of memory, and a larger one megabytes. */
+/** A memory size without a unit is in gigabytes up to this number, and in megabytes above it. */
 const maxBareGigabytes = 255
 
-/** Gives each size and number the kind of the word that belongs to it. */
+/** Pairs sizes and numbers with labels such as "cores", "ram" or "disk", and sets their kind accordingly. */
 export function labelQuantities(words: readonly Word[]): void {
   labelVersions(words)
   labelLongAges(words)
 
-  // The number in "windows 11" is a version, unless a label follows.
+  // The number in "windows 11" is a version, unless "cores" follows it.
   const isVersion = (index: number): boolean =>
     words[index - 1]?.thing?.kind === 'system' &&
     words[index - 1]!.clause === words[index]!.clause &&
@@ -28,19 +28,20 @@ export function labelQuantities(words: readonly Word[]): void {
 
   for (const label of words.filter(({ term }) => term === 'cores')) {
     const count = findNearest(words, label, (word) => isKind(word, 'number'))
-    const one = words[words.indexOf(label) - 1]
-    if (one && /^(?:one|single|un)$/i.test(one.text))
-      Object.assign(one, { term: 'value', thing: { kind: 'cores', value: '1' } })
+    const wordBefore = words[words.indexOf(label) - 1]
+    if (wordBefore && /^(?:one|single|un)$/i.test(wordBefore.text))
+      Object.assign(wordBefore, { term: 'value', thing: { kind: 'cores', value: '1' } })
     else if (count?.thing) count.thing = { kind: 'cores', value: count.thing.value }
   }
 
-  // In "the last 100 lines" and "100 de disco", the number is no VMID.
+  // In "the last 100 lines" and "100 de disco", the number isn't a VMID.
   for (const [index, word] of words.entries()) {
     const isCount =
       words[index + 1]?.term === 'line' || (words[index + 1]?.text === 'de' && words[index + 2]?.term === 'disk')
     if (isCount && /^\d+$/.test(word.text)) word.thing = { kind: 'number', value: word.text }
   }
 
+  // Find the memory and disk labels. One that we corrected from a typo only counts within two words of a value.
   const labels = words.filter(
     ({ term, isCorrected }, index) =>
       hasTerm({ term }, 'memory', 'disk') &&
@@ -49,7 +50,8 @@ export function labelQuantities(words: readonly Word[]): void {
   const sizes = words.filter((word) => isKind(word, 'size'))
 
   for (const [index, label] of labels.entries()) {
-    // With a word for each size, their order decides, whether the words stand before the sizes or after them.
+    // If there are as many labels as sizes, pair them in order. Otherwise, use the size or bare number nearest to the
+    // label.
     const isBare = (word: Word): boolean =>
       isKind(word, 'number') &&
       (label.term === 'memory' || (word.clause === label.clause && word.endIndex < label.endIndex))
@@ -59,7 +61,7 @@ export function labelQuantities(words: readonly Word[]): void {
         : findNearest(words, label, (word) => isKind(word, 'size') || isBare(word))
     if (!amount?.thing) continue
 
-    // "Add 10G to the disk" asks for more space, and "add a 10G disk" for another disk.
+    // "Add 10G to the disk" asks for more space, while "add a 10G disk" asks for another disk.
     const between = words.slice(words.indexOf(amount), words.indexOf(label))
     const kind = label.term === 'memory' ? 'memory' : 'disk'
     if (kind === 'disk' && between.some(({ term }) => term === 'to')) label.term = 'space'
@@ -72,7 +74,7 @@ export function labelQuantities(words: readonly Word[]): void {
   labelLargeAddition(words)
 }
 
-/** Marks a version such as the one in "ubuntu 22.04" as an unknown word, because it would be read as the time 22:04. */
+/** Marks a version such as the one in "ubuntu 22.04" as an unknown word, so that it isn't taken for the time 22:04. */
 function labelVersions(words: readonly Word[]): void {
   for (const [index, word] of words.entries()) {
     const isBesideImage = words[index - 1]?.thing?.kind === 'system' || words[index + 1]?.term === 'iso'
@@ -89,7 +91,8 @@ const longUnits = [
 ]
 
 /**
- * Months and years have no fixed length, so they count as durations only in the age of a snapshot, which may be rough.
+ * Converts "3 months" or "a year" to a duration in days. These units have no fixed length, so we only accept them for
+ * the age of snapshots, where an approximation is fine.
  */
 function labelLongAges(words: readonly Word[]): void {
   if (!words.some(({ term }) => term === 'snapshots')) return
@@ -105,9 +108,10 @@ function labelLongAges(words: readonly Word[]): void {
   }
 }
 
-/** From here on, a size of which the sentence does not say what it measures is more likely a disk than memory. */
+/** An unlabeled size of at least this many bytes is more likely a disk than memory. */
 export const smallestLikelyDiskBytes = 20 * 1024 ** 3
 
+/** Treats a large unlabeled size, as in "add 100G", as disk space. */
 function labelLargeAddition(words: readonly Word[]): void {
   if (!words.some(({ term }) => term === 'add')) return
 
@@ -117,22 +121,27 @@ function labelLargeAddition(words: readonly Word[]): void {
   }
 }
 
+/** Converts a number without a unit to a memory size. For example, 8 becomes `8G` and 512 becomes `512M`. */
 export const toMemorySize = (count: number): string =>
   writeSize(count * (count <= maxBareGigabytes ? 1024 ** 3 : 1024 ** 2))
 
-/** Of two words at the same distance, the one before the label: "4 cores 8". */
+/**
+ * Returns the fitting word closest to the label, ignoring fillers. The earlier word wins a tie, so "4 cores 8" gives 4.
+ */
 function findNearest(words: readonly Word[], label: Word, fits: (word: Word) => boolean): Word | undefined {
   const content = words.filter(({ term }) => term !== 'filler')
   const measureDistance = (word: Word): number => Math.abs(content.indexOf(word) - content.indexOf(label))
   return words.filter(fits).sort((a, b) => measureDistance(a) - measureDistance(b))[0]
 }
 
-/** Whether a quantity is to be added: "4 more cores", "grow it by 10G", but not "add memory up to 8G". */
+/**
+ * Returns whether a quantity is an increment, as in "4 more cores" or "grow it by 10G" but not "add memory up to 8G".
+ */
 function isAddition(words: readonly Word[], quantity: Word): boolean {
   const before = words[words.indexOf(quantity) - 1]
   if (quantity.thing?.value.startsWith('+') || /^(?:by|en)$/i.test(before?.text ?? '')) return !isReduction(words)
 
-  // In "agrega a web 4gb" the preposition belongs to the guest.
+  // A quantity right after "to" is a total. That doesn't apply to "agrega a web 4gb", where "a" precedes the guest.
   if (before?.term === 'to') return false
 
   const isGivenTo = words[words.indexOf(quantity) + 1]?.term === 'to'
@@ -142,7 +151,7 @@ function isAddition(words: readonly Word[], quantity: Word): boolean {
 const isReduction = (words: readonly Word[]): boolean =>
   words.some(({ text }) => /^(?:lower|reduc|decreas|drop|baj|less|menos)/i.test(text))
 
-/** `+4G` for "add 4G", `-4G` for "4G less", and `4G` for a total. */
+/** Returns the quantity with its sign: `+4G` for "add 4G", `-4G` for "4G less", and `4G` for a total. */
 export function withSign(words: readonly Word[], quantity: Word): string {
   const amount = quantity.thing!.value.replace(/^\+/, '')
   const before = words[words.indexOf(quantity) - 1]?.text ?? ''

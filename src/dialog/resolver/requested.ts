@@ -1,8 +1,10 @@
 /**
- * Decides whether a sentence really asks for the change whose phrase it matches. In doubt it does not.
+ * Decides whether a sentence really asks for the change whose phrase it matches. When in doubt, we assume that it
+ * doesn't.
  *
- * "Do not stop db" and "why did db stop" both contain the phrase `stop {guest}`, and neither asks for `vm stop db`. So the verb
- * must stand in a request, and there must be no negation or condition. unaccounted.ts checks the rest of the sentence.
+ * "Do not stop db" and "why did db stop" both contain the phrase `stop {guest}`, but neither asks for `vm stop db`. So
+ * the verb must be in a part of the sentence that makes a request, and there must be no negation or condition
+ * (`doubts`). unaccounted.ts checks the rest of the sentence.
  */
 
 import { hasTerm, isWordOf, type Term } from './lexicon.ts'
@@ -14,49 +16,56 @@ import { isUnknown, type Word } from './words.ts'
 
 const hasMistypedName = ({ used }: Match): boolean => [...used].some((word) => word.thing && word.isCorrected)
 
+/** Returns whether the sentence asks for the matched change. */
 export function isRequested(match: Match, { sentence }: MatchContext): boolean {
   const { entry, keywords, used, values } = match
 
-  // The text of a note may say anything.
+  // Reject negations and conditions, unless they are in a side remark or in an argument, such as the text of a note.
   if (sentence.doubts.some((word) => !used.has(word) && !isRemark(word, match, sentence))) return false
-  if (!isQuestion(match) && !isOrdered(match, sentence)) return false
+  if (!isQuestion(match) && !isPhrasedAsRequest(match, sentence)) return false
   if (hasMistypedName(match) && entry.command.risk === 'destroys') return false
 
-  // "Create web from the template" has the words of "turn web into a template".
+  // "Create web from the template" has the same words as "turn web into a template", but doesn't ask for that.
   const namesSource = /\b(?:from|using|with|desde|con|de) (?:\w+ ){0,2}(?:template|plantilla)/i.test(sentence.text)
   if (entry.file === 'vm template' && namesSource) return false
 
-  // "vm shutdown pve1" has the wrong word for the node, and does not mean all guests on it.
+  // "vm shutdown pve1" mistakenly calls the node a VM. It doesn't mean every guest on that node.
   const isOnAllGuestsOfNode = 'vmids' in entry.command.args.shape && values.node !== undefined
   return !(isOnAllGuestsOfNode && keywords.some((word) => word.term === 'vm' && !isPlural(word)))
 }
 
 const otherKinds: Term[] = ['cluster', 'node', 'group', 'rule', 'pool', 'storage', 'network', 'team', 'container']
 
-/** `vm create` takes any unknown word for a name, so the line must ask for something new, and name no other kind of thing. */
+/**
+ * Returns whether the sentence really asks for a new VM. `vm create` accepts any unknown word as a name, so we require
+ * that the sentence asks for something new and doesn't mention another kind of thing, such as a pool.
+ */
 export function asksForNewVm(match: Match, sentence: Sentence): boolean {
-  // In "start db on another node" and "a share for the vms", what follows the preposition is not what is asked for.
+  // Ignore what follows a preposition, since "start db on another node" and "a share for the vms" don't ask for those
+  // things.
   const isPreposition = (word: Word): boolean =>
     (word.term === 'filler' && isWordOf('beforeName', word)) || isWordOf('purpose', word)
   const words = sentence.words.filter(({ clause }, index, all) => {
-    const lead = all.slice(0, index + 1).findLast((one) => isPreposition(one) || one.form || one.term === 'need')
-    return lead?.clause !== clause || !isPreposition(lead)
+    const governingWord = all
+      .slice(0, index + 1)
+      .findLast((candidate) => isPreposition(candidate) || candidate.form || candidate.term === 'need')
+    return governingWord?.clause !== clause || !isPreposition(governingWord)
   })
 
-  const says = (...terms: Term[]): boolean => words.some((word) => hasTerm(word, ...terms))
+  const mentions = (...terms: Term[]): boolean => words.some((word) => hasTerm(word, ...terms))
   const isIndefinite = words.some((word) => isWordOf('indefinite', word))
   const hasSource = sentence.words.some(({ term, thing }) =>
     ['iso', 'template', 'system'].includes(thing?.kind ?? term),
   )
-  const isDescribed = hasSource || (!says('start') && ['cores', 'memory'].some((name) => name in match.values))
-  const isVm = isDescribed || says('vm', 'server')
-  // "Create app1" needs no noun, but "create a dashboard" has another one.
-  const hasVerb = says('create', 'new', 'setup') || (isVm && says('add', 'make'))
-  // "Launch db7" and "spin db7 back up" may well mean a guest that exists.
-  const mayExist = !says('new') && sentence.words.some((word) => isWordOf('revival', word))
+  const isDescribed = hasSource || (!mentions('start') && ['cores', 'memory'].some((name) => name in match.values))
+  const isVm = isDescribed || mentions('vm', 'server')
+  // "Create app1" doesn't need the word "vm", but "create a dashboard" does, or it asks for something else.
+  const hasVerb = mentions('create', 'new', 'setup') || (isVm && mentions('add', 'make'))
+  // "Launch db7" and "spin db7 back up" may well refer to an existing guest.
+  const mayExist = !mentions('new') && sentence.words.some((word) => isWordOf('revival', word))
   const isNew = isIndefinite ? isVm : isDescribed || (hasVerb && !mayExist)
 
-  // "A storage server" and "the cluster needs a vm" only describe the VM.
+  // In "a storage server" and "the cluster needs a vm", the other noun only describes the VM.
   const isOtherKind = (word: Word): boolean =>
     words.includes(word) &&
     hasTerm(word, ...otherKinds) &&
@@ -65,7 +74,7 @@ export function asksForNewVm(match: Match, sentence: Sentence): boolean {
   return isNew && !listUnmatchedWords(match, sentence).some(isOtherKind)
 }
 
-/** The "not" in "put db in HA, it has no protection" belongs to the reason, which the offer quotes. */
+/** Returns whether a negation only belongs to the reason for a request, as in "put db in HA, it has no protection". */
 function isRemark(doubt: Word, { entry, asides, pattern }: Match, { words }: Sentence): boolean {
   if (!asides.has(doubt) || !takesRemarks(entry) || entry.command.risk !== 'changes') return false
   if (pattern.terms.includes('ack')) return doubt.text !== 'no'
@@ -74,8 +83,11 @@ function isRemark(doubt: Word, { entry, asides, pattern }: Match, { words }: Sen
   return doubt.term === 'not' && before.some(({ term, text }) => term === 'subject' || /^(?:it['’]?s?|ya)$/i.test(text))
 }
 
-/** Whether the verb, or without one the first keyword or quantity, stands where a request can be. */
-function isOrdered({ keywords, used }: Match, { words, requested }: Sentence): boolean {
+/**
+ * Returns whether the match is phrased as a request. We check its verbs or, if it has none, its first keyword or
+ * quantity.
+ */
+function isPhrasedAsRequest({ keywords, used }: Match, { words, requested }: Sentence): boolean {
   const verbs = keywords.filter(({ form }) => form !== undefined)
   if (verbs.length > 0) return verbs.some((verb) => requested.has(verb))
 
@@ -83,13 +95,16 @@ function isOrdered({ keywords, used }: Match, { words, requested }: Sentence): b
   const first = words.find((word) => candidates.includes(word))
   if (first === undefined) return false
 
-  // "Ana is back" tells of a colleague, and not of an incident.
+  // "Ana is back" is about a colleague, not about an incident.
   const before = words[words.indexOf(first) - 1]
   const isAboutColleague = before?.thing?.kind === 'person' && before.clause === first.clause && !used.has(before)
   return requested.has(first) && !isAboutColleague
 }
 
-/** A verb is everyday language unless something ties it to the cluster: "create a ticket", "stop it". Alone, it asks for its form. */
+/**
+ * Returns whether the match is only an everyday verb with nothing that ties it to the cluster, as in "create a ticket"
+ * or "stop it". A verb that is the whole message doesn't count, since that asks for the command's form.
+ */
 export function isLoneVerb({ keywords, used, emptyPlaces, hasGuessedName }: Match, { words }: Sentence): boolean {
   const [verb, second] = keywords
   if (!verb?.form || second || hasGuessedName || hasTerm(verb, 'snapshot', 'backup')) return false

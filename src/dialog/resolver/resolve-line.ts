@@ -1,11 +1,15 @@
 /**
- * Answers a line that is no exact command, such as "which vms are down" or "bounce web1".
+ * Replies to a chat message that isn't an exact command, such as "which vms are down" or "bounce web1".
  *
- * `interpret` gives the candidates, the exact commands that the line may mean. If the best one only reads and is certain
- * enough, it runs at once. A change never runs from a guess: it is offered as a button, unless its preview shows that
- * it would be refused, or it would drop a word of the sentence. Without a good candidate, the parser's own refusal stands.
+ * `interpret` has already produced the candidates, which are the exact commands that the message may mean. What happens
+ * next depends on the best one:
+ * - A read-only command runs immediately if we are confident enough.
+ * - A change is offered as a button instead of being run on a guess. If a dry run shows that it would be rejected, we
+ *   show that error.
+ * - If the change would ignore some of the user's words, we ask about them.
+ * - Without a good candidate, the user gets the command parser's original error.
  *
- * See docs/develop/architecture.md, "From a sentence to a command".
+ * See "From a sentence to a command" in docs/develop/architecture.md.
  */
 
 import type { OfferTerms } from '../../core/cards/outbox.ts'
@@ -45,15 +49,18 @@ import { resolverTexts } from './texts.ts'
 import { speaksOfTime } from './time-of-change.ts'
 import { quoteWords } from './words.ts'
 
+/**
+ * The outcome for a message. `answered` means that a reply has been posted. For the other kinds, the caller posts one.
+ */
 export type Resolution =
   | { kind: 'answered' }
-  /** Nothing was done. If the card offers commands, they mean the guests of this cluster. */
+  /** Nothing was run. If the card offers commands, they refer to the guests of `cluster`. */
   | { kind: 'card'; message: Message; cluster?: string | undefined; offer?: OfferTerms | undefined }
-  /** The line was understood as `line`, which failed. */
+  /** We interpreted the message as the command `line`, which failed. */
   | { kind: 'failed'; line: string; error: unknown; buttons?: Action[] }
   | Unresolved
 
-/** The refusal of the typed line stands, with these changes to its card. */
+/** The parser's original error applies, with these changes to its card. */
 export interface Unresolved {
   kind: 'unresolved'
   says?: string
@@ -61,22 +68,29 @@ export interface Unresolved {
   buttons?: Action[]
 }
 
-/** A longer line is taken for a sentence, and not for a command with a wrong name. */
+/** A message with more words than this is treated as a sentence rather than a mistyped command. */
 const maxWordsOfCommand = 2
 
-/** Refusals that may only mean that the line is a sentence, such as `why is web down` or `resumen de anoche`. */
+/** Matches the codes of parser errors that a sentence can cause, such as `why is web down` or `resumen de anoche`. */
 const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-(?:argument|brief-time)|open-quote)/
 
 export const mayBeSentence = (error: unknown): error is UserError =>
   error instanceof UserError && misreadPattern.test(error.code)
 
+/** Matches `--explain` or `explain:true`, also in Spanish or with a typographic dash. */
 const explainPattern = /(?:^|\s)(?:(?:--|—|–)expl(?:ain|icar)|expl(?:ain|icar)[:=](?:true|yes|s[ií]))[.,]?(?=\s|$)/i
+/** Matches `cluster:NAME` (group 1) or `--cluster NAME` (group 2). */
 const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|\s)(?:--|—|–)cl[uú]ster\s+(\w[\w.+-]*)/i
 
-/** `vm list prod` is not read as `vm list`: a typed command keeps its refusal unless nearly all of the words fit. */
+/**
+ * The score needed to reinterpret an invalid command without its arguments. This keeps `vm list prod` from running
+ * `vm list`.
+ */
 const minScoreForTypedCommand = 0.8
 
-/** Separates `--explain` and `cluster:NAME`, which any line may have, from the sentence. */
+/**
+ * Extracts the options `--explain` and `cluster:NAME`, which any message may have, and returns the remaining sentence.
+ */
 export function splitOptions(line: string): { sentence: string; cluster: string | undefined; isExplained: boolean } {
   const typed = unwrapLine(line).replace(/^\/(?=\S)/, '')
   const [, pairedCluster, optionCluster] = clusterPattern.exec(typed) ?? []
@@ -87,21 +101,23 @@ export function splitOptions(line: string): { sentence: string; cluster: string 
 interface InterpretedLine {
   interpretation: Interpretation
   inventory: Inventory | undefined
-  /** The exact command that the line begins with, if it does. */
+  /** The exact command that the message starts with, if any. */
   typedCommand: Entry | undefined
-  /** Why the line could not be taken as it was typed. */
+  /** The error with which the message was rejected as an exact command. */
   refusal: UserError
   isExplained: boolean
-  /** It says "I'm on it" under an alert, which needs no further question. */
+  /** Whether the message says something like "I'm on it" under an alert, which needs no confirmation. */
   isAcknowledgement: boolean
 }
 
+/** Answers, offers or asks about the best candidate for a message, as described at the top of this file. */
 export async function resolveLine(line: InterpretedLine, inexactLine: InexactLine): Promise<Resolution> {
   const { interpretation, typedCommand } = line
   const candidates = selectCandidates(interpretation, typedCommand, line.refusal)
 
   const [first] = candidates
   const texts = resolverTexts[inexactLine.locale.language]
+  // If the message may refer to a list that we couldn't fetch, ask the user to try again rather than guess.
   const unread = typedCommand ? undefined : findUnreadList(line, first)
   const title = unread && interpolate(texts.unread, { list: texts[unread] })
   if (title) return { kind: 'card', message: questionCard(title, texts.unchanged, texts.askAgain) }
@@ -111,12 +127,14 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
     if (interpretation.verdict === 'partial') return await askAboutWords(first, line, inexactLine)
     if (interpretation.verdict === 'ambiguous') {
       const orders = await Promise.all(candidates.map((candidate) => orderOf(candidate.line, inexactLine)))
-      const offers = orders.map((order, at): Offer => ({ candidate: candidates[at]!, kind: 'ready', order, title: '' }))
+      const offers = orders.map(
+        (order, index): Offer => ({ candidate: candidates[index]!, kind: 'ready', order, title: '' }),
+      )
       return await offer(offers, interpretation, inexactLine)
     }
 
     const isSure = interpretation.verdict === 'sure'
-    // Explaining changes nothing, except for the commands that do their work while they plan.
+    // `--explain` is safe to run immediately, except for commands that do their work while planning.
     const isExplained = line.isExplained && !first.entry.command.phrases?.isChange
     if (isSure && first.isChange && isExplained)
       return await execute({ ...first, line: `${first.line} --explain` }, inexactLine)
@@ -125,49 +143,53 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
     const isAnswered = isSure || (interpretation.verdict === 'nearest' && !first.isIncomplete)
     if (isAnswered && !first.isChange) return await answerRead(first, candidates.slice(1), inexactLine)
 
-    // "I'm on it. Note: …" asks for two things, and the alerts go on without the first.
+    // "I'm on it. Note: …" makes two requests. Offer the acknowledgement too, since the alerts continue without it.
     if (line.isAcknowledgement && first.isChange) first.next = [...first.next, 'incident ack']
     const previews = await Promise.all(candidates.map((candidate) => preview(candidate, inexactLine)))
     return await offer(previews, interpretation, inexactLine)
   } catch (error) {
-    // The typed command knows best what is wrong with its own arguments.
+    // If the user typed this very command, its original error best explains what is wrong with the arguments.
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
+    // If one value was invalid, add an Edit button that opens the form with the other values filled in.
     const isAboutValue =
       first.isChange && error instanceof UserError && /^(?:(?:unknown|bad|no|ha-no)-|access-who$)/.test(error.code)
-    const right = Object.entries(first.values).filter(([, value]) => isAboutValue && value !== error.values.given)
-    const rightLine = writeLine(first.entry, Object.fromEntries(right))
-    const editLine = first.line.replace(writeLine(first.entry, first.values), () => rightLine)
+    const validValues = Object.entries(first.values).filter(([, value]) => isAboutValue && value !== error.values.given)
+    const validLine = writeLine(first.entry, Object.fromEntries(validValues))
+    const editLine = first.line.replace(writeLine(first.entry, first.values), () => validLine)
     const buttons = isAboutValue ? editButtons({ ...first, line: editLine }, inexactLine.locale.language) : []
     return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error, buttons }
   }
 }
 
-/** The candidates that may be shown in place of the refusal. */
+/**
+ * Returns the candidates that may be shown instead of the parser's error. An empty list means that the error applies.
+ */
 function selectCandidates(
   { verdict, candidates, blocked, unaccounted, hasUnknownWords }: Interpretation,
   typedCommand: Entry | undefined,
   refusal: UserError,
 ): Candidate[] {
-  // A line is stored with its button, so one with a secret is not offered.
-  const harmless = (blocked ? [blocked] : candidates).filter(({ line }) => redact(line) === line)
-  const [first] = harmless
+  // A button stores its command line, so never offer one that contains a secret.
+  const withoutSecrets = (blocked ? [blocked] : candidates).filter(({ line }) => redact(line) === line)
+  const [first] = withoutSecrets
   if (verdict === 'refrain' || !first) return []
-  // "Drain and reboot pve2" only begins like the exact command `drain NODE`.
-  const hasSecondOrder = refusal.code === 'left-over' && unaccounted?.some(({ form }) => form === 'imperative')
-  if (!typedCommand || hasLimit(unaccounted) || hasSecondOrder) return harmless
+  // "Drain and reboot pve2" is two requests, even though it starts like the exact command `drain NODE`.
+  const hasSecondRequest = refusal.code === 'left-over' && unaccounted?.some(({ form }) => form === 'imperative')
+  if (!typedCommand || hasLimit(unaccounted) || hasSecondRequest) return withoutSecrets
 
-  // `vm start wbe` is an exact command with a wrong name, and its refusal names the closest ones. `vm start pve1` is not.
+  // Keep the error for a mistyped name (`vm start wbe`), since it suggests similar names. `vm start pve1` may be
+  // reinterpreted.
   const isAboutName = /^unknown-(?:guest|node)/.test(refusal.code) && refusal.others.length === 0
   if (isAboutName && hasUnknownWords) return []
 
-  // Neither is a wrong value dropped from an exact change.
+  // Likewise, don't drop an invalid value from a change that was typed as an exact command.
   if (refusal.code.startsWith('bad-') && first.isChange && first.entry.file === typedCommand.file) return []
 
   const dropsWords = first.line === typedCommand.path && first.line !== 'hello' && first.score < minScoreForTypedCommand
-  return verdict === 'sure' && !dropsWords ? harmless : []
+  return verdict === 'sure' && !dropsWords ? withoutSecrets : []
 }
 
-/** The list that could not be read, if the sentence may name something on it. */
+/** Returns which list (HA groups or ISO images) couldn't be fetched, if the sentence may refer to something on it. */
 function findUnreadList(
   { inventory, interpretation }: InterpretedLine,
   first: Candidate | undefined,
@@ -183,17 +205,20 @@ function findUnreadList(
   return inventory?.unread?.find((list) => mayName[list])
 }
 
-/** Names the words that a change would drop. If only a value is in doubt, the card is the command's form. */
+/**
+ * Asks about the words that a change would ignore. If only a value is unclear, the card includes the command's form.
+ */
 async function askAboutWords(
   candidate: Candidate,
   { interpretation, inventory }: InterpretedLine,
   inexactLine: InexactLine,
 ): Promise<Resolution> {
-  // Somebody who may not make the change learns that first.
+  // Parse the command first, so that a user who may not run it gets that error instead.
   const order = await orderOf(candidate.line, inexactLine)
-  // No form helps with a guest that does not exist, or whose node is down.
-  const tried = candidate.values.guest === undefined ? undefined : await preview(candidate, inexactLine)
-  if (tried?.kind === 'refused' && /^(?:node-offline|unknown-guest)/.test(tried.error.code)) throw tried.error
+  // A form won't help if the guest doesn't exist or its node is down, so report that instead.
+  const previewResult = candidate.values.guest === undefined ? undefined : await preview(candidate, inexactLine)
+  if (previewResult?.kind === 'refused' && /^(?:node-offline|unknown-guest)/.test(previewResult.error.code))
+    throw previewResult.error
 
   const words = interpretation.unaccounted!
   const remarks = quoteWords(words).includes(candidate.unused) ? '' : candidate.unused
@@ -204,7 +229,7 @@ async function askAboutWords(
   return { kind: 'card', message, cluster: order.cluster || undefined }
 }
 
-/** No offer has named the unused words, so the result does. */
+/** Runs a candidate immediately. There was no offer that listed the ignored words, so we add them to the result. */
 async function execute({ line, unused }: Candidate, inexactLine: InexactLine): Promise<Resolution> {
   const { services } = inexactLine
   const order = await orderOf(line, inexactLine)
@@ -215,6 +240,7 @@ async function execute({ line, unused }: Candidate, inexactLine: InexactLine): P
   return { kind: 'answered' }
 }
 
+/** Runs a read-only candidate and shows its answer, with the exact command and buttons for the other candidates. */
 async function answerRead(
   candidate: Candidate,
   others: readonly Candidate[],
@@ -227,7 +253,7 @@ async function answerRead(
     Promise.all([planOrder(order, services), previewOthers(others, inexactLine)]),
   )
 
-  // `language` stores the person's own choice, and nobody needs to learn the command for a greeting.
+  // Don't append the exact command to a greeting, or to a command such as `language`, which stores a setting.
   if (plan.kind !== 'answer' || candidate.entry.path === 'hello') {
     await followPlan({ order, plan }, services)
     return { kind: 'answered' }
@@ -235,7 +261,7 @@ async function answerRead(
   return show(order, withExactLine(plan.answer, candidate, order), offers, inexactLine)
 }
 
-/** The answer is shown also if the other candidates cannot be checked. */
+/** Previews the alternative candidates, dropping any that fail, so that the main answer is still shown. */
 async function previewOthers(candidates: readonly Candidate[], inexactLine: InexactLine): Promise<Offer[]> {
   const previews = await Promise.all(
     candidates.map((candidate) => bestEffort(preview(candidate, inexactLine), 'only an offer is lost')),
@@ -243,13 +269,14 @@ async function previewOthers(candidates: readonly Candidate[], inexactLine: Inex
   return previews.filter(isOffer)
 }
 
-const isOffer = (one: Preview | undefined): one is Offer => one !== undefined && one.kind !== 'refused'
+const isOffer = (result: Preview | undefined): result is Offer => result !== undefined && result.kind !== 'refused'
 
 async function show(order: Order, answer: Answer, others: Offer[], { services }: InexactLine): Promise<Resolution> {
   await followPlan({ order, plan: { kind: 'answer', answer: withButtons(answer, others) } }, services)
   return { kind: 'answered' }
 }
 
+/** Builds the card that offers the previewed commands. */
 async function offer(
   previews: readonly Preview[],
   interpretation: Interpretation,
@@ -259,10 +286,12 @@ async function offer(
   const isSure = interpretation.verdict === 'sure'
   const offers = previews.filter(isOffer)
 
-  // Another command is no answer to somebody whose own request cannot be met, unless it fits their words as well.
-  const hasEqual = offers.some(({ candidate }) => candidate.isChange && candidate.score === first?.candidate.score)
-  if (isSure && first?.kind === 'refused' && !hasEqual) throw first.error
-  // Some commands that can change something only list it when they get no arguments.
+  // If the clearly intended command is rejected, report that. Only offer another change if it matches equally well.
+  const hasEquallyGoodChange = offers.some(
+    ({ candidate }) => candidate.isChange && candidate.score === first?.candidate.score,
+  )
+  if (isSure && first?.kind === 'refused' && !hasEquallyGoodChange) throw first.error
+  // Some commands that can make changes just show a list when they have no arguments.
   if (isSure && first?.kind === 'answer')
     return show(first.order, withExactLine(first.answer, first.candidate, first.order), offers.slice(1), inexactLine)
 
@@ -272,10 +301,11 @@ async function offer(
   const lacksValue =
     offers[0]!.kind === 'form' && card.actions?.[0]?.style === 'primary' && hasSafeForm(offers[0]!.candidate)
   const message = lacksValue ? await withForm(card, offers[0]!.order, inexactLine.services) : card
-  return { kind: 'card', message, cluster, offer: findTerms(offers[0]!, inexactLine) }
+  return { kind: 'card', message, cluster, offer: buildOfferTerms(offers[0]!, inexactLine) }
 }
 
-function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefined {
+/** Returns what to store with a planned offer, so that accepting it runs the plan that was shown. */
+function buildOfferTerms(first: Offer, { services }: InexactLine): OfferTerms | undefined {
   if (first.kind !== 'planned') return undefined
 
   const { order, plan } = first
@@ -289,7 +319,10 @@ function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefi
   }
 }
 
-/** An unknown line during an outage is most likely about it. */
+/**
+ * Builds the reply for a message without a usable command. If there is an open incident, we mention it, because a
+ * message during an outage is most likely about that.
+ */
 async function explainUnresolved(
   { verdict, candidates }: Interpretation,
   inexactLine: InexactLine,
@@ -298,7 +331,7 @@ async function explainUnresolved(
   const buttons = verdict === 'refrain' ? (await previewOthers(candidates.slice(0, 1), inexactLine)).map(buttonOf) : []
   const resolution: Unresolved = { kind: 'unresolved', buttons }
 
-  // "Unknown command: dont" would be no answer to a sentence.
+  // "Unknown command: dont" would be a poor reply to a sentence, so replace the parser's explanation.
   const wordCount = unwrapLine(inexactLine.said.text).split(/\s+/).length
   if (verdict === 'refrain') resolution.says = texts.noRequest
   else if (wordCount > maxWordsOfCommand) resolution.says = texts.noCommand
@@ -314,7 +347,10 @@ async function explainUnresolved(
   return { kind: 'card', message: { title: texts.noRequest, text: resolution.remark ?? '', state: 'info', actions } }
 }
 
-/** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */
+/**
+ * Returns the first row of `incident list`, which starts with the ID and title. Empty if the user can't see any
+ * incident.
+ */
 async function readOpenIncident(inexactLine: InexactLine): Promise<string[]> {
   try {
     const plan = await planOrder(await orderOf('incident list', inexactLine), inexactLine.services)
@@ -324,7 +360,10 @@ async function readOpenIncident(inexactLine: InexactLine): Promise<string[]> {
   }
 }
 
-/** A group alone is answered with its help. What the word may mean besides, such as `storage list`, gets a button there. */
+/**
+ * Replies to a bare group name such as `storage` with its help, plus buttons for what else it may mean
+ * (`storage list`).
+ */
 export async function answerGroup(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
   const inexactLine = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
   const { candidates } = interpret(unwrapLine(said.text), services.catalogue)
