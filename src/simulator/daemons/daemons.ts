@@ -1,12 +1,13 @@
 /**
- * The HA daemons (pve-ha-crm, pve-ha-lrm) of all simulated nodes. They start with their node and end with its power.
+ * Runs the two high availability (HA) daemons on every node of the simulated Proxmox cluster. They start when their
+ * node boots and stop when it loses power.
  *
- * High availability (HA) has two daemons on each node. The cluster resource manager (CRM) decides where guests run, and
- * only one CRM is master at a time. The local resource manager (LRM) starts and stops the guests of its node. Their
- * logic is in ../ha/; this file calls it in rounds on the simulated clock.
+ * - The cluster resource manager (CRM, `pve-ha-crm`) decides where guests run. Only one CRM is master at a time.
+ * - The local resource manager (LRM, `pve-ha-lrm`) starts and stops the guests of its own node.
  *
- * The node's watchdog is checked before each round. An active LRM that loses quorum stops updating it, so the node
- * resets itself about a minute later. This is how Proxmox fences a node.
+ * Their logic is in `../ha/`. This file only schedules their rounds (iterations of the main loop) on the simulated
+ * clock, and checks the node's watchdog before each round. An active LRM that loses quorum stops updating the watchdog,
+ * so the node resets itself about a minute later. This is how Proxmox fences a node.
  */
 
 import { resetNode } from '../endpoints/nodes/node-power.ts'
@@ -19,7 +20,7 @@ import { writeLog } from '../logs/journal.ts'
 import { type HaStack, isRunning, type SimCluster, type SimEvent, type SimNode } from '../model/model.ts'
 import { type ClusterLocks, createNodeEnvironment } from './node-environment.ts'
 
-/** Seconds between rounds. */
+/** Seconds between two rounds, by daemon and state. */
 const INTERVALS = { crm: 10, crmWithoutQuorum: 5, lrm: 10, lrmIdle: 5 }
 
 const DAEMON_BY_UNIT = new Map<string, 'crm' | 'lrm'>([
@@ -29,22 +30,26 @@ const DAEMON_BY_UNIT = new Map<string, 'crm' | 'lrm'>([
 
 interface Daemon {
   start(): void
-  /** Resolves when it has ended. */
-  stop(how: ExitReason): Promise<void>
+  /** Asks the daemon to stop, and resolves once it has exited. */
+  stop(reason: ExitReason): Promise<void>
 }
 
 interface Daemons {
   crm: Daemon
   lrm: Daemon
-  /** Ends both at once, as a power loss does. */
+  /** Stops both daemons immediately and without cleanup, as a power loss does. */
   kill(): void
 }
 
+/**
+ * Starts the daemons on every running node, and keeps starting and killing them as nodes power on and off. Returns the
+ * controls that the simulator uses for a clean node shutdown and for `systemctl` commands.
+ */
 export function runHa(sim: SimCluster): HaStack {
   const daemons = new Map<SimNode, Daemons>()
-  const locks = clusterLocks()
+  const locks = createClusterLocks()
 
-  function update(node: SimNode) {
+  function syncWithPowerState(node: SimNode) {
     if (!isRunning(node)) {
       daemons.get(node)?.kill()
       daemons.delete(node)
@@ -55,27 +60,31 @@ export function runHa(sim: SimCluster): HaStack {
 
   sim.listeners.add((event: SimEvent) => {
     if (event.kind === 'membership' && event.node.member) locks.joined(event.node, sim.clock.now())
-    if (event.kind === 'power') update(event.node)
+    if (event.kind === 'power') syncWithPowerState(event.node)
     if (event.kind === 'lrm-start') daemons.get(event.node)?.lrm.start()
   })
-  for (const node of sim.nodes) update(node)
+  for (const node of sim.nodes) syncWithPowerState(node)
 
   return {
-    async leave(node, how) {
-      await daemons.get(node)?.lrm.stop(how)
-      await daemons.get(node)?.crm.stop(how)
+    async leave(node, reason) {
+      await daemons.get(node)?.lrm.stop(reason)
+      await daemons.get(node)?.crm.stop(reason)
     },
     async control(node, unit, verb) {
       const daemonName = DAEMON_BY_UNIT.get(unit)
       const daemon = daemonName && daemons.get(node)?.[daemonName]
+      // `restart` runs both steps. Units other than the two HA daemons are ignored.
       if (verb !== 'start') await daemon?.stop('restart')
       if (verb !== 'stop') daemon?.start()
     },
   }
 }
 
-/** The locks of each cluster, and when each node has joined its cluster. */
-function clusterLocks(): ClusterLocks & { joined(node: SimNode, now: number): void } {
+/**
+ * Creates the registry of HA locks. Nodes that share a configuration object are in the same cluster and share one set
+ * of locks. Call `joined` to record when a node joins its cluster.
+ */
+function createClusterLocks(): ClusterLocks & { joined(node: SimNode, now: number): void } {
   const locks = new WeakMap<object, ReturnType<typeof createLocks>>()
   const joinedAt = new WeakMap<SimNode, number>()
   return {
@@ -93,17 +102,21 @@ function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daem
   const power = { isOn: true }
   const watchdog = createWatchdog(sim.clock)
   const nodeEnvironment = createNodeEnvironment({ sim, node, locks, watchdog, power })
-  const environmentOf = (program: string): HaEnvironment => ({
+  const createEnvironment = (program: string): HaEnvironment => ({
     ...nodeEnvironment,
     log: (_level, text) => writeLog({ sim, node }, [{ program, text }]),
   })
 
-  /** `round` returns the seconds until its next call; undefined ends the calls. */
+  /**
+   * Calls `round` after `firstSeconds` and then repeatedly. `round` returns the seconds until its next call, or
+   * `undefined` to stop. The loop also ends on a power loss or a watchdog reset.
+   */
   function repeat(firstSeconds: number, round: () => number | undefined) {
     const schedule = (seconds: number) => {
       const timer = sim.clock.after(seconds, () => {
         if (!power.isOn) return
-        // This uses the scheduled time, because with a fast clock on a slow machine a round can run a minute late.
+        // Check the watchdog against the scheduled time instead of the current time. With a sped-up clock on a slow
+        // machine, a round can run a simulated minute late.
         if (watchdog.hasExpired(timer.at)) return resetNode(sim, node)
         const next = round()
         if (next !== undefined) schedule(next)
@@ -112,12 +125,15 @@ function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daem
     schedule(firstSeconds)
   }
 
-  // The nodes start at different times, so that their rounds are not all in the same second.
+  // Stagger the nodes so that their rounds don't all run in the same second.
   const offset = sim.nodes.indexOf(node) * 3
-  const crm = crmDaemon(environmentOf('pve-ha-crm'), (round) => repeat(1 + (offset % INTERVALS.crm), round))
-  const lrm = lrmDaemon(environmentOf('pve-ha-lrm'), (round) => repeat(2 + (offset % INTERVALS.lrmIdle), round))
+  const crm = createCrmDaemon(createEnvironment('pve-ha-crm'), (round) => repeat(1 + (offset % INTERVALS.crm), round))
+  const lrm = createLrmDaemon(createEnvironment('pve-ha-lrm'), (round) =>
+    repeat(2 + (offset % INTERVALS.lrmIdle), round),
+  )
   crm.start()
-  // In a boot, systemd starts the LRM after pveproxy. The CRM does not wait for that.
+  // During a boot, systemd starts the LRM only after `pveproxy`, so a booting node starts it on the `lrm-start` event
+  // instead. The CRM doesn't wait.
   if (!node.bootAwaits) lrm.start()
   return {
     crm,
@@ -128,9 +144,10 @@ function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daem
   }
 }
 
+/** Runs `round` in a loop. Each round returns the seconds until the next one, or `undefined` to end the loop. */
 type Repeat = (round: () => number | undefined) => void
 
-function crmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
+function createCrmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
   let running: Crm | undefined
   return {
     start() {
@@ -138,6 +155,7 @@ function crmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
       const crm = createCrm(env)
       running = crm
       repeat(() => {
+        // End this loop if the daemon has been stopped or restarted since the last round.
         if (running !== crm) return undefined
         crm.round()
         return env.quorate() ? INTERVALS.crm : INTERVALS.crmWithoutQuorum
@@ -150,25 +168,27 @@ function crmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
   }
 }
 
-function lrmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
+/** Creates the LRM daemon. Unlike the CRM, it keeps running rounds after `stop` until it is ready to exit. */
+function createLrmDaemon(env: HaEnvironment, repeat: Repeat): Daemon {
   let running: Lrm | undefined
-  const waiting: (() => void)[] = []
+  const stopWaiters: (() => void)[] = []
   return {
     start() {
       if (running) return
       const lrm = createLrm(env)
       running = lrm
       repeat(() => {
+        // `lrm.round()` returns `false` once the daemon has exited.
         if (lrm.round()) return lrm.state === 'active' ? INTERVALS.lrm : INTERVALS.lrmIdle
         running = undefined
-        for (const resolve of waiting.splice(0)) resolve()
+        for (const resolve of stopWaiters.splice(0)) resolve()
         return undefined
       })
     },
-    async stop(how) {
+    async stop(reason) {
       if (!running) return
-      running.leave(how)
-      await new Promise<void>((resolve) => waiting.push(resolve))
+      running.leave(reason)
+      await new Promise<void>((resolve) => stopWaiters.push(resolve))
     },
   }
 }

@@ -1,12 +1,13 @@
 /**
- * The `HaEnvironment` of a simulated node. Actions on guests are tasks of root@pam.
+ * Connects the high availability (HA) logic in `../ha/` to one node of the simulated cluster.
  *
- * The high availability (HA) logic in ../ha/ knows nothing of the simulator. It reads the configuration, takes locks
- * and acts on guests only through this interface, as Proxmox's does through `PVE::HA::Env`. A `sid` such as `vm:100` is
- * HA's id of a guest.
+ * That logic knows nothing about the simulator. It reads the configuration, acquires locks and acts on guests only
+ * through the `HaEnvironment` built here, just as Proxmox's own code goes through `PVE::HA::Env`. Guests are identified
+ * by their HA service ID (`sid`), such as `vm:100`.
  *
- * Locks are files in the cluster's shared /etc/pve, so taking or releasing one needs quorum. An action runs the same
- * code as the API's task, so a start by HA appears as `qmstart` in the task list.
+ * In Proxmox, locks live in the shared `/etc/pve`, so acquiring or releasing one needs quorum. Guest actions run as
+ * tasks of `root@pam` and use the same code as the API. For example, a VM that HA starts shows up as `qmstart` in the
+ * task list.
  */
 
 import { sha1Hex } from '../base/random.ts'
@@ -35,12 +36,13 @@ import { moveGuest } from '../model/replication.ts'
 import { startTask, type TaskRun } from '../system/tasks.ts'
 
 export interface ClusterLocks {
+  /** Returns the locks of the node's cluster. */
   of(node: SimNode): Locks
-  /** When the node joined its cluster, unless it has been a member from the start. */
+  /** Returns when the node last joined its cluster, or `undefined` if it has been a member all along. */
   watchedSince(node: SimNode): number | undefined
 }
 
-interface NodeParts {
+interface NodeEnvironmentOptions {
   sim: SimCluster
   node: SimNode
   locks: ClusterLocks
@@ -48,13 +50,21 @@ interface NodeParts {
   power: { isOn: boolean }
 }
 
+/** The lock held by the HA master. */
 const MANAGER_LOCK = 'ha_manager_lock'
+/** Returns the name of a node's own lock. The master can only acquire it once that node is dead. */
 const agentLock = (node: string) => `ha_agent_${node}_lock`
 
 const parseVmid = (sid: string) => Number(sid.split(':')[1])
 
-/** Each daemon adds its own `log`. */
-export function createNodeEnvironment({ sim, node, locks, watchdog, power }: NodeParts): Omit<HaEnvironment, 'log'> {
+/** Builds the node's HA environment, except for `log`, which each of the two daemons adds for itself. */
+export function createNodeEnvironment({
+  sim,
+  node,
+  locks,
+  watchdog,
+  power,
+}: NodeEnvironmentOptions): Omit<HaEnvironment, 'log'> {
   let uidCount = 0
   const now = () => Math.floor(sim.clock.now())
   const quorate = () => power.isOn && isRunning(node) && isQuorate(sim, node)
@@ -62,10 +72,11 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
     quorate() && locks.of(node).take(name, node.name, sim.clock.now(), locks.watchedSince(node))
   const releaseLock = (name: string) => quorate() && locks.of(node).release(name, node.name)
 
-  // After a boot the manager does not know its old lock, and waits like the others until that has expired. The member
-  // with the lowest id decides this, and counts from its own return.
+  // Include the start time in the lock owner's ID. After a reboot, the manager doesn't recognize its old lock and has
+  // to wait for it to expire like every other node.
   const managerId = `${node.name} ${sim.clock.now()}`
   function takeManagerLock(): boolean {
+    // The member with the lowest ID decides whether the lock has expired, counting from when it last joined.
     const leader = clusterNodes(sim, node).find(({ member }) => member) ?? node
     return quorate() && locks.of(node).take(MANAGER_LOCK, managerId, sim.clock.now(), locks.watchedSince(leader))
   }
@@ -100,20 +111,22 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
     runningGuests: () => (runsPve9({ sim, node }) ? findRunningGuests(sim, node) : new Map()),
     isRunning(sid) {
       const process = node.processes.get(parseVmid(sid))
+      // Backing up a stopped VM starts a QEMU process in the state `prelaunch`, which doesn't count as running.
       const isOnlyBackedUp = process?.qmpstatus === 'prelaunch' && findGuest(sid)?.lock === 'backup'
       return process !== undefined && !isOnlyBackedUp
     },
     act: async (sid, action) => (power.isOn ? runTask(sim, node, parseVmid(sid), action) : false),
-    notify: (what, name) => emit(sim, { kind: 'fencing', node, fenced: name, acknowledged: what === 'fenced' }),
+    notify: (stage, name) => emit(sim, { kind: 'fencing', node, fenced: name, acknowledged: stage === 'fenced' }),
     uid() {
       uidCount += 1
       const hash = sha1Hex(`${node.name} ${sim.clock.now()} ${uidCount}`)
+      // 22 Base64 characters, the length of an unpadded 128-bit hash.
       return Buffer.from(hash, 'hex').toString('base64').slice(0, 22)
     },
   }
 }
 
-/** Returns the node of each running guest by its sid. As in Proxmox, a paused VM does not count. */
+/** Maps the service ID of each running guest to its node. As in Proxmox, paused VMs are left out. */
 function findRunningGuests(sim: SimCluster, node: SimNode): Map<string, string> {
   const nodesByName = new Map(clusterNodes(sim, node).map((member) => [member.name, member]))
   const running = new Map<string, string>()
@@ -124,6 +137,7 @@ function findRunningGuests(sim: SimCluster, node: SimNode): Map<string, string> 
   return running
 }
 
+/** Extracts the HA settings from the datacenter options, such as `ha: shutdown_policy=migrate`. */
 function readSettings({ options, guests }: ReturnType<typeof getVisibleConfig>): HaSettings {
   const policy = /shutdown_policy=(\w+)/.exec(String(options.ha ?? ''))?.[1] as ShutdownPolicy | undefined
   const crs = String(options.crs ?? '')
@@ -132,9 +146,11 @@ function readSettings({ options, guests }: ReturnType<typeof getVisibleConfig>):
     rebalanceOnStart: /ha-rebalance-on-start=1/.test(crs),
   }
   if (options.max_workers) settings.maxWorkers = Number(options.max_workers)
+  // Only the schedulers `ha=static` and `ha=dynamic` take the load of the nodes into account.
   if (!/(?:^|,)ha=(?:static|dynamic)/.test(crs)) return settings
 
-  // Proxmox weighs CPU and memory. The configured memory is enough to choose otherwise than `basic` does.
+  // Proxmox weighs both CPU and memory. We only add up the guests' configured memory (512 MiB by default), which is
+  // enough to choose differently from the `basic` scheduler.
   const loadOf = (node: string): number =>
     [...guests.values()]
       .filter((guest) => guest.node === node)
@@ -142,7 +158,7 @@ function readSettings({ options, guests }: ReturnType<typeof getVisibleConfig>):
   return { ...settings, loadOf }
 }
 
-/** Resolves with whether the task succeeded. */
+/** Runs an HA action as a task on the node, and resolves with whether the task succeeded. */
 function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestAction): Promise<boolean> {
   const guest = getVisibleConfig(node).guests.get(vmid)
   if (!guest) return Promise.resolve(false)
@@ -162,23 +178,24 @@ function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestActi
   })
 }
 
-function vmTask(place: NodeContext, vmid: number, action: GuestAction): [type: string, run: TaskRun] {
-  if (action.do === 'start') return ['qmstart', startWorker(place, vmid)]
+/** Returns the task type and task body for an action on a VM. A stop with a timeout of 0 is a hard stop. */
+function vmTask(context: NodeContext, vmid: number, action: GuestAction): [type: string, run: TaskRun] {
+  if (action.do === 'start') return ['qmstart', startWorker(context, vmid)]
   if (action.do === 'migrate') {
-    return ['qmigrate', migrateWorker(place, vmid, nodeByName(place.sim, action.target)!, { withLocalDisks: true })]
+    return ['qmigrate', migrateWorker(context, vmid, nodeByName(context.sim, action.target)!, { withLocalDisks: true })]
   }
   const { timeoutSeconds } = action
-  if (timeoutSeconds === 0) return ['qmstop', stopWorker(place, vmid)]
-  return ['qmshutdown', shutdownWorker(place, vmid, { timeoutSeconds, force: true })]
+  if (timeoutSeconds === 0) return ['qmstop', stopWorker(context, vmid)]
+  return ['qmshutdown', shutdownWorker(context, vmid, { timeoutSeconds, force: true })]
 }
 
-/** HA first stops a container that it migrates. */
-function containerTask(place: NodeContext, vmid: number, action: GuestAction): [type: string, run: TaskRun] {
-  if (action.do === 'start') return ['vzstart', containerStart(place, vmid)]
+/** Like `vmTask`, but for containers. HA stops a container before it migrates it. */
+function containerTask(context: NodeContext, vmid: number, action: GuestAction): [type: string, run: TaskRun] {
+  if (action.do === 'start') return ['vzstart', containerStart(context, vmid)]
   if (action.do === 'migrate') {
-    return ['vzmigrate', containerMigration(place, vmid, nodeByName(place.sim, action.target)!)]
+    return ['vzmigrate', containerMigration(context, vmid, nodeByName(context.sim, action.target)!)]
   }
   const { timeoutSeconds } = action
-  if (timeoutSeconds === 0) return ['vzstop', containerStop(place, vmid)]
-  return ['vzshutdown', containerShutdown(place, vmid, { timeoutSeconds, force: true })]
+  if (timeoutSeconds === 0) return ['vzstop', containerStop(context, vmid)]
+  return ['vzshutdown', containerShutdown(context, vmid, { timeoutSeconds, force: true })]
 }

@@ -1,9 +1,8 @@
 /**
- * Status, log, tasks and options of the cluster, and the next free VMID.
+ * Simulates Proxmox's `/cluster` endpoints for the status, log, tasks, datacenter options and next free VMID.
  *
- * The node that is asked answers from its own view. So a node that is cut off lists the others as offline, and the
- * tasks of an offline node are those that it last reported. `nextid` reserves nothing: two clients can get the same
- * VMID (the numeric id of a guest).
+ * Each response reflects the view of the node that handles the request. For example, a node that is cut off from the
+ * network lists all others as offline, and an offline node's tasks are the ones that it last reported.
  */
 
 import { badParams, fail } from '../base/fault.ts'
@@ -19,9 +18,9 @@ import { routes as replication } from './backups/replication.ts'
 import { routes as mappings } from './mappings.ts'
 
 export const routes: Routes = {
-  'GET /cluster/status': status,
-  'GET /cluster/log': log,
-  'GET /cluster/tasks': tasks,
+  'GET /cluster/status': getStatus,
+  'GET /cluster/log': listLogEntries,
+  'GET /cluster/tasks': listTasks,
   'GET /cluster/nextid': nextId,
   'GET /cluster/options': readOptions,
   ...replication,
@@ -29,7 +28,7 @@ export const routes: Routes = {
   'PUT /cluster/options': writeOptions,
 }
 
-function status(ctx: Context): Json {
+function getStatus(ctx: Context): Json {
   const { corosync } = ctx.config
   const members = clusterNodes(ctx.sim, ctx.node).map((node) => ({
     id: `node/${node.name}`,
@@ -41,6 +40,7 @@ function status(ctx: Context): Json {
     local: bit(node === ctx.node),
     online: bit(seesOnline(ctx.node, node)),
   }))
+  // A standalone node has no `cluster` entry.
   if (!corosync) return members
 
   const { name, nodes } = corosync
@@ -49,7 +49,11 @@ function status(ctx: Context): Json {
   return [{ id: 'cluster', type: 'cluster', name, version, nodes: nodes.length, quorate }, ...members]
 }
 
-/** The API daemons cache the member list by its version, which `pvecm expected` does not raise: they still say "no quorum". */
+/**
+ * Returns whether the node lacks a real majority but has had its expected votes set with `pvecm expected`. The API
+ * still reports "no quorum" in that case, because its daemons cache the member list by a version number that the
+ * command doesn't increase.
+ */
 function hasQuorumByLoweredVotes({ sim, node }: Context): boolean {
   const { present, configured } = countVotes(sim, node)
   return node.expectedVotes !== undefined && 2 * present <= configured
@@ -57,7 +61,7 @@ function hasQuorumByLoweredVotes({ sim, node }: Context): boolean {
 
 const DEFAULT_LOG_LINES = 50
 
-function log(ctx: Context) {
+function listLogEntries(ctx: Context) {
   const canSeeAll = ctx.can('/', 'Sys.Syslog')
   const lines = ctx.config.log.filter((line) => canSeeAll || line.user === authId(ctx.auth))
 
@@ -69,8 +73,11 @@ function log(ctx: Context) {
   }))
 }
 
-/** A task of a token counts as one of its user here, so a token that may not audit sees none, not even its own. */
-function tasks(ctx: Context) {
+/**
+ * Lists the recent tasks of all nodes. Callers without `Sys.Audit` only see their own. A task started with an API token
+ * is attributed to the token's user, so a token without that privilege sees no tasks at all.
+ */
+function listTasks(ctx: Context) {
   const canSeeAll = ctx.can('/', 'Sys.Audit')
   return clusterNodes(ctx.sim, ctx.node).flatMap((node) => {
     const lastKnown = seesOnline(ctx.node, node) ? undefined : ctx.config.lastTasks.get(node.name)
@@ -86,6 +93,10 @@ function tasks(ctx: Context) {
   })
 }
 
+/**
+ * Returns the lowest free VMID in the configured range, or checks that the requested `vmid` is free. Nothing is
+ * reserved, so two clients can get the same ID.
+ */
 function nextId(ctx: Context) {
   const { guests, options } = ctx.config
   const requestedVmid = ctx.optNum('vmid')
@@ -101,8 +112,11 @@ function nextId(ctx: Context) {
   throw fail(`unable to get any free VMID in range [${lower}, ${upper - 1}]`)
 }
 
-/** The options that the API returns as objects, each with the key that may be left out of its text. */
-const STRUCTURED: Record<string, string> = {
+/**
+ * The options that are stored as property strings but returned as objects. Each maps to its default key, which may be
+ * omitted in the string: for `migration`, `secure` means `type=secure`. An empty string means no default key.
+ */
+const DEFAULT_KEY_BY_OPTION: Record<string, string> = {
   bwlimit: '',
   crs: '',
   ha: '',
@@ -117,15 +131,15 @@ const STRUCTURED: Record<string, string> = {
   webauthn: '',
 }
 
-/** The web interface needs these for every user. */
-const OPEN_OPTIONS = new Set(['consent-text', 'console', 'tag-style', 'user-tag-access'])
+/** Options that are visible without `Sys.Audit`, because the web interface needs them for every user. */
+const PUBLIC_OPTIONS = new Set(['consent-text', 'console', 'tag-style', 'user-tag-access'])
 
 function readOptions(ctx: Context): Json {
   const mayAudit = ctx.can('/', 'Sys.Audit')
-  const options = Object.entries(ctx.config.options).filter(([key]) => mayAudit || OPEN_OPTIONS.has(key))
+  const options = Object.entries(ctx.config.options).filter(([key]) => mayAudit || PUBLIC_OPTIONS.has(key))
 
   const shown = options.map(([key, value]) => {
-    const defaultKey = STRUCTURED[key]
+    const defaultKey = DEFAULT_KEY_BY_OPTION[key]
     return [key, defaultKey === undefined ? value : parseProperties(String(value), defaultKey)]
   })
 

@@ -1,9 +1,10 @@
 /**
- * `/cluster/config`: corosync.conf, where all values are text. /cluster/status has numbers instead.
+ * Simulates Proxmox's `/cluster/config` endpoints, which read `corosync.conf`, create a cluster, and add or remove
+ * nodes. This file parses the parameters and formats the responses. The changes themselves are made in
+ * `system/join.ts`.
  *
- * Corosync is the service through which the nodes count their votes. Its configuration lists each node with up to eight
- * network addresses, called `linkN` in calls and `ringN_addr` in answers. This file reads the parameters and shapes the
- * answers; system/join.ts creates, joins and removes.
+ * Each node has up to eight network addresses, which are called `linkN` in requests and `ringN_addr` in responses.
+ * Values from `corosync.conf` are returned as strings (`nodeid: '1'`), whereas `/cluster/status` returns numbers.
  */
 import { fail, PveFault } from '../base/fault.ts'
 import { sha1Hex } from '../base/random.ts'
@@ -31,17 +32,17 @@ import {
 
 export const routes: Routes = {
   'GET /cluster/config/apiversion': () => '1',
-  'GET /cluster/config/qdevice': qdevice,
-  'GET /cluster/config/nodes': nodes,
-  'GET /cluster/config/totem': ({ config, sim }) => (config.corosync ? totem(sim, config.corosync) : null),
+  'GET /cluster/config/qdevice': getQdeviceStatus,
+  'GET /cluster/config/nodes': listNodes,
+  'GET /cluster/config/totem': ({ config, sim }) => (config.corosync ? showTotem(sim, config.corosync) : null),
   'GET /cluster/config/join': joinInformation,
-  'POST /cluster/config': create,
-  'POST /cluster/config/join': join,
-  'POST /cluster/config/nodes/{node}': add,
+  'POST /cluster/config': startCreateTask,
+  'POST /cluster/config/join': startJoinTask,
+  'POST /cluster/config/nodes/{node}': addNode,
   'DELETE /cluster/config/nodes/{node}': (ctx) => removeMember(ctx.sim, ctx.node, ctx.str('node')),
 }
 
-function nodes(ctx: Context) {
+function listNodes(ctx: Context) {
   const entries = ctx.config.corosync?.nodes ?? []
   return ctx.sim.random.shuffle(entries).map((entry) => ({ node: entry.name, ...showNode(entry) }))
 }
@@ -58,14 +59,14 @@ function readLinks(ctx: Context): Links {
   return new Map(linkNumbers.map((number) => [number, ctx.str(`link${number}`)]))
 }
 
-function create(ctx: Context) {
+function startCreateTask(ctx: Context) {
   if (ctx.config.corosync) throw fail("cluster config '/etc/pve/corosync.conf' already exists")
   const name = ctx.str('clustername')
   const request = { links: readLinks(ctx), name, nodeid: ctx.optNum('nodeid') ?? 1, votes: ctx.optNum('votes') ?? 1 }
   return ctx.task('clustercreate', name, (task) => createCluster(ctx.sim, ctx.node, task, request))
 }
 
-function join(ctx: Context) {
+function startJoinTask(ctx: Context) {
   const request = {
     links: readLinks(ctx),
     hostname: ctx.str('hostname'),
@@ -77,14 +78,18 @@ function join(ctx: Context) {
   return ctx.task('clusterjoin', '', (task) => joinCluster(ctx.sim, ctx.node, task, request))
 }
 
-/** The call of a joining node to a member. The returned keys are not simulated. */
-function add(ctx: Context) {
+/**
+ * Handles the request that a joining node sends to an existing member. The key and configuration in the response aren't
+ * simulated and are left empty.
+ */
+function addNode(ctx: Context) {
   const ids = { name: ctx.str('node'), nodeid: ctx.optNum('nodeid'), votes: ctx.optNum('votes') ?? 1 }
   addMember(ctx.sim, ctx.node, { ...ids, links: readLinks(ctx), fallbackIp: ctx.optStr('new_node_ip') })
   return { corosync_authkey: '', corosync_conf: '', warnings: [] }
 }
 
-const totem = (sim: SimCluster, corosync: Corosync) => ({
+/** Formats the `totem` section of `corosync.conf`, which holds the cluster-wide protocol settings. */
+const showTotem = (sim: SimCluster, corosync: Corosync) => ({
   version: '2',
   secauth: 'on',
   cluster_name: corosync.name,
@@ -97,6 +102,7 @@ const totem = (sim: SimCluster, corosync: Corosync) => ({
   ),
 })
 
+/** Returns what a new node needs in order to join, including each member's address and certificate fingerprint. */
 function joinInformation(ctx: Context) {
   const { corosync } = ctx.config
   if (!corosync) throw new PveFault(424, 'node is not in a cluster, no join info available!')
@@ -106,13 +112,14 @@ function joinInformation(ctx: Context) {
   const incomplete = corosync.nodes.find(({ name }) => nodeByName(ctx.sim, name)?.lacksCertificate)
   if (incomplete) throw fail(`'/etc/pve/nodes/${incomplete.name}/pve-ssl.pem' does not exist!`)
 
+  // For a reinstalled host, the cluster still has the old certificate, so don't use the node's current values.
   const findMember = ({ name, lostFingerprint }: CorosyncNode): SimNode | undefined =>
     lostFingerprint === undefined ? nodeByName(ctx.sim, name) : undefined
 
   return {
     config_digest: sha1Hex(JSON.stringify(corosync)),
     preferred_node: preferred,
-    totem: totem(ctx.sim, corosync),
+    totem: showTotem(ctx.sim, corosync),
     nodelist: ctx.sim.random.shuffle(corosync.nodes).map((entry) => ({
       ...showNode(entry),
       pve_addr: findMember(entry)?.ip ?? entry.ring0,
@@ -121,8 +128,11 @@ function joinInformation(ctx: Context) {
   }
 }
 
-/** Proxmox asks the socket of the node's own service, and answers as without a QDevice if there is no socket. */
-function qdevice({ config: { corosync }, node, sim }: Context): Record<string, string> {
+/**
+ * Returns the status of the QDevice (an external vote). Proxmox reads it from the socket of the node's
+ * `corosync-qdevice` service, so a stopped service gives the same empty response as having no QDevice.
+ */
+function getQdeviceStatus({ config: { corosync }, node, sim }: Context): Record<string, string> {
   if (!corosync?.qdevice || node.qdeviceFault === 'ended') return {}
 
   const seenNodes = clusterNodes(sim, node).filter((other) => seesOnline(node, other))

@@ -1,9 +1,11 @@
 /**
- * `/cluster/notifications`: webhook targets and matchers. Targets by mail or Gotify are not simulated.
+ * Simulates Proxmox's `/cluster/notifications` endpoints for webhook targets and matchers. Mail and Gotify targets
+ * aren't simulated.
  *
- * In Proxmox a target says where a notification goes, and a matcher says which notifications go to which targets.
- * Bodies and the values of headers and secrets are Base64 in the API, and are stored decoded here.
- * system/notifications.ts does the matching and sending.
+ * A target says where a notification is sent, and a matcher says which notifications go to which targets. This file
+ * manages their configuration, while `system/notifications.ts` does the matching and sending.
+ *
+ * The API uses Base64 for request bodies and for the values of headers and secrets. We store them decoded.
  */
 import { fail } from '../base/fault.ts'
 import { parseProperties, splitList } from '../base/properties.ts'
@@ -29,8 +31,9 @@ export const routes: Routes = {
 const getHooks = ({ config }: Context) => config.notifications.webhooks
 const getMatchers = ({ config }: Context) => config.notifications.matchers
 
-const requireNamed = <T>(all: Map<string, T>, ctx: Context) =>
-  requireEntry(all, ctx.str('name'), `'${ctx.str('name')}' does not exist`)
+/** Returns the entry that the request's `name` parameter refers to, or throws if there is none. */
+const requireNamed = <T>(entries: Map<string, T>, ctx: Context) =>
+  requireEntry(entries, ctx.str('name'), `'${ctx.str('name')}' does not exist`)
 
 const withConfigLock = (ctx: Context, work: () => void) => withCfsLock(ctx, 'domain-notifications', '', work)
 
@@ -43,28 +46,29 @@ const readList = (ctx: Context, name: string): string[] => {
 const fromBase64 = (text: string) => Buffer.from(text, 'base64').toString('utf8')
 const toBase64 = (text: string) => Buffer.from(text, 'utf8').toString('base64')
 
-/** Headers and secrets: each is `name=Authorization,value=BASE64`. */
-function namedValues(ctx: Context, name: string): Record<string, string> {
-  const all = readList(ctx, name).map((text) => {
+/** Parses the `header` or `secret` parameter, whose items look like `name=Authorization,value=BASE64`. */
+function readNamedValues(ctx: Context, name: string): Record<string, string> {
+  const entries = readList(ctx, name).map((text) => {
     const { name: key, value } = parseProperties(text)
     if (key === undefined) throw fail(`${name}: 'name' is missing`)
     return [key, fromBase64(value ?? '')] as const
   })
-  return Object.fromEntries(all)
+  return Object.fromEntries(entries)
 }
 
+/** Builds a webhook target from the request. For an update, omitted parameters keep their value from `existing`. */
 const readHook = (ctx: Context, existing?: WebhookTarget): WebhookTarget => ({
   name: ctx.str('name'),
   url: ctx.optStr('url') ?? existing!.url,
   method: (ctx.optStr('method') ?? existing!.method) as WebhookTarget['method'],
   comment: ctx.optStr('comment') ?? existing?.comment,
   disable: ctx.params.disable === undefined ? (existing?.disable ?? false) : ctx.flag('disable'),
-  headers: ctx.params.header === undefined ? (existing?.headers ?? {}) : namedValues(ctx, 'header'),
+  headers: ctx.params.header === undefined ? (existing?.headers ?? {}) : readNamedValues(ctx, 'header'),
   body: ctx.params.body === undefined ? (existing?.body ?? '') : fromBase64(ctx.str('body')),
-  secrets: ctx.params.secret === undefined ? (existing?.secrets ?? {}) : namedValues(ctx, 'secret'),
+  secrets: ctx.params.secret === undefined ? (existing?.secrets ?? {}) : readNamedValues(ctx, 'secret'),
 })
 
-/** The values of secrets are never shown. */
+/** Formats a webhook target for a response. Secrets are listed by name only, without their values. */
 const showHook = ({ name, url, method, comment, disable, headers, body, secrets }: WebhookTarget): Json => ({
   name,
   url,
@@ -155,7 +159,7 @@ function listTargets(ctx: Context): Json {
   return [{ name: builtinTarget, type: 'sendmail', comment, origin: 'builtin' }, ...hooks]
 }
 
-/** Sends a notification to the target, whatever the matchers are. */
+/** Sends a test notification to the target, bypassing the matchers. Does nothing for the built-in mail target. */
 async function testTarget(ctx: Context) {
   const name = ctx.str('name')
   if (name === builtinTarget) return

@@ -1,11 +1,13 @@
 /**
- * GET `/cluster/resources` and `/nodes`: all nodes, guests, storages, pools and SDN zones with their last figures.
+ * Simulates `GET /cluster/resources` and `GET /nodes`, which list the nodes, guests, storages, pools and SDN zones with
+ * their latest statistics.
  *
- * Proxmox asks no node for this list. It combines the configuration with what each node's status daemon, pvestatd, sent
- * in its last update, every ten seconds. The delays are imitated: a new guest is `unknown` and has no name at first,
- * and a dead storage and the guests of a dead node keep their last state for five minutes.
+ * Proxmox doesn't query the nodes for this list. It combines the configuration with the last update from each node's
+ * status daemon, `pvestatd`, which reports every ten seconds. We imitate the resulting delays: a new guest has the
+ * status `unknown` and no name at first, while a dead storage and the guests of a dead node keep their last state for
+ * five minutes.
  *
- * What the caller may not audit is left out without an error. For nodes, only the figures are left out.
+ * Resources that the caller may not audit are silently left out. Nodes are always listed, but without their statistics.
  */
 
 import type { Json } from '../base/reply.ts'
@@ -53,7 +55,10 @@ const nodeResource = (ctx: Context, node: SimNode) => ({
   hastate: ctx.config.ha.manager.node_status[node.name],
 })
 
-/** Without Sys.Audit there are no figures; before pvestatd has run there is no status either. */
+/**
+ * Formats a node. Its statistics are omitted if the caller lacks `Sys.Audit`. Until `pvestatd` has reported, an online
+ * node has no statistics either, and its status is `unknown`.
+ */
 function showNode(ctx: Context, node: SimNode, extraFields: Record<string, Json> = {}) {
   const base = { id: `node/${node.name}`, node: node.name, type: 'node', ...extraFields }
   const isOnline = seesOnline(ctx.node, node)
@@ -62,6 +67,7 @@ function showNode(ctx: Context, node: SimNode, extraFields: Record<string, Json>
   const summary = { ...base, level: '', status: isOnline ? 'online' : 'offline' }
   if (!ctx.can(`/nodes/${node.name}`, 'Sys.Audit')) return summary
 
+  // While `pvestatd` is hung, keep returning the values that it sent last.
   const { maxcpu, maxmem, maxdisk, ...usage } = findStall(node, ctx.now)?.node ?? nodeFigures(ctx.sim, node)
   const withCapacity = { ...summary, maxcpu, maxmem, maxdisk }
   return isOnline ? { ...withCapacity, ...usage } : withCapacity
@@ -72,7 +78,7 @@ const listPools = (ctx: Context) =>
     .filter(({ poolid }) => ctx.can(`/pool/${poolid}`, 'Pool.Audit'))
     .map(({ poolid }) => ({ id: `/pool/${poolid}`, pool: poolid, type: 'pool' }))
 
-/** Without Pool.Audit, a guest seems to be in no pool. */
+/** Lists the guests that the caller may audit. A guest's pool is hidden unless the caller has `Pool.Audit` on it. */
 const listGuests = (ctx: Context) =>
   [...ctx.config.guests.values()]
     .filter((guest) => ctx.can(`/vms/${guest.vmid}`, 'VM.Audit'))
@@ -82,12 +88,15 @@ const listGuests = (ctx: Context) =>
       entry.pool && !ctx.can(`/pool/${entry.pool}`, 'Pool.Audit') ? { ...entry, pool: undefined } : entry,
     )
 
-/** Also used for the members of a pool. The name and the figures come from pvestatd. */
+/**
+ * Formats a guest for the resource list or a pool's member list. The name and statistics come from `pvestatd`, so they
+ * are missing until it has reported the guest.
+ */
 export function guestEntry(ctx: Context, guest: GuestConfig) {
   const { vmid, type, node, template, lock, keys } = guest
   const pool = [...ctx.config.access.pools.values()].find(({ vmids }) => vmids.has(vmid))
   const base = { id: `${type}/${vmid}`, type, vmid, node, lock, tags: keys.tags, pool: pool?.poolid }
-  const hastate = haState(ctx, guest)
+  const hastate = getHaState(ctx, guest)
 
   const host = nodeByName(ctx.sim, node)
   const isReported =
@@ -95,7 +104,7 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   if (!isReported) return { ...base, hastate, status: 'unknown' }
 
   const figures = findStall(host, ctx.now)?.guests.get(vmid) ?? guestFigures(ctx.sim, ctx.node, guest)
-  // A spread instead of Object.assign takes several times as long for 10,000 guests.
+  // Use `Object.assign`, because a spread takes several times as long for 10,000 guests.
   return Object.assign(base, figures, {
     hastate,
     template: bit(template),
@@ -103,8 +112,11 @@ export function guestEntry(ctx: Context, guest: GuestConfig) {
   })
 }
 
-/** The state in the CRM's status, or the requested one until the CRM has added the guest. */
-function haState({ config }: Context, guest: GuestConfig) {
+/**
+ * Returns the guest's state according to the HA manager, or its requested state if the manager hasn't picked it up yet.
+ * Returns `undefined` for a guest that isn't under HA.
+ */
+function getHaState({ config }: Context, guest: GuestConfig) {
   const sid = formatSid(guest)
   const resource = config.ha.resources.get(sid)
   return config.ha.manager.service_status?.[sid]?.state ?? (resource && String(resource.keys.state ?? 'started'))
@@ -117,10 +129,11 @@ const listStorages = (ctx: Context, members: SimNode[]) =>
       members.filter(({ name }) => isStorageOnNode(entry, name)).map((node) => storageEntry(ctx, entry, node)),
     )
 
-/** Also used for the members of a pool. */
+/** Formats a storage, as seen on one node, for the resource list or a pool's member list. */
 export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
   const { storage, type, content } = entry
   const isReported = hasStatistics(ctx.node, node, ctx.sim.clock) && hasStorageFigures(node, storage, ctx.sim.clock)
+  // `backing` is the disk space behind the storage, and is undefined if the node can't reach it.
   const backing = findBacking(ctx.sim, node, entry)
   const lastFigures = backing
     ? { used: getUsedBytes(backing), total: backing.total }
@@ -136,13 +149,13 @@ export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
     content: content.join(','),
     shared: bit(isShared(entry)),
     status: figures ? 'available' : 'unknown',
-    // Proxmox cannot tell how full a LUN is.
+    // Proxmox can't tell how full an iSCSI LUN is, and reports 0.
     disk: figures && (type === 'iscsi' ? 0 : figures.used),
     maxdisk: figures && (type === 'iscsi' ? 0 : figures.total),
   }
 }
 
-/** Every installation has the zone `localnetwork`. */
+/** Lists the SDN zone `localnetwork`, which every installation has, once per node. */
 function listZones(ctx: Context, members: SimNode[]): Json[] {
   const zone = 'localnetwork'
   if (!ctx.can(`/sdn/zones/${zone}`, 'SDN.Audit')) return []

@@ -1,11 +1,12 @@
 /**
- * Permissions (ACL), roles and groups.
+ * Simulates Proxmox's endpoints for permissions, roles and groups.
  *
- * An entry of Proxmox's access control list gives a user, group or API token (`ugid`) a role, which is a set of
- * privileges, on a path such as /vms/100. With `propagate` it also applies below that path. This file edits the
- * entries; requests/permissions.ts evaluates them.
+ * An entry in the access control list (ACL) grants a role, which is a set of privileges, on a path such as `/vms/100`.
+ * It applies to one user, group or API token (`ugid`), and with `propagate` it also covers everything below the path.
+ * This file edits the entries, and `requests/permissions.ts` evaluates them.
  *
- * All of this is in /etc/pve/user.cfg, so each change takes that file's lock and fails without quorum.
+ * Proxmox stores all of this in `/etc/pve/user.cfg`, so every change acquires that file's lock and fails without
+ * quorum.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { type AclEntry, removeGroup, removeGroupAcl } from '../../model/access.ts'
@@ -24,7 +25,7 @@ import { USER_LOCK } from './users.ts'
 export const routes: Routes = {
   'GET /access/acl': listAcl,
   'PUT /access/acl': updateAcl,
-  'GET /access/permissions': permissions,
+  'GET /access/permissions': listPermissions,
   'GET /access/roles': listRoles,
   'POST /access/roles': createRole,
   'GET /access/roles/{roleid}': readRole,
@@ -37,6 +38,7 @@ export const routes: Routes = {
   'DELETE /access/groups/{groupid}': deleteGroup,
 }
 
+/** Lists all entries for an auditor. Other callers only see the entries that they are allowed to change. */
 function listAcl(ctx: Context) {
   const mayAudit = ctx.can('/access', 'Sys.Audit')
   return ctx.config.access.acl
@@ -44,9 +46,11 @@ function listAcl(ctx: Context) {
     .map((entry) => ({ ...entry, propagate: bit(entry.propagate) }))
 }
 
+/** Matches the paths on which a role can be granted, such as `/`, `/vms/100`, `/storage/local` or `/pool/a/b`. */
 const ACL_PATH =
   /^\/(?:$|access(?:$|\/groups(?:$|\/[\w.-]+$)|\/realm(?:$|\/[\w.-]+$))|mapping(?:$|\/(?:dir|notifications|pci|usb)(?:$|\/[\w.-]+$))|nodes(?:$|\/[\w.-]+$)|pool(?:$|\/[\w.\-/]+$)|sdn(?:$|\/)|storage(?:$|\/[\w.-]+$)|vms(?:$|\/[1-9]\d{2,8}$))/
 
+/** Grants each of the given roles to each of the given users, groups and tokens. With `delete`, revokes them. */
 function updateAcl(ctx: Context) {
   const path = normalizePath(ctx.str('path'))
   const isRemoval = ctx.flag('delete')
@@ -92,6 +96,7 @@ function checkSubject({ config }: Context, { type, ugid }: Pick<AclEntry, 'type'
   const { users, groups } = config.access
   if (type === 'group') return requireEntry(groups, ugid, `group '${ugid}' does not exist`)
   if (type === 'user') return requireEntry(users, ugid, `user '${ugid}' does not exist`)
+  // A token's ID has the form `ana@pve!name`.
   const [userid = '', tokenid = ''] = ugid.split('!')
   const { tokens } = requireEntry(users, userid, `no such user ('${userid}')`)
   return requireEntry(tokens, tokenid, `no such token '${tokenid}' for user '${userid}'`)
@@ -99,8 +104,11 @@ function checkSubject({ config }: Context, { type, ugid }: Pick<AclEntry, 'type'
 
 const TOP_PATHS = ['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms']
 
-/** The privileges of the caller, or of `userid`, on one path or on all paths that have permissions. */
-function permissions(ctx: Context) {
+/**
+ * Returns the effective privileges of the caller, or of `userid`, by path. Covers either the requested `path` or all
+ * paths from `listKnownPaths`, and omits those without any privileges.
+ */
+function listPermissions(ctx: Context) {
   const userid = ctx.optStr('userid') ?? authId(ctx.auth)
   const [user = '', tokenid] = userid.split('!')
   const auth: Auth = { userid: user, tokenid }
@@ -110,7 +118,7 @@ function permissions(ctx: Context) {
   }
 
   const requestedPath = ctx.optStr('path')
-  const paths = requestedPath === undefined ? allPaths(ctx) : [requestedPath]
+  const paths = requestedPath === undefined ? listKnownPaths(ctx) : [requestedPath]
 
   const grants = paths.map((path) => ({ path, privileges: privilegesOn(ctx.config, auth, ctx.now, path) }))
   return Object.fromEntries(
@@ -124,7 +132,8 @@ function showPrivileges(privileges: Privileges) {
   return Object.fromEntries([...privileges].map(([priv, propagate]) => [priv, bit(propagate)]))
 }
 
-function allPaths(ctx: Context) {
+/** Returns the top-level paths, the paths that have ACL entries, and the paths of all pool members. */
+function listKnownPaths(ctx: Context) {
   const { acl, pools } = ctx.config.access
   const members = [...pools.values()].flatMap(({ vmids, storages }) => [
     ...Array.from(vmids, (vmid) => `/vms/${vmid}`),
@@ -150,7 +159,10 @@ function readRole(ctx: Context) {
   return Object.fromEntries([...requireRole(ctx, ctx.str('roleid'))].map((priv) => [priv, 1]))
 }
 
-/** One privilege that this version does not know refuses the whole role. */
+/**
+ * Throws if `privs` contains a privilege that this Proxmox version doesn't know, so that the whole role is rejected.
+ * The `Administrator` role serves as the list of all known privileges.
+ */
 function requireKnownPrivileges(ctx: Context): void {
   const known = requireRole(ctx, 'Administrator')
   const unknown = ctx.list('privs').find((privilege) => !known.has(privilege))

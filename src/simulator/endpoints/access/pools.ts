@@ -1,9 +1,11 @@
 /**
- * Resource pools.
+ * Simulates Proxmox's `/pools` endpoints.
  *
- * A pool groups guests and storages, so that one permission on /pool/NAME covers them all. A guest is in at most one
- * pool, and a storage may be in several. Pools can be nested, as in `school/lab`. Proxmox takes the pool's name in the
- * path or as a parameter, and both forms share their handlers here.
+ * A resource pool groups guests and storages, so that one permission on `/pool/NAME` covers them all. A guest can be in
+ * at most one pool, while a storage can be in several. Pools can be nested, as in `school/lab`.
+ *
+ * Proxmox accepts the pool's name either in the path or as the `poolid` parameter. Both forms use the same handlers
+ * here.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -15,37 +17,39 @@ import { guestEntry, storageEntry } from '../resources.ts'
 import { USER_LOCK } from './users.ts'
 
 export const routes: Routes = {
-  'GET /pools': list,
-  'POST /pools': create,
-  'PUT /pools': update,
-  'DELETE /pools': remove,
-  'GET /pools/{poolid}': read,
-  'PUT /pools/{poolid}': update,
-  'DELETE /pools/{poolid}': remove,
+  'GET /pools': listPools,
+  'POST /pools': createPool,
+  'PUT /pools': updatePool,
+  'DELETE /pools': deletePool,
+  'GET /pools/{poolid}': readPool,
+  'PUT /pools/{poolid}': updatePool,
+  'DELETE /pools/{poolid}': deletePool,
 }
 
-function findPool(ctx: Context): Pool {
+function requirePool(ctx: Context): Pool {
   const poolid = ctx.str('poolid')
   return requireEntry(ctx.config.access.pools, poolid, `pool '${poolid}' does not exist`)
 }
 
-function list(ctx: Context): Json {
+/** Lists the pools that the caller may audit. With `poolid`, returns just that pool, including its members. */
+function listPools(ctx: Context): Json {
   const requestedId = ctx.optStr('poolid')
   if (requestedId !== undefined) {
     ctx.check(`/pool/${requestedId}`, 'Pool.Audit')
-    return [read(ctx)]
+    return [readPool(ctx)]
   }
   return [...ctx.config.access.pools.values()]
     .filter(({ poolid }) => ctx.can(`/pool/${poolid}`, 'Pool.Audit'))
     .map(({ poolid, comment }) => ({ poolid, comment }))
 }
 
-function read(ctx: Context) {
-  const pool = findPool(ctx)
-  return { poolid: pool.poolid, comment: pool.comment, members: members(ctx, pool) }
+function readPool(ctx: Context) {
+  const pool = requirePool(ctx)
+  return { poolid: pool.poolid, comment: pool.comment, members: listMembers(ctx, pool) }
 }
 
-function members(ctx: Context, pool: Pool): Json[] {
+/** Lists the pool's guests and storages that the caller may audit, optionally filtered by the `type` parameter. */
+function listMembers(ctx: Context, pool: Pool): Json[] {
   const type = ctx.optStr('type')
   const guests = [...pool.vmids].flatMap((vmid) => {
     const guest = ctx.config.guests.get(vmid)
@@ -58,13 +62,14 @@ function members(ctx: Context, pool: Pool): Json[] {
   const storages = [...pool.storages].flatMap((storage) => {
     const entry = ctx.config.storages.get(storage)
     if (!entry || !ctx.can(`/storage/${storage}`, 'Datastore.Audit')) return []
+    // If this node doesn't have the storage, show it as seen on the first node that it is configured for.
     const otherNode = isStorageOnNode(entry, ctx.node.name) ? undefined : nodeByName(ctx.sim, entry.nodes?.[0] ?? '')
     return [storageEntry(ctx, entry, otherNode ?? ctx.node)]
   })
   return [...guests, ...storages]
 }
 
-function create(ctx: Context) {
+function createPool(ctx: Context) {
   const poolid = ctx.str('poolid')
   return withCfsLock(ctx, USER_LOCK, 'create pool failed: ', () => {
     const { pools } = ctx.config.access
@@ -76,15 +81,16 @@ function create(ctx: Context) {
   })
 }
 
-function update(ctx: Context) {
+function updatePool(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'update pools failed: ', () => {
-    const pool = findPool(ctx)
+    const pool = requirePool(ctx)
     pool.comment = ctx.optStr('comment') ?? pool.comment
     for (const vmid of ctx.list('vms')) changeGuest(ctx, pool, Number(vmid))
     for (const storage of ctx.list('storage')) changeStorage(ctx, pool, storage)
   })
 }
 
+/** Adds the guest to the pool, or removes it if the request has the `delete` flag. */
 function changeGuest(ctx: Context, pool: Pool, vmid: number) {
   ctx.checkAny(`/vms/${vmid}`, 'VM.Allocate', 'Permissions.Modify')
   if (ctx.flag('delete')) {
@@ -102,6 +108,7 @@ function changeGuest(ctx: Context, pool: Pool, vmid: number) {
   pool.vmids.add(vmid)
 }
 
+/** Adds the storage to the pool, or removes it if the request has the `delete` flag. */
 function changeStorage(ctx: Context, pool: Pool, storage: string) {
   ctx.checkAny(`/storage/${storage}`, 'Datastore.Allocate', 'Permissions.Modify')
   if (ctx.flag('delete')) {
@@ -113,14 +120,15 @@ function changeStorage(ctx: Context, pool: Pool, storage: string) {
   pool.storages.add(storage)
 }
 
-function remove(ctx: Context) {
+/** Deletes an empty pool, along with the permissions on it. */
+function deletePool(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'delete pool failed: ', () => {
-    const pool = findPool(ctx)
+    const pool = requirePool(ctx)
     const { poolid } = pool
     const child = [...ctx.config.access.pools.keys()].find((id) => id.startsWith(`${poolid}/`))
     if (child !== undefined) throw fail(`pool '${poolid}' is not empty (contains pool '${child}')`)
 
-    // A pool may name guests and storages that do not exist.
+    // A pool may still list guests and storages that don't exist. Those don't prevent its deletion.
     const vmid = [...pool.vmids].find((id) => ctx.config.guests.has(id))
     if (vmid !== undefined) throw fail(`pool '${poolid}' is not empty (contains VM ${vmid})`)
     const storage = [...pool.storages].find((id) => ctx.config.storages.has(id))

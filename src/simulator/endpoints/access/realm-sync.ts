@@ -1,13 +1,14 @@
 /**
- * `/access/domains/{realm}/sync`: a task that copies the accounts of an LDAP server to user.cfg. Its log lines are
- * Proxmox's. The errors of the server itself are those of Samba as a domain controller.
+ * Simulates `POST /access/domains/{realm}/sync`, a task that copies the accounts of an LDAP or Active Directory server
+ * into Proxmox's `user.cfg`. A realm is Proxmox's name for such a source of accounts.
  *
- * A realm is a source of accounts. Its sync adds and updates users as `name@realm` and groups as `name-realm`. Those
- * that have vanished from the directory are removed only as `remove-vanished` says. A dry run does the same work on a
- * copy of the configuration, so its log has the same lines. The members of each group are always replaced, and no line
- * says so.
+ * The sync adds and updates users as `name@realm` and groups as `name-realm`. Users and groups that are no longer in
+ * the directory are only removed if `remove-vanished` says so. The members of each synced group are always replaced,
+ * which the task log doesn't mention. A dry run does the same work on a copy of the configuration, so it logs the same
+ * changes.
  *
- * No LDAP is spoken: the directory is an object in `sim.directories`, and search filters are not applied.
+ * There is no real LDAP connection: the directory is an object in `sim.directories`, and search filters are ignored.
+ * The log lines are copied from Proxmox, and the server errors from a Samba domain controller.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import {
@@ -28,13 +29,17 @@ export const routes: Routes = {
   'POST /access/domains/{realm}/sync': sync,
 }
 
+/** How long it takes to read the directory, in simulated seconds. */
 const READ_SECONDS = 2
-/** LDAP, LDAPS, and both for the global catalog of Active Directory. */
+/** The ports that the simulated server listens on: LDAP, LDAPS, and both for Active Directory's global catalog. */
 const DIRECTORY_PORTS = [389, 636, 3268, 3269]
 
 const isValidGroupName = (name: string): boolean => /^[\w.-]+$/.test(name)
 
-/** Throws if no server of the realm answers, or if it does not accept the realm's account. */
+/**
+ * Simulates connecting to the realm's server, and returns its directory. Throws if no server is reachable, the
+ * encryption settings don't suit the server, or it rejects the realm's credentials.
+ */
 export function readDirectory(sim: SimCluster, { options, password }: Realm): Directory {
   const servers = [options.server1, options.server2].flatMap((server) => sim.directories.get(String(server)) ?? [])
   const directory = servers.find(({ unreachable }) => !unreachable)
@@ -42,6 +47,7 @@ export function readDirectory(sim: SimCluster, { options, password }: Realm): Di
   if (!directory || !isPortOpen) throw fail('Connection refused')
 
   const isEncrypted = options.mode === undefined ? Number(options.secure) === 1 : options.mode !== 'ldap'
+  // `hasOwnAuthority` means that the certificate was issued by a CA that the nodes don't trust.
   if (isEncrypted && Number(options.verify) === 1 && directory.hasOwnAuthority) {
     throw fail('SSL connect attempt failed error:0A000086:SSL routines::certificate verify failed')
   }
@@ -49,6 +55,7 @@ export function readDirectory(sim: SimCluster, { options, password }: Realm): Di
     throw fail('ldap bind failed: BindSimple: Transport encryption required.')
   }
 
+  // `binds` maps the accounts that may read the directory to their passwords. If it is empty, anyone may.
   const expectedPassword = directory.binds.get(String(options.bind_dn ?? ''))
   if (directory.binds.size > 0 && (expectedPassword === undefined || expectedPassword !== password)) {
     throw fail(
@@ -58,14 +65,19 @@ export function readDirectory(sim: SimCluster, { options, password }: Realm): Di
   return directory
 }
 
-/** What a sync removes for a user or group that the directory no longer has. */
-type Vanished = 'entry' | 'acl' | 'properties'
+/**
+ * What a sync can remove: the `entry` or the permissions (`acl`) of a user or group that is no longer in the directory,
+ * or the user `properties` that the directory doesn't provide.
+ */
+type RemovalKind = 'entry' | 'acl' | 'properties'
 
 interface SyncOptions {
+  /** `users`, `groups` or `both`. */
   scope: string
-  remove: ReadonlySet<Vanished>
-  /** As sent, for the task's log. */
+  remove: ReadonlySet<RemovalKind>
+  /** The unparsed form of `remove`, such as `acl;entry`, for the task log. */
   vanished: string | undefined
+  /** Whether newly added users are enabled. */
   enable: boolean
 }
 
@@ -100,7 +112,7 @@ function sync(ctx: Context) {
   })
 }
 
-/** Parameters that are absent have the realm's defaults. */
+/** Reads the sync options from the request, falling back to the realm's `sync-defaults-options`. */
 function readSyncOptions(ctx: Context, { options }: Realm): SyncOptions {
   const pairs = String(options['sync-defaults-options'] ?? '').split(',')
   const defaults: Record<string, string | undefined> = Object.fromEntries(pairs.map((pair) => pair.split('=')))
@@ -111,16 +123,17 @@ function readSyncOptions(ctx: Context, { options }: Realm): SyncOptions {
     throw badParams({ scope: 'Not passed as parameter and not defined in realm default sync options.' })
   }
 
-  // The options `full` and `purge` are older than `remove-vanished`.
-  const legacyRemovals: Vanished[] = []
+  // Translate the older options `full` and `purge`, which apply if `remove-vanished` isn't set.
+  const legacyRemovals: RemovalKind[] = []
   if (readOption('full') === '1') legacyRemovals.push('entry', 'properties')
   if (readOption('purge') === '1') legacyRemovals.push('acl')
   const vanished = readOption('remove-vanished') ?? (legacyRemovals.length > 0 ? legacyRemovals.join(';') : undefined)
 
   const enable = (ctx.optNum('enable-new') ?? Number(defaults['enable-new'] ?? 1)) === 1
-  return { scope, vanished, remove: new Set((vanished ?? '').split(';') as Vanished[]), enable }
+  return { scope, vanished, remove: new Set((vanished ?? '').split(';') as RemovalKind[]), enable }
 }
 
+/** Copies the parts of the configuration that a sync modifies, for a dry run. */
 const copyAccessConfig = ({ users, groups, acl, ...unchanged }: AccessConfig): AccessConfig => ({
   ...unchanged,
   users: new Map([...users].map(([id, user]) => [id, { ...user }])),
@@ -128,18 +141,19 @@ const copyAccessConfig = ({ users, groups, acl, ...unchanged }: AccessConfig): A
   acl: [...acl],
 })
 
-/** What differs between the sync of users and that of groups. */
+/** The parts of a sync that differ between users and groups. */
 interface EntrySync {
   name: 'user' | 'group'
-  /** The ids of the realm in user.cfg. */
+  /** The IDs that `user.cfg` currently has for this realm. */
   existing: string[]
-  /** The ids that the directory has. */
+  /** The IDs in the directory. */
   wanted: string[]
   write(id: string): void
   remove(id: string): void
   removeAcl(id: string): void
 }
 
+/** Handles the entries that are no longer in the directory, then adds or updates the others, logging each change. */
 function syncEntries(
   task: TaskHandle,
   { vanished, remove }: SyncOptions,
@@ -177,6 +191,7 @@ function syncUsers(task: TaskHandle, access: AccessConfig, realm: string, direct
       const { name: _, groups: __, ...personal } = directoryUsers.get(userid)!
       const existingUser = access.users.get(userid)
       const newUser: User = { userid, enable: options.enable, expire: 0, groups: [], tokens: new Map() }
+      // An existing user always keeps these three fields, even if the other properties are overwritten.
       const { enable, groups, tokens } = existingUser ?? newUser
       const base = existingUser && !options.remove.has('properties') ? existingUser : newUser
       access.users.set(userid, { ...base, ...personal, enable, groups, tokens })
@@ -186,7 +201,7 @@ function syncUsers(task: TaskHandle, access: AccessConfig, realm: string, direct
   })
 }
 
-/** A group of the directory is `name-realm` in Proxmox. */
+/** Syncs the groups and their members. The directory's group `name` becomes `name-realm` in Proxmox. */
 function syncGroups(task: TaskHandle, access: AccessConfig, realm: string, directory: Directory, options: SyncOptions) {
   const toGroupIds = (names: string[]) => names.filter(isValidGroupName).map((name) => `${name}-${realm}`)
   const wanted = toGroupIds(directory.groups)
@@ -199,7 +214,8 @@ function syncGroups(task: TaskHandle, access: AccessConfig, realm: string, direc
     removeAcl: (groupid) => removeGroupAcl(access, groupid),
   })
 
-  // This also takes out a user who has vanished but is kept, and one of another realm who was added by hand.
+  // Replace the members of the synced groups. This also drops users who are no longer in the directory but were kept in
+  // Proxmox, and users of other realms who were added manually.
   const groupsByUser = new Map(directory.users.map(({ name, groups }) => [`${name}@${realm}`, toGroupIds(groups)]))
   for (const user of access.users.values()) {
     const otherGroups = user.groups.filter((group) => !wanted.includes(group))

@@ -1,9 +1,12 @@
 /**
- * `/access/domains`: authentication realms. Properties of each type: pve-docs, "Authentication Realms", and the schema.
+ * Simulates Proxmox's `/access/domains` endpoints, which manage authentication realms. A realm is a source of accounts:
+ * the built-in `pam` and `pve`, or an LDAP, Active Directory or OpenID server.
  *
- * A realm is a source of accounts: the built-in `pam` and `pve`, or an LDAP, Active Directory or OpenID server. The API
- * schema allows the options of all types together, so the handlers check which ones belong to the given type. The
- * server is contacted only with `check-connection`, and the password is stored but never returned.
+ * The API schema accepts the options of all realm types at once, so the handlers check which ones belong to the given
+ * type. The lists below follow that schema and "Authentication Realms" in pve-docs.
+ *
+ * The realm's server is only contacted if the request has `check-connection`. The password is stored but never
+ * returned.
  */
 import { fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
@@ -20,14 +23,14 @@ import {
 import { readDirectory } from './realm-sync.ts'
 
 export const routes: Routes = {
-  'GET /access/domains': list,
-  'POST /access/domains': create,
-  'GET /access/domains/{realm}': read,
-  'PUT /access/domains/{realm}': update,
-  'DELETE /access/domains/{realm}': remove,
+  'GET /access/domains': listRealms,
+  'POST /access/domains': createRealm,
+  'GET /access/domains/{realm}': readRealm,
+  'PUT /access/domains/{realm}': updateRealm,
+  'DELETE /access/domains/{realm}': deleteRealm,
 }
 
-/** pmxcfs's lock around domains.cfg. */
+/** The name of the cluster-wide lock on `domains.cfg`. */
 const REALM_LOCK = 'file-domains_cfg'
 
 const COMMON_OPTIONS = ['comment', 'default', 'tfa']
@@ -48,7 +51,7 @@ const OPENID_OPTIONS = [
 ]
 const DIRECTORY_OPTIONS = [...COMMON_OPTIONS, ...SERVER_OPTIONS, ...USER_SEARCH_OPTIONS, ...GROUP_SEARCH_OPTIONS]
 
-const TYPES: Readonly<Record<string, { required: readonly string[]; optional: readonly string[] }>> = {
+const OPTIONS_BY_TYPE: Readonly<Record<string, { required: readonly string[]; optional: readonly string[] }>> = {
   ad: {
     required: ['domain', 'server1'],
     optional: [...DIRECTORY_OPTIONS, 'base_dn', 'user_attr', 'case-sensitive'],
@@ -62,13 +65,23 @@ const TYPES: Readonly<Record<string, { required: readonly string[]; optional: re
   pve: { required: [], optional: COMMON_OPTIONS },
 }
 
-/** Parameters that are not options of the realm. */
-const NOT_OPTIONS = new Set(['realm', 'type', 'comment', 'default', 'password', 'check-connection', 'delete', 'digest'])
+/** Request parameters that aren't stored in `Realm.options`. */
+const NON_OPTION_PARAMS = new Set([
+  'realm',
+  'type',
+  'comment',
+  'default',
+  'password',
+  'check-connection',
+  'delete',
+  'digest',
+])
 
+/** Hashes all realms, without their passwords. A client sends the hash with an update to detect concurrent changes. */
 const realmsDigest = ({ access }: ClusterConfig) =>
   sha1Hex(JSON.stringify([...access.realms.values()].map(({ password, ...shown }) => shown)))
 
-function list(ctx: Context) {
+function listRealms(ctx: Context) {
   return [...ctx.config.access.realms.values()].map(({ realm, type, comment, default: isDefault }) => ({
     realm,
     type,
@@ -77,17 +90,17 @@ function list(ctx: Context) {
   }))
 }
 
-function findRealm(ctx: Context, nounInError = 'domain'): Realm {
+function requireRealm(ctx: Context, nounInError = 'domain'): Realm {
   const name = ctx.str('realm')
   return requireEntry(ctx.config.access.realms, name, `${nounInError} '${name}' does not exist`)
 }
 
-function read(ctx: Context) {
-  const { type, comment, default: isDefault, options } = findRealm(ctx)
+function readRealm(ctx: Context) {
+  const { type, comment, default: isDefault, options } = requireRealm(ctx)
   return { ...options, type, comment, default: isDefault ? 1 : undefined, digest: realmsDigest(ctx.config) }
 }
 
-function create(ctx: Context) {
+function createRealm(ctx: Context) {
   return withCfsLock(ctx, REALM_LOCK, 'add auth server failed: ', () => {
     const { realms } = ctx.config.access
     const name = ctx.str('realm')
@@ -98,11 +111,12 @@ function create(ctx: Context) {
 
     checkConnectionParam(ctx, type)
     checkProperties(type, ctx.params)
-    const missing = TYPES[type]!.required.find((property) => ctx.params[property] === undefined)
+    const missing = OPTIONS_BY_TYPE[type]!.required.find((property) => ctx.params[property] === undefined)
     if (missing !== undefined) throw fail(`missing value for required option '${missing}'`)
 
     const realm: Realm = { realm: name, type, options: {} }
     applyParams(ctx, realm)
+    // `readDirectory` throws if the connection or the login fails.
     if (ctx.flag('check-connection')) readDirectory(ctx.sim, realm)
 
     if (realm.default) for (const other of realms.values()) delete other.default
@@ -110,10 +124,10 @@ function create(ctx: Context) {
   })
 }
 
-function update(ctx: Context) {
+function updateRealm(ctx: Context) {
   return withCfsLock(ctx, REALM_LOCK, 'update auth server failed: ', () => {
     checkDigest(ctx, realmsDigest(ctx.config))
-    const realm = findRealm(ctx)
+    const realm = requireRealm(ctx)
     checkConnectionParam(ctx, realm.type)
 
     const deletedNames = ctx.list('delete')
@@ -121,6 +135,7 @@ function update(ctx: Context) {
     if (deletedNames.length === 0 && changedNames.length === 0) throw fail('no options specified')
     checkProperties(realm.type, ctx.params)
 
+    // Edit a copy, so that a failed connection check leaves the realm unchanged.
     const changed: Realm = { ...realm, options: { ...realm.options } }
     for (const name of deletedNames) deleteProperty(changed, name)
     applyParams(ctx, changed)
@@ -131,9 +146,9 @@ function update(ctx: Context) {
   })
 }
 
-function remove(ctx: Context) {
+function deleteRealm(ctx: Context) {
   return withCfsLock(ctx, REALM_LOCK, 'delete auth server failed: ', () => {
-    ctx.config.access.realms.delete(findRealm(ctx, 'authentication domain').realm)
+    ctx.config.access.realms.delete(requireRealm(ctx, 'authentication domain').realm)
   })
 }
 
@@ -143,15 +158,15 @@ function checkConnectionParam(ctx: Context, type: string) {
 }
 
 function checkProperties(type: string, params: Params) {
-  const { required, optional } = TYPES[type]!
+  const { required, optional } = OPTIONS_BY_TYPE[type]!
   const supported = new Set([...required, ...optional])
-  const unsupported = Object.keys(params).find((name) => !NOT_OPTIONS.has(name) && !supported.has(name))
+  const unsupported = Object.keys(params).find((name) => !NON_OPTION_PARAMS.has(name) && !supported.has(name))
   if (unsupported !== undefined) throw fail(`unexpected property '${unsupported}'`)
 }
 
 function applyParams(ctx: Context, realm: Realm) {
   for (const [name, value] of Object.entries(ctx.params)) {
-    if (NOT_OPTIONS.has(name) || value === undefined) continue
+    if (NON_OPTION_PARAMS.has(name) || value === undefined) continue
     realm.options[name] = typeof value === 'number' ? value : String(value)
   }
 

@@ -1,9 +1,9 @@
 /**
- * Users and their API tokens.
+ * Simulates Proxmox's `/access/users` endpoints for users and their API tokens.
  *
- * A user's id includes the realm, as in `ana@pve`, and a token's id is `ana@pve!name`. A token's secret is returned
- * only by the call that creates it. With `privsep`, the default, a token needs permissions of its own in addition to
- * its user's. Deleting a user or token also deletes its permissions.
+ * A user ID includes the realm, as in `ana@pve`, and a token ID looks like `ana@pve!name`. A token's secret is only
+ * returned by the request that creates it. With privilege separation (`privsep`, the default), a token needs its own
+ * permissions in addition to its user's. Deleting a user or token also deletes its permissions.
  */
 
 import { badParams, fail } from '../../base/fault.ts'
@@ -17,27 +17,27 @@ import { bit, type Context, type Routes, requireEntry, withCfsLock } from '../..
 export const routes: Routes = {
   'GET /access/users': listUsers,
   'POST /access/users': createUser,
-  'GET /access/users/{userid}': (ctx) => showUser(findUser(ctx)),
+  'GET /access/users/{userid}': (ctx) => showUser(requireUser(ctx)),
   'PUT /access/users/{userid}': updateUser,
   'DELETE /access/users/{userid}': deleteUser,
-  'GET /access/users/{userid}/token': (ctx) => tokenList(findUser(ctx)),
-  'GET /access/users/{userid}/token/{tokenid}': (ctx) => tokenInfo(findToken(ctx)),
-  'GET /access/tfa/{userid}': (ctx) => secondFactors(findUser(ctx)),
+  'GET /access/users/{userid}/token': (ctx) => tokenList(requireUser(ctx)),
+  'GET /access/users/{userid}/token/{tokenid}': (ctx) => tokenInfo(requireToken(ctx)),
+  'GET /access/tfa/{userid}': (ctx) => secondFactors(requireUser(ctx)),
   'POST /access/users/{userid}/token/{tokenid}': createToken,
   'PUT /access/users/{userid}/token/{tokenid}': updateToken,
   'DELETE /access/users/{userid}/token/{tokenid}': deleteToken,
 }
 
-/** pmxcfs's lock around user.cfg. */
+/** The name of the cluster-wide lock on `user.cfg`. */
 export const USER_LOCK = 'file-user_cfg'
 
-function findUser(ctx: Context): User {
+function requireUser(ctx: Context): User {
   const userid = ctx.str('userid')
   return requireEntry(ctx.config.access.users, userid, `no such user ('${userid}')`)
 }
 
-function findToken(ctx: Context): Token {
-  const { userid, tokens } = findUser(ctx)
+function requireToken(ctx: Context): Token {
+  const { userid, tokens } = requireUser(ctx)
   const tokenid = ctx.str('tokenid')
   return requireEntry(tokens, tokenid, `no such token '${tokenid}' for user '${userid}'`)
 }
@@ -64,6 +64,7 @@ function listUsers(ctx: Context) {
     }))
 }
 
+/** Returns one made-up TOTP entry if the user has two-factor authentication, and none otherwise. */
 const secondFactors = ({ tfa }: User) =>
   tfa ? [{ id: 'totp:1', type: 'totp', description: '', created: 1_700_000_000, enable: 1 }] : []
 
@@ -86,7 +87,7 @@ function showUser(user: User) {
   }
 }
 
-/** Proxmox answers null for a user without tokens. */
+/** Returns `tokens`, or `null` if the user has none, as Proxmox does. */
 const tokensOrNull = (user: User, tokens: Json): Json => (user.tokens.size === 0 ? null : tokens)
 
 const tokenInfo = (token: Token) => ({ privsep: bit(token.privsep), expire: token.expire, comment: token.comment })
@@ -108,6 +109,7 @@ function createUser(ctx: Context) {
     applyUserParams(ctx, user)
     setGroups(ctx, user, 'replace')
 
+    // PAM passwords are stored on the node, and all others in the cluster configuration.
     if (password !== undefined && realm === 'pam') ctx.node.shadow.set(userid, password)
     else if (password !== undefined) user.password = password
     users.set(userid, user)
@@ -116,7 +118,7 @@ function createUser(ctx: Context) {
 
 function updateUser(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'update user failed: ', () => {
-    const user = findUser(ctx)
+    const user = requireUser(ctx)
     applyUserParams(ctx, user)
     setGroups(ctx, user, ctx.flag('append') ? 'append' : 'replace')
   })
@@ -151,7 +153,7 @@ function deleteUser(ctx: Context) {
 }
 
 async function createToken(ctx: Context) {
-  const user = findUser(ctx)
+  const user = requireUser(ctx)
   const tokenid = ctx.str('tokenid')
   if (user.tokens.has(tokenid)) throw badParams({ tokenid: 'Token already exists.' })
 
@@ -166,13 +168,13 @@ async function createToken(ctx: Context) {
   return {
     'full-tokenid': `${user.userid}!${tokenid}`,
     value: secret,
-    // In Proxmox's reply, a value from the request is a string, and a default is a number.
+    // Proxmox echoes values from the request as strings, but returns a default as a number.
     info: { privsep: privsep?.toString() ?? 1, expire: expire?.toString(), comment },
   }
 }
 
 async function updateToken(ctx: Context) {
-  const token = findToken(ctx)
+  const token = requireToken(ctx)
   const deletedNames = ctx.list('delete')
   const expire = ctx.optNum('expire')
   const privsep = ctx.optNum('privsep')
@@ -180,19 +182,19 @@ async function updateToken(ctx: Context) {
   await withCfsLock(ctx, USER_LOCK, 'updating token info failed: ', () => {
     token.comment = deletedNames.includes('comment') ? undefined : (ctx.optStr('comment') ?? token.comment)
     token.expire = deletedNames.includes('expire') ? 0 : (expire ?? token.expire)
-    // Deleting the option restores its default, which is on.
+    // Deleting `privsep` restores its default, which is enabled.
     token.privsep = deletedNames.includes('privsep') || (privsep ?? bit(token.privsep)) === 1
   })
 
-  // In Proxmox's reply, the values from the request are strings.
+  // Proxmox echoes values from the request as strings.
   const info = tokenInfo(token)
   return { ...info, expire: expire?.toString() ?? info.expire, privsep: privsep?.toString() ?? info.privsep }
 }
 
 function deleteToken(ctx: Context) {
   return withCfsLock(ctx, USER_LOCK, 'deleting token failed: ', () => {
-    const { tokenid } = findToken(ctx)
-    const user = findUser(ctx)
+    const { tokenid } = requireToken(ctx)
+    const user = requireUser(ctx)
     user.tokens.delete(tokenid)
 
     const ugid = `${user.userid}!${tokenid}`
