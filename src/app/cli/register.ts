@@ -1,11 +1,18 @@
-/** `quorum register` prints the link that creates the Slack app or adds the Discord bot, and registers Discord's commands. */
+/**
+ * The `quorum register` command, which helps an admin add Quorum to a chat platform.
+ *
+ * For Slack, it prints a link that creates the app, or the app's manifest as JSON. For Discord, it prints the link that
+ * adds the bot to a server, and then registers the slash commands through Discord's API.
+ */
 import { Argument, type Command } from 'commander'
 import { newAppLink, manifest as slackManifest, usesSocketMode } from '../../chat/slack/manifest.ts'
 import { type Config, ConfigFaults, loadConfig } from '../../config.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { languageOption } from './terminal-language.ts'
 
-/** Links go to stdout, so that they can be piped; instructions go to stderr. */
+/**
+ * Defines the command's arguments and action. Links go to stdout so that they can be piped, and instructions to stderr.
+ */
 export function configure(command: Command): void {
   command
     .addArgument(
@@ -19,7 +26,7 @@ export function configure(command: Command): void {
     .option('--link', 'slack: print the link that creates the app, also into a pipe')
     .action(async (platform: string | undefined, { language, manifest, link }: Options) => {
       if (platform === 'slack') {
-        // Scripts read the manifest from a pipe, while a person at a terminal needs the link.
+        // Default to the link at a terminal, and to the manifest in a pipe, where a script is reading it.
         const wantsLink = link || (process.stdout.isTTY && !manifest)
         return wantsLink ? printSlackLink(texts[language]) : printSlackManifest()
       }
@@ -86,11 +93,14 @@ Para una app que ya existe, pega el manifiesto en App Manifest, guárdalo y rein
 
 type Texts = typeof texts.en
 
-/** The names of Slack's pages are not translated. */
+/** Menu paths on Slack's website. They are kept out of `texts` because we don't translate Slack's page names. */
 const createAppToken = 'Basic Information → App-Level Tokens → Generate → connections:write → SLACK_APP_TOKEN (xapp-…)'
 const copySigningSecret = 'Basic Information → App Credentials → Signing Secret → SLACK_SIGNING_SECRET'
 
-/** Works without a configuration: the app must exist before there are tokens to configure. */
+/**
+ * Returns the settings that determine how Slack delivers events to us. This must work without a valid configuration,
+ * because the app has to exist before there are any tokens to configure.
+ */
 function readSlackDelivery(): { publicUrl: string | undefined; socketMode: boolean } {
   const config = tryLoadConfig()
   return { publicUrl: config?.http.publicUrl, socketMode: usesSocketMode(config?.chat.slack) }
@@ -102,13 +112,14 @@ function printSlackManifest(): void {
 
 function printSlackLink(texts: Texts): void {
   const delivery = readSlackDelivery()
-  const app = slackManifest(delivery)
-  const first = delivery.socketMode ? createAppToken : copySigningSecret
+  const manifest = slackManifest(delivery)
+  const firstStep = delivery.socketMode ? createAppToken : copySigningSecret
 
-  console.log(newAppLink(app))
-  console.error(interpolate(texts.slackNext, { first, manifest: JSON.stringify(app) }))
+  console.log(newAppLink(manifest))
+  console.error(interpolate(texts.slackNext, { first: firstStep, manifest: JSON.stringify(manifest) }))
 }
 
+/** Returns the configuration, or `undefined` if it is missing or invalid. */
 function tryLoadConfig(): Config | undefined {
   try {
     return loadConfig({ role: 'tool' })
@@ -119,8 +130,11 @@ function tryLoadConfig(): Config | undefined {
 }
 
 /**
- * Prints the link that adds the bot to a server, and updates the registered commands. Returns whether that has succeeded.
- * With `isOptional` a missing token is no error, because a release phase runs this on every deployment.
+ * Prints the link that adds the bot to a Discord server, and updates the registered slash commands. Returns whether it
+ * succeeded.
+ *
+ * With `isOptional`, a missing token isn't an error. This lets a release phase run `quorum register` on every
+ * deployment, even if Discord isn't used.
  */
 async function registerDiscord(texts: Texts, { isOptional }: { isOptional: boolean }): Promise<boolean> {
   const { chat, clusters, classroom } = loadConfig({ role: 'tool' })
@@ -142,11 +156,12 @@ async function registerDiscord(texts: Texts, { isOptional }: { isOptional: boole
 
   console.error(texts.discordNext)
 
+  // `guilds` lists the configured Discord servers. Only register the commands in those that the bot has joined.
   const absentIds = guilds.filter((id) => !joinedIds.includes(id))
   if (absentIds.length > 0) console.error(interpolate(texts.absent, { places: absentIds.join(', ') }))
 
   const presentIds = guilds.filter((id) => joinedIds.includes(id))
-  // An empty list would register the commands in every server.
+  // Stop if the bot has joined none of them, because an empty list would register the commands in every server.
   if (guilds.length > 0 && presentIds.length === 0) return true
 
   const { getShortPicker } = await import('../../chat/discord/layout.ts')
@@ -159,12 +174,13 @@ async function registerDiscord(texts: Texts, { isOptional }: { isOptional: boole
   })
 }
 
-type DiscordAccess = Omit<
+type RegistrationOptions = Omit<
   Parameters<typeof import('../../chat/discord/discord.ts').registerDiscord>[0],
   'catalogue' | 'log'
 >
 
-async function registerCommands(texts: Texts, access: DiscordAccess): Promise<boolean> {
+/** Registers the slash commands and prints the result. Returns `false` if any registration failed. */
+async function registerCommands(texts: Texts, options: RegistrationOptions): Promise<boolean> {
   const { registerDiscord: register } = await import('../../chat/discord/discord.ts')
   const { loadCatalogue } = await import('../runtime.ts')
 
@@ -175,7 +191,7 @@ async function registerCommands(texts: Texts, access: DiscordAccess): Promise<bo
       console.error(interpolate(texts.failed, { place: describeServer(server), why: error })),
   }
 
-  const { changed, failed } = await register({ ...access, catalogue: await loadCatalogue(), log })
+  const { changed, failed } = await register({ ...options, catalogue: await loadCatalogue(), log })
   if (changed.length > 0)
     console.error(interpolate(texts.registered, { places: changed.map(describeServer).join(', ') }))
   else if (failed.length === 0) console.error(texts.unchanged)

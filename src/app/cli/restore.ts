@@ -1,8 +1,9 @@
 /**
- * `quorum restore` replaces Quorum's own data by a file that `quorum backup` wrote.
+ * The `quorum restore` command, which replaces Quorum's data with a file written by `quorum backup`.
  *
- * It refuses while a bot or worker runs, and if the file's signature does not fit the key. The data and key that it
- * replaces are first saved in the data folder, so a restore that was interrupted or was a mistake can be undone.
+ * It refuses to run while a bot or worker is running, or if the file's signature doesn't match the signing key. The
+ * data and key that it replaces are first saved in the data folder, so an interrupted or mistaken restore can be
+ * undone.
  */
 import { existsSync, statSync } from 'node:fs'
 import { mkdir, rename, writeFile } from 'node:fs/promises'
@@ -72,7 +73,7 @@ export function configure(command: Command): void {
     .action((path: string, options: Options) => withStore(options.language, (store) => restore(store, path, options)))
 }
 
-/** Everything that can be refused is checked before the first change. */
+/** Restores the backup at `path`. All checks run before the first change, so a rejected restore changes nothing. */
 async function restore(store: StoreLocation, path: string, { replace, language }: Options): Promise<void> {
   const strings = texts[language]
   const { redis, prefix, dataDir } = store
@@ -80,29 +81,31 @@ async function restore(store: StoreLocation, path: string, { replace, language }
   const backup = await readBackup(path, dataDir, strings)
   if (backup.prefix !== prefix) throw new CliError(interpolate(strings.otherPrefix, { prefix: backup.prefix }))
 
-  const keyPlace = locateKey({ dataDir }).kind
-  const presentKey = keyPlace === 'none' ? undefined : loadKey({ dataDir })
-  // QUORUM_KEY wins over the key file at every start, so a key from the backup would not be used.
-  const key = backup.keyHex && keyPlace !== 'given' ? Buffer.from(backup.keyHex, 'hex') : presentKey
+  const keySource = locateKey({ dataDir }).kind
+  const currentKey = keySource === 'none' ? undefined : loadKey({ dataDir })
+  // Prefer the key in the backup, unless `QUORUM_KEY` is set (`given`). That variable overrides the key file on every
+  // startup, so a restored key would never be used.
+  const key = backup.keyHex && keySource !== 'given' ? Buffer.from(backup.keyHex, 'hex') : currentKey
   if (!key || !backup.isSignedWith(key)) throw new CliError(interpolate(strings.otherKey, { dataDir }))
 
   if (await isInUse(redis, prefix)) throw new CliError(strings.running)
-  const presentData = await takeBackup(store)
-  if (presentData.keys.length > 0 && !replace)
+  const currentData = await takeBackup(store)
+  if (currentData.keys.length > 0 && !replace)
     throw new CliError(interpolate(strings.hasData, { path: quoteForShell(path) }))
 
+  // The checks have passed. Save the current data and key before overwriting them.
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const copyPath = join(dataDir, datedFileName('before-restore'))
-  if (presentData.keys.length + presentData.files.length > 0) {
-    await writeBackupFile(copyPath, presentData, presentKey ?? key)
+  if (currentData.keys.length + currentData.files.length > 0) {
+    await writeBackupFile(copyPath, currentData, currentKey ?? key)
     console.log(interpolate(strings.saved, { path: copyPath }))
   }
 
-  if (presentKey && !presentKey.equals(key)) {
+  if (currentKey && !currentKey.equals(key)) {
     await rename(join(dataDir, 'key'), `${copyPath}.key`)
     console.log(interpolate(strings.keySaved, { path: `${copyPath}.key` }))
   }
-  if (!presentKey?.equals(key)) {
+  if (!currentKey?.equals(key)) {
     await writeFile(join(dataDir, 'key'), `${key.toString('hex')}\n`, { mode: 0o600, flush: true })
   }
 
@@ -111,6 +114,7 @@ async function restore(store: StoreLocation, path: string, { replace, language }
   console.log(interpolate(strings.done, { createdAt: `${backup.createdAt.slice(0, 16).replace('T', ' ')} UTC` }))
 }
 
+/** Reads the backup file, and converts any failure into a `CliError` that tells the user what to do. */
 function readBackup(path: string, dataDir: string, texts: Texts): Promise<SignedBackup> {
   return readBackupFile(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EACCES') throw new CliError(describeDenial(resolve(path), dataDir, texts))
@@ -120,17 +124,18 @@ function readBackup(path: string, dataDir: string, texts: Texts): Promise<Signed
 }
 
 /**
- * Says who owns a backup that this user may not read, and gives the line that makes a readable copy. A backup has mode
- * 600, so this is what a service's user meets when somebody else made it.
+ * Builds the error message for a backup that the current user may not read. It says who owns the file and includes a
+ * shell command that makes a readable copy. Backups have mode 600, so a service account runs into this when another
+ * user made the backup.
  */
 function describeDenial(path: string, dataDir: string, texts: Texts): string {
-  // Inside a folder that this user may not enter, not even the file's owner can be seen.
-  let obstacle = path
-  while (!existsSync(obstacle)) obstacle = dirname(obstacle)
+  // If we may not enter a parent folder, we can't even see the file's owner. Walk up to the deepest visible path.
+  let blockingPath = path
+  while (!existsSync(blockingPath)) blockingPath = dirname(blockingPath)
 
   const user = nameUser(getOwnUid())
-  const values = { path, folder: obstacle, user, owner: nameUser(statSync(obstacle).uid) }
-  const reason = interpolate(obstacle === path ? texts.denied : texts.deniedFolder, values)
+  const values = { path, folder: blockingPath, user, owner: nameUser(statSync(blockingPath).uid) }
+  const reason = interpolate(blockingPath === path ? texts.denied : texts.deniedFolder, values)
   const copyPath = resolve(dataDir, `copy-of-${basename(path)}`)
   return `${reason}\n  ${shellLine`install -m 600 -o ${user} ${path} ${copyPath}`}`
 }

@@ -1,7 +1,9 @@
+/** Graceful shutdown for long-running commands such as `quorum bot` and `quorum worker`. */
 import { limitGarbage } from './limit-garbage.ts'
 
-/** Closes the process in order at SIGINT or SIGTERM. A second signal ends it at once. */
+/** Calls `running.close()` on SIGINT or SIGTERM and then exits the process. A second signal exits immediately. */
 export function runUntilSignal(running: { close(): Promise<void> }): void {
+  // Make V8 collect garbage sooner, which keeps a long-running process's memory use down.
   limitGarbage()
   let isStopping = false
   const stop = () => {

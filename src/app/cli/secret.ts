@@ -1,8 +1,8 @@
 /**
- * `quorum secret set HANDLE` enters a secret that a job waits for, such as a root password.
+ * The `quorum secret set HANDLE` command, which supplies a secret that a job is waiting for, such as a root password.
  *
- * Secrets are never typed in the chat, which would keep them. The job shows a handle there instead, and the person
- * enters the secret on a one-time web page or with this command.
+ * Secrets are never typed in the chat, because they would stay in its history. The job shows a handle (an ID for its
+ * request) there instead, and the user enters the secret on a one-time web page or with this command.
  */
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
@@ -20,6 +20,7 @@ export function configure(command: Command): void {
 const expiredText =
   'Nothing is requested under this handle: the secret was already entered, or the 10 minutes are over.'
 
+/** Looks up the request for `handle`, reads the secret from stdin, and stores it for the waiting job. */
 async function setSecret(handle: string): Promise<void> {
   const { openRedis } = await import('./open-redis.ts')
   const { BullOutbox } = await import('../../engine/messaging/outbox.ts')
@@ -32,7 +33,7 @@ async function setSecret(handle: string): Promise<void> {
 
   try {
     const { publicUrl } = config.http
-    const box = new SecretBox({
+    const secretBox = new SecretBox({
       redis,
       prefix,
       recordCrypto,
@@ -43,14 +44,14 @@ async function setSecret(handle: string): Promise<void> {
       random: randomBytes,
     })
 
-    const request = await box.findPrompt(handle)
+    const request = await secretBox.findPrompt(handle)
     if (!request) throw new CliError(expiredText)
 
     console.error(`Quorum needs: ${request.label}${request.job === undefined ? '' : ` (job ${request.job})`}`)
     const secret = await readSecret(process.stdin, (line) => process.stderr.write(line))
     if (secret === undefined) throw new CliError('No secret was entered.')
 
-    const result = await box.put(handle, secret)
+    const result = await secretBox.put(handle, secret)
     if (result === 'gone') throw new CliError(expiredText)
     if (result === 'unfit') {
       throw new CliError(`A secret has 1 to ${maxSecretLength} characters, without line breaks or control characters.`)

@@ -1,3 +1,7 @@
+/**
+ * The `quorum setup` command, which connects Quorum to Proxmox and a chat platform and writes `quorum.yaml`. This file
+ * only defines the flags. The wizard itself is `runSetup`.
+ */
 import { type Command, Option } from 'commander'
 import { readVariables } from '../../config.ts'
 import { platforms, type SetupFlags, soloChoices } from '../wizard/context.ts'
@@ -30,8 +34,9 @@ export function configure(command: Command): void {
     .action((flags: SetupFlags) => {
       const translate = textsIn(flags.language)
       const { stdin: input, stdout: output } = process
-      const canAsk = input.isTTY && output.isTTY && !flags.yes
-      const dialog = canAsk
+      const isInteractive = input.isTTY && output.isTTY && !flags.yes
+      // Without a terminal or with `--yes`, the flags answer the wizard's questions, and a missing one is an error.
+      const dialog = isInteractive
         ? openTerminalDialog(translate, { input, output })
         : createFlagDialog(translate, console.log)
       return runSetup(flags, dialog, readVariables())

@@ -1,6 +1,7 @@
+/** Command-line options for the simulated Proxmox cluster, and a parser for numeric options. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
-/** Options of the simulated cluster, for `quorum lab` and `quorum sim`. */
+/** Adds the simulator options that `quorum lab` and `quorum sim` share. */
 export const addSimulatorOptions = (command: Command): Command =>
   command
     .addOption(new Option('--pve <version>', 'version of Proxmox VE').choices(['7.2', '8.4', '9.2']))
@@ -19,6 +20,7 @@ export const addSimulatorOptions = (command: Command): Command =>
       numberBetween(0, 30_000),
     )
 
+/** Returns an option parser that accepts a number from `min` to `max`, inclusive. */
 export const numberBetween = (min: number, max: number) => (text: string) => {
   const value = Number(text)
   if (text.trim() !== '' && value >= min && value <= max) return value

@@ -1,8 +1,9 @@
 /**
- * `quorum start` runs the bot and a worker, and a private Redis unless REDIS_URL names one.
+ * The `quorum start` command, which runs everything on one machine: the bot, a worker and, unless `REDIS_URL` is set, a
+ * private Redis server.
  *
- * Bot and worker share one process, which saves memory. Each still loads the configuration for its own role, and they
- * talk to each other only through Redis.
+ * The bot and the worker share one process to save memory. Each still loads the configuration for its own role, and
+ * they only communicate through Redis.
  */
 import type { Command } from 'commander'
 import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'
@@ -33,7 +34,7 @@ export function configure(command: Command): void {
 async function start({ root, language }: { root: boolean; language: Language }, command: Command): Promise<void> {
   const workerRole = root ? 'root-worker' : 'worker'
 
-  // A fault in the configuration is reported before a data folder is created for it.
+  // Validate the configuration first, so that we don't create a data folder for an invalid one.
   for (const role of ['bot', workerRole] as const) loadConfig({ role })
 
   const [stopRedis, { startBot }, { startWorker }] = await Promise.all([
@@ -59,7 +60,10 @@ async function start({ root, language }: { root: boolean; language: Language }, 
   console.log(interpolate(texts[language].ready, { dataDir: readDataDir() }))
 }
 
-/** Returns a function that stops the private server. A server at REDIS_URL is left running. */
+/**
+ * Starts a private Redis server and returns a function that stops it. If `REDIS_URL` is set, we use that server instead
+ * and the returned function does nothing.
+ */
 async function provideRedis(): Promise<() => Promise<void>> {
   if (hasRedisUrl()) return async () => {}
 

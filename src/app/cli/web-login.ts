@@ -1,15 +1,15 @@
 /**
- * `quorum web-login NAME` prints a link that signs a person in to the web chat.
+ * The `quorum web-login NAME` command, which prints a link that signs a user in to the web chat.
  *
- * The web chat has no passwords. Whoever can run this command has the installation's key, and hands the link to the
- * person. It works once, for ten minutes.
+ * The web chat has no passwords. Anyone who can run this command already has the installation's signing key, so they
+ * are trusted to pass the link on to the user. A link works once and expires after ten minutes.
  */
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import type { Person } from '../../core/roles.ts'
 import { CliError } from '../cli-error.ts'
 
-/** Prints the link on stdout, so that it can be piped, and everything else on stderr. */
+/** Defines the command. The link goes to stdout so that it can be piped, and everything else goes to stderr. */
 export function configure(command: Command): void {
   command.action(async (name: string) => {
     const { openRedis } = await import('./open-redis.ts')
@@ -20,15 +20,16 @@ export function configure(command: Command): void {
     const { config, redis, recordCrypto } = await openRedis()
     try {
       const { prefix } = config.redis
+      // Users can be listed in the configuration or added from the chat with `team add`, so search both.
       const team = await openTeamStore({ redis, prefix, recordCrypto }).read()
       const identity = resolveWebIdentity(name.normalize('NFC'), buildRoster(config.people, team?.members ?? []).people)
-      const [address, ...others] = listChatAddresses(config.chat.web, config.http.publicUrl)
+      const [address, ...otherAddresses] = listChatAddresses(config.chat.web, config.http.publicUrl)
 
       const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: Date.now, random: randomBytes })
       const path = `/sign-in?link=${await signIn.issue(identity)}`
 
       console.log(`${address}${path}`)
-      for (const other of others) console.error(`or, on this machine: ${other}${path}`)
+      for (const otherAddress of otherAddresses) console.error(`or, on this machine: ${otherAddress}${path}`)
       console.error(`Signs in ${identity}. The link works once, for 10 minutes.`)
     } finally {
       redis.disconnect()
@@ -37,8 +38,10 @@ export function configure(command: Command): void {
 }
 
 /**
- * `name` is a person in the configuration, or a web identity with or without `web:`.
- * @throws CliError for a person without a web identity, and for characters that an identity cannot have
+ * Returns the web identity, such as `web:ana`, for `name`. The name is either that of a known person, or a web identity
+ * with or without its `web:` prefix.
+ *
+ * @throws CliError if the person has no web identity, or if the name isn't a valid identity
  */
 function resolveWebIdentity(name: string, people: readonly Person[]): string {
   const person = people.find((candidate) => candidate.name === name)
@@ -46,20 +49,23 @@ function resolveWebIdentity(name: string, people: readonly Person[]): string {
     const webId = person.ids.find((id) => id.startsWith('web:'))
     if (webId) return webId
 
-    const account = `web:${name.replaceAll(' ', '.').replace(/['’\p{M}]/gu, '')}`
+    // Suggest an ID without spaces, apostrophes or combining marks, such as `web:Ana.OBrien` for "Ana O'Brien".
+    const suggestedId = `web:${name.replaceAll(' ', '.').replace(/['’\p{M}]/gu, '')}`
     throw new CliError(
-      `${name} has no web identity: add "${account}" to the ids under people:. Or type in the chat: team add ${account} name:"${name}"`,
+      `${name} has no web identity: add "${suggestedId}" to the ids under people:. Or type in the chat: team add ${suggestedId} name:"${name}"`,
     )
   }
 
-  const bare = name.replace(/^web:/, '')
-  if (/^[\p{L}\p{N}._@-]{1,64}$/u.test(bare)) return `web:${bare}`
+  const username = name.replace(/^web:/, '')
+  // Allow 1 to 64 letters, digits and `._@-`, as in `ana.perez@example.org`.
+  if (/^[\p{L}\p{N}._@-]{1,64}$/u.test(username)) return `web:${username}`
   throw new CliError(`"${name}" is neither a person in the configuration nor a name of letters, digits and ._@-`)
 }
 
 /**
- * Addresses of the web chat, the public one first. The server refuses requests for any other host name.
- * @throws CliError if the chat is off, needs no sign-in, or has no address that a browser can reach
+ * Returns the base URLs of the web chat, with the public one first. The server rejects requests for any other hostname.
+ *
+ * @throws CliError if the web chat is disabled, needs no sign-in, or has no address that a browser can reach
  */
 function listChatAddresses(
   web: { listen: { host: string; port: number }; signIn: 'link' | 'none' } | undefined,
@@ -75,9 +81,11 @@ function listChatAddresses(
   )
 }
 
-/** Finds the address at which a browser on this machine reaches the listener. */
+/**
+ * Returns the loopback URL at which a browser on this machine reaches the listener, or `undefined` if there is none.
+ */
 function findLocalAddress({ host, port }: { host: string; port: number }): string | undefined {
-  // Port 0 stands for another port at each start.
+  // Port 0 means that a different port is chosen on every startup.
   if (port === 0) return undefined
 
   if (host === '0.0.0.0' || host === '::') return `http://127.0.0.1:${port}`

@@ -1,3 +1,7 @@
+/**
+ * The `quorum worker` command, which runs a worker process. Workers run the jobs that change Proxmox, and watch the
+ * clusters.
+ */
 import type { Command } from 'commander'
 import { addRequireKeyOption, loadSettings } from './load-settings.ts'
 import { runUntilSignal } from './run-until-signal.ts'

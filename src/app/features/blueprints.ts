@@ -1,6 +1,8 @@
 /**
- * Gives commands the blueprints, which are files that describe a whole cluster. `quorum lab`, which runs Quorum on a
- * simulated cluster, gets the examples unless it has blueprints of its own.
+ * Provides commands with the `blueprints` service. A blueprint is a file that describes a whole cluster.
+ *
+ * `quorum lab`, which runs Quorum against a simulated cluster, uses the example blueprints unless others are
+ * configured.
  */
 import { labBlueprints, openBlueprints } from '../../features/blueprints/blueprint-files.ts'
 import type { Blueprints } from '../../features/blueprints/schema.ts'

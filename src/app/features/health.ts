@@ -1,10 +1,12 @@
 /**
- * Connects health checks to the processes. They look for trouble that is no failure yet, such as a filling storage or
- * an old backup.
+ * Runs health checks in the background. They look for problems that haven't caused a failure yet, such as a storage
+ * that is filling up or an old backup.
  *
- * Workers run the checks in the background, and post briefs, which are health reports on a schedule. A round sends many
- * requests, so the workers share a lease for each cluster in Redis. If its holder crashes, the lease expires and
- * another worker begins the round again.
+ * Workers run two things:
+ *
+ * - The checks themselves. One round sends many requests, so a worker first takes a per-cluster lease in Redis. If it
+ *   crashes, the lease expires and another worker starts the round again.
+ * - Briefs, which are health reports that are posted to the chat on a schedule.
  */
 
 import { pause } from '../../core/pause.ts'
@@ -34,22 +36,24 @@ export const healthFeature = {
 } satisfies Feature
 
 const briefPollIntervalMs = 15_000
-/** Longer than any request, so that a worker keeps its lease while it waits for an answer. */
+/** The lease's TTL. It is longer than any request, so that a worker keeps its lease while waiting for a response. */
 const leaseMs = 90_000
 
-/** Checks each cluster again and again, first after one interval. */
+/** Starts one loop per cluster that checks it periodically. The first check runs one interval after startup. */
 function startHealthChecks({ runtime, services, lab, tempo = 1 }: ProcessContext): Running {
   const { config, queueRedis: redis, prefix, loops } = runtime
   const { isInBackground, intervalMs } = config.health
   const { posts } = openIncidents(runtime, lab)
 
-  // The key exists during a round and for one interval after it, so more workers send no more requests.
+  // The lease key exists during a round and for one interval afterwards, so adding workers doesn't add requests.
   const checkIfDue = async (cluster: string, { signal, progress }: Round): Promise<void> => {
     const key = `${prefix}:health-turn:${cluster}`
+    // Shorten a TTL that is longer than we would ever set, so that it can't block the checks.
     await capExpiry(redis, key, Math.max(leaseMs, intervalMs))
     const hasLease = await redis.set(key, '1', 'PX', leaseMs, 'NX')
     if (!hasLease) return
 
+    // Pauses between requests, renews the lease, and reports progress so that the loop isn't considered hanging.
     const wait = async (): Promise<void> => {
       await pause(requestPauseMs / tempo, signal)
       signal.throwIfAborted()
@@ -63,18 +67,24 @@ function startHealthChecks({ runtime, services, lab, tempo = 1 }: ProcessContext
   }
 
   const clustersToCheck = isInBackground ? services.clusterNames : []
-  const rhythm = { intervalMs: intervalMs / 10, startDelayMs: intervalMs, holdsBackMs: leaseMs + intervalMs }
+  // Try for the lease ten times per interval. Most attempts do nothing, so `holdsBackMs` keeps the loop monitor from
+  // mistaking them for a recovery.
+  const timing = { intervalMs: intervalMs / 10, startDelayMs: intervalMs, holdsBackMs: leaseMs + intervalMs }
   for (const cluster of clustersToCheck) {
-    loops.start({ name: 'health', cluster, ...rhythm }, (round) => checkIfDue(cluster, round))
+    loops.start({ name: 'health', cluster, ...timing }, (round) => checkIfDue(cluster, round))
   }
   return {}
 }
 
-/** Posts the briefs when BullMQ's job schedulers say so. The queue costs a connection, so it is served only once a brief exists. */
+/**
+ * Posts each brief when its BullMQ job scheduler fires. Consuming the queue takes an extra Redis connection, so we poll
+ * and only start the queue worker once a brief exists.
+ */
 function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
 
-  // The loop below repeats a post that has failed, so the chat hears of one that keeps failing.
+  // Failed posts, by brief ID. The loop below retries them, so a post that keeps failing is reported in the chat as a
+  // failing loop.
   const failedPosts = new Map<string, Job>()
   const post = async (job: Job): Promise<void> => {
     failedPosts.delete(job.name)
@@ -101,7 +111,7 @@ function startBriefs(runtime: Runtime, services: DispatchServices): { close(): P
   return {
     async close() {
       void polling.stop()
-      // Another worker posts a brief that is interrupted here.
+      // Force the close instead of waiting. Another worker will post a brief that is interrupted here.
       await worker?.close(true)
     },
   }

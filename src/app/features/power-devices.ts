@@ -1,4 +1,7 @@
-/** Gives commands and jobs the power devices of quorum.yaml, and what is stored about the nodes' Wake-on-LAN addresses. */
+/**
+ * Provides commands and jobs with the `powerDevices` service. It controls the power devices listed in `quorum.yaml`,
+ * and tracks which nodes have a Wake-on-LAN address.
+ */
 import { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
 import { openDevices, type PowerDeviceServices, type PowerDevices } from '../../features/power-devices/power-devices.ts'
 import { nameOnlyCluster, scopeOfNodes } from '../cluster-entries.ts'
@@ -25,26 +28,32 @@ export const powerDevicesFeature = {
   }),
 } satisfies Feature
 
-/** Only the nodes of `ownCluster` can be switched, because another cluster may have nodes of the same names. */
+/**
+ * Creates the service. It can only switch the nodes of `ownCluster`, because another cluster may have nodes with the
+ * same names. That defaults to the only configured cluster, or to none if there are several.
+ */
 export function openPowerDevices(
   runtime: Runtime,
   { labControl }: { labControl?: string | undefined },
   ownCluster = nameOnlyCluster(runtime.config),
 ): PowerDeviceServices {
   const addresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
-  const openIn = (cluster: string) => openDevices(runtime.config.power, labControl, scopeOfNodes(runtime, cluster))
-  const lacksDevice = (cluster: string, node: string) => !openIn(cluster).powerControl(node).canCutPower
+  const openForCluster = (cluster: string) =>
+    openDevices(runtime.config.power, labControl, scopeOfNodes(runtime, cluster))
+  const hasNoDevice = (cluster: string, node: string) => !openForCluster(cluster).powerControl(node).canCutPower
 
   return {
-    ...openIn(ownCluster),
+    ...openForCluster(ownCluster),
     noteWakeAddress: (cluster, node, address) => addresses.note(cluster, node, address),
+    // Nodes without a power device that are known to have no Wake-on-LAN address.
     async listManualPowerNodes(cluster) {
       const withoutAddress = await addresses.listMissing(cluster)
-      return withoutAddress.filter((node) => lacksDevice(cluster, node)).sort()
+      return withoutAddress.filter((node) => hasNoDevice(cluster, node)).sort()
     },
+    // Similar, but for the given nodes, and including those whose address we haven't read yet.
     async listUnwakeableNodes(cluster, nodes) {
       const withAddress = await addresses.listPresent(cluster)
-      return nodes.filter((node) => !withAddress.includes(node) && lacksDevice(cluster, node)).sort()
+      return nodes.filter((node) => !withAddress.includes(node) && hasNoDevice(cluster, node)).sort()
     },
   }
 }

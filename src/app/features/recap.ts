@@ -1,4 +1,4 @@
-/** Posts a handover, a recap of the last shift, whenever the person on call changes. */
+/** Posts a handover message, which summarizes the last shift, whenever the person on call changes. */
 import { Handovers } from '../../features/recap/handovers.ts'
 import { openIncidents } from './incidents/incidents.ts'
 import { openRecipients } from './oncall/contacts.ts'

@@ -1,9 +1,9 @@
 /**
- * Ends what Quorum has stored about nodes that are no members any more, so that nothing offers them and a later node of
- * the same name starts afresh.
+ * Deletes Quorum's records about nodes that have left the cluster. Otherwise a removed node would still be suggested to
+ * users, and a new node with the same name would inherit its records.
  *
- * It compares the records with the cluster, so it also finds a node that was removed with `pvecm delnode`, and a crash
- * only delays it. It changes nothing in Proxmox.
+ * We compare the records with the cluster's current members. That also catches a node removed with `pvecm delnode`, and
+ * means that a crash only delays the cleanup. Nothing is changed in Proxmox.
  */
 import { isActive } from '../../features/incidents/incidents.ts'
 import { listOpenWindows } from '../../features/incidents/maintenance.ts'
@@ -21,37 +21,42 @@ export const removedNodesFeature = {
   jobServices: (context) => ({ forgetRemovedNodes: (cluster: string) => forgetRemovedNodes(context, cluster) }),
 } satisfies Feature
 
-/** A place where a record names a node. */
-interface Mention {
+/** A stored record that refers to a node. */
+interface NodeReference {
   node: string
+  /** Removes the node from the record, or deletes the record. `members` are the cluster's current nodes. */
   forget(members: readonly string[]): Promise<unknown>
 }
 
 const maxIncidents = 500
 
 async function forgetRemovedNodes({ runtime, services }: ProcessContext, cluster: string): Promise<void> {
-  const mentions = await listMentions(services, cluster)
+  const references = await listNodeReferences(services, cluster)
+  // Skip the request to Proxmox if every referenced node is in our cached list of members.
   const knownNames = runtime.nodes.get(cluster)?.names ?? 'unknown'
-  if (mentions.every(({ node }) => knownNames !== 'unknown' && knownNames.includes(node))) return
+  if (references.every(({ node }) => knownNames !== 'unknown' && knownNames.includes(node))) return
 
-  // This is read after the records, so it has every node that had joined when they were written.
+  // Read the members after the records, so that the list includes every node that had joined when the records were
+  // written.
   const status = await services.clusters.get(cluster).clusterStatus()
   if (!status.cluster?.quorate) return
 
   const members = status.members.map(({ name }) => name)
-  for (const { node, forget } of mentions) {
+  for (const { node, forget } of references) {
     if (!members.includes(node)) await forget(members)
   }
 }
 
-async function listMentions(services: DispatchServices, cluster: string): Promise<Mention[]> {
+/** Lists the references to nodes in drains, drill schedules, drafts and open maintenance windows. */
+async function listNodeReferences(services: DispatchServices, cluster: string): Promise<NodeReference[]> {
   const { drains, drafts, drills, oncall, incidents } = services
-  const mentions: Mention[] = []
+  const references: NodeReference[] = []
 
-  for (const { node } of await drains.list(cluster)) mentions.push({ node, forget: () => drains.delete(cluster, node) })
+  for (const { node } of await drains.list(cluster))
+    references.push({ node, forget: () => drains.delete(cluster, node) })
 
   for (const schedule of await drills.schedules(cluster)) {
-    mentions.push({ node: schedule.order.node, forget: () => drills.endSchedule(schedule, watcherIdentity) })
+    references.push({ node: schedule.order.node, forget: () => drills.endSchedule(schedule, watcherIdentity) })
   }
 
   for (const draft of await drafts.list(cluster)) {
@@ -59,18 +64,19 @@ async function listMentions(services: DispatchServices, cluster: string): Promis
       const nodes = draft.nodes.filter(({ node }) => members.includes(node))
       return nodes.length > 0 ? drafts.keep(cluster, { ...draft, nodes }) : drafts.forget(cluster, draft.name)
     }
-    for (const { node } of draft.nodes) mentions.push({ node, forget })
+    for (const { node } of draft.nodes) references.push({ node, forget })
   }
 
   for (const { id, node } of listOpenWindows(await oncall.windows(), cluster, oncall.now())) {
-    // Until its incident has learned of the removal, the end of the window would page somebody.
+    // Keep the window while an incident still has an active problem for the node. Ending it before the incident has
+    // noticed the removal would page someone.
     const forget = async (): Promise<void> => {
-      const open = await incidents.list({ cluster, live: true, limit: maxIncidents })
-      const problems = open.flatMap((incident) => incident.problems).filter(isActive)
+      const openIncidents = await incidents.list({ cluster, live: true, limit: maxIncidents })
+      const problems = openIncidents.flatMap((incident) => incident.problems).filter(isActive)
       if (!problems.some(({ key }) => key === `node ${node}`)) await oncall.endWindow(id, watcherIdentity)
     }
-    if (node !== undefined) mentions.push({ node, forget })
+    if (node !== undefined) references.push({ node, forget })
   }
 
-  return mentions
+  return references
 }

@@ -1,12 +1,17 @@
 /**
- * Decides whether the run of a schedule starts, and queues its job. Drills and restore tests share this.
+ * Starts the runs of a recurring job, such as an HA drill or a restore test every Monday at 03:00. `ScheduleManager`
+ * keeps track of the time, and this file decides whether a run that is due may start and then queues its job.
  *
- * People approve a schedule once, long before its runs. So each run is checked again when it is due: the audit trail
- * must show the approval and no cancellation, no maintenance window may be open, its plan must have no objection, and
- * the requester must still have the role. Otherwise the run is skipped, with the reason.
+ * Users approve a schedule once, long before its runs, so we check each run again when it is due. It is skipped, with a
+ * reason, unless all of these hold:
  *
- * The job's id is derived from the schedule and the due time. After a crash, a job that is stored counts as started. A
- * run that reached the audit trail but not the queue is given up, so that it can never run twice.
+ * 1. The audit trail shows the approval and no cancellation.
+ * 2. No maintenance window is open.
+ * 3. Planning the run against the cluster's current state finds no problem.
+ * 4. The requester and the approvers still have their roles.
+ *
+ * The job ID is derived from the schedule and the due time, so after a crash we can tell whether the job already
+ * exists. A run that reached the audit trail but not the queue is abandoned, so that it can never run twice.
  */
 
 import type { Config } from '../../config.ts'
@@ -38,25 +43,28 @@ import { type Runtime, strings } from '../runtime.ts'
 import { openOncall } from './oncall/oncall.ts'
 import { addWatchedFacts } from './watch/watch.ts'
 
-/** A run that has been started may wait this much longer for other jobs. */
+/** How long a queued run may wait for other jobs, beyond the schedule's own start window (`withinMs`). */
 const maxLockWaitMs = 5 * 60_000
 
-/** After this time a schedule must be approved again. The audit trail goes back a little further. */
-const lifetimeMs = 365 * 24 * 3600_000
+/** How long an approval lasts before the schedule must be approved again. The audit trail is kept slightly longer. */
+const scheduleLifetimeMs = 365 * 24 * 3600_000
 
-/** The job of a run, or why there is none. */
+/** The result of planning a run: either the job to queue, or the reasons for skipping the run. */
 export type PlannedRun =
   | Pick<OrderedJob, 'worker' | 'payload' | 'title' | 'shows' | 'node' | 'drilled'>
   | { reasons: SkipReason[] }
 
-interface Parts<S extends Schedule> {
+interface SchedulerOptions<S extends Schedule> {
   kind: ScheduleKind
+  /** The name of the background loop that checks these schedules. */
   loop: LoopName
   config: Config
   jobs: JobService
+  /** The callbacks that post the chat messages about a run, such as its announcement and its outcome. */
   cards: Omit<ScheduleActions<S>, 'checkConditions' | 'start'>
-  /** Milliseconds since 1970. */
+  /** Returns the current Unix time in milliseconds. */
   now(): number
+  /** Plans the run that is due at `at`. `views` holds a read-only Proxmox client for each cluster. */
   planRun(schedule: S, at: number, views: Clusters): Promise<PlannedRun>
 }
 
@@ -65,26 +73,30 @@ export function openScheduleStore<S extends Schedule>(
   kind: ScheduleKind,
   now = Date.now,
 ): ScheduleStore<S> {
+  // Saves the audit trail's latest position outside Redis, so that truncating the trail would be noticed.
   const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
   return new ScheduleStore({ kind, redis, prefix, recordCrypto, audit: audit.log.append, note, now })
 }
 
-/** What commands and jobs can do with the schedules of one kind. */
+/** Creates the service through which commands and jobs list, add and end the schedules of one kind. */
 export function openScheduleServices<Ordered extends ScheduleTimes>(runtime: Runtime, kind: ScheduleKind) {
   const store = openScheduleStore<Ordered & Schedule>(runtime, kind)
   return {
-    // An ended schedule stays stored until a worker process has withdrawn what it announced.
+    // Hide ended schedules. They stay in the store until a worker has withdrawn their announcements.
     schedules: async (cluster: string) => (await store.list(cluster)).filter(({ endsAt }) => endsAt > Date.now()),
     cancelRun: store.cancelRun.bind(store),
     endSchedule: store.end.bind(store),
 
-    /** The schedule takes its approvals and its id from the job, so a retry of the job adds no second schedule. */
+    /**
+     * Stores a schedule for the job that is creating it. The approvals are copied from that job and the ID is derived
+     * from it, so retrying the job doesn't add a second schedule.
+     */
     async addSchedule(job: string, ordered: Ordered): Promise<Ordered & Schedule> {
       const record = await runtime.runs.record(wholeJobId(job))
       if (!record) throw new Error(`${job} is not a job of this installation`)
 
       const { cluster, line, requester, approvedBy, approvedIn, target, language, createdAt } = record
-      const endsAt = createdAt + lifetimeMs
+      const endsAt = createdAt + scheduleLifetimeMs
       const approval = { job: record.id, line, requester, approvedBy, approvedIn, createdAt, endsAt }
       const hash = runtime.recordCrypto.name([`${kind.name}-schedule`, job])
       const id = hash.slice(0, 6).toLowerCase()
@@ -95,9 +107,10 @@ export function openScheduleServices<Ordered extends ScheduleTimes>(runtime: Run
   }
 }
 
+/** Starts the background loop that announces, checks and queues the runs of one kind of schedule. */
 export function startScheduler<S extends Schedule>(
   runtime: Runtime,
-  { kind, loop, config, jobs, cards, now, planRun }: Parts<S>,
+  { kind, loop, config, jobs, cards, now, planRun }: SchedulerOptions<S>,
 ): ScheduleManager<S> {
   const { audit, report, runs, recordCrypto } = runtime
   const oncall = openOncall(runtime)
@@ -119,8 +132,10 @@ export function startScheduler<S extends Schedule>(
 
     async start(schedule, at, { job }) {
       const { id } = job
+      // The job exists already if we queued it before a crash.
       if (await runs.record(id)) return true
 
+      // If the job is in the audit trail but has no record, give up rather than risk running it twice.
       const orderEntries = await audit.trail.list((record) => record.kind === 'ordered' && record.job === id, 1)
       const wasOrdered = orderEntries.some(({ record }) => record?.job === id)
       if (isTooLate(schedule, at, now()) || wasOrdered) return false
@@ -134,6 +149,7 @@ export function startScheduler<S extends Schedule>(
   const clusters = config.clusters.map(({ name }) => name)
   return new ScheduleManager({ store, actions, clusters, now }).start(runtime.loops, loop)
 
+  /** Checks maintenance windows, the plan and the users' roles. Returns the job to queue, or why the run is skipped. */
   async function decideRun(schedule: S, at: number): Promise<RunOutcome> {
     const { cluster, requester, approvedBy, approvedIn, target, language, tz, line } = schedule
 
@@ -146,7 +162,7 @@ export function startScheduler<S extends Schedule>(
     const planned = await planRun(schedule, at, views)
     if ('reasons' in planned) return { type: 'skipped', reasons: planned.reasons }
 
-    // The id is the same for every attempt, so that a run is never started twice.
+    // Derive the same ID on every attempt, so that a run is never started twice.
     const id = recordCrypto.name([kind.name, cluster, schedule.id, at])
     const job: OrderedJob = {
       ...planned,
@@ -175,7 +191,7 @@ export function startScheduler<S extends Schedule>(
   }
 }
 
-/** Audits, shows and queues a job that nobody has typed. */
+/** Queues a job that Quorum starts automatically, after writing its audit entry and posting its chat message. */
 export async function queueJob(
   { audit, outbox, recordCrypto }: Runtime,
   jobs: JobService,
@@ -192,8 +208,11 @@ export async function queueJob(
 }
 
 /**
- * Finds what the audit trail has against a run: that it was cancelled, or that its approval cannot be shown. Redis could be
- * rolled back to before a cancellation; the signed audit trail could not.
+ * Checks the audit trail for a reason not to start the run: it was cancelled, or its approval can't be verified.
+ * Returns `undefined` if the run may start.
+ *
+ * We don't rely on the stored schedule alone, because Redis could be rolled back to before a cancellation, whereas the
+ * signed audit trail can't.
  */
 async function findObstacleInAudit(
   audit: Runtime['audit'],
@@ -201,9 +220,11 @@ async function findObstacleInAudit(
   { id, job, approvedBy }: Schedule,
   at: number,
 ): Promise<RunOutcome | undefined> {
+  // `absent` lists the ranges of entries that are missing from this host's archive.
   const { faults, absent = [] } = await audit.trail.verify()
   if (faults.length > 0) return skipped('audit-damaged')
 
+  // The sequence number of the entry that approved the schedule, or 0 if there is no valid one.
   let approvalSeq = 0
   for await (const { seq, record } of audit.trail.entries()) {
     if (!record) continue
@@ -215,12 +236,13 @@ async function findObstacleInAudit(
       approvalSeq = isApproved ? seq : 0
     }
 
+    // Cancellations are logged as `rejected` entries, either for the whole schedule or for a single run.
     const endsSchedule = path === `${group} unschedule` && result === id
     const skipsThisRun = path === `${group} skip` && result === `${id}@${at}`
     if (kind === 'rejected' && who && (endsSchedule || skipsThisRun)) return { type: 'cancelled', by: who.identity }
   }
 
-  // The approval, or a cancellation after it, may be among the entries that only other hosts have.
+  // The approval, or a later cancellation, may be among the entries that only other hosts have.
   if (absent.some(({ to }) => to > approvalSeq)) return skipped('audit-elsewhere')
   return approvalSeq > 0 ? undefined : skipped('not-approved')
 }

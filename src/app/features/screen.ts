@@ -1,4 +1,9 @@
-/** Lets `vm screen` and `vm key` use a VM's console through a worker, since the bot's token may not. */
+/**
+ * Lets `vm screen` and `vm key` use a VM's console.
+ *
+ * The bot's API token has no console access, so the bot sends a signed request through a Redis queue. A worker performs
+ * the visit (one console session) with its own token and sends back the result.
+ */
 import { answerQuestions, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
 import { openConsoleLocks } from '../../features/screen/console-locks.ts'
 import {
@@ -20,19 +25,20 @@ declare module '../../core/services.ts' {
 
 const topic: Topic = { queue: 'screens', freshMs: 60_000, waitMs: visitTimeoutMs + 1500, checkIntervalMs: 50 }
 
-/** A screen of the greatest size takes about 60 MB while it is read. */
+/** Limits memory use: reading a screen at the maximum size takes about 60 MB. */
 const maxParallelVisits = 3
 
-const toInstallation = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRedis, now: Date.now })
+const toRemoteStore = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRedis, now: Date.now })
 
 export const screenFeature = {
   services({ runtime, onClose }) {
-    const answers = new RemoteAnswers<string, ConsoleResult | undefined>(topic, toInstallation(runtime))
+    const answers = new RemoteAnswers<string, ConsoleResult | undefined>(topic, toRemoteStore(runtime))
     onClose(answers.close)
 
     const screens: Screens = {
       visit(request) {
         const question = runtime.recordCrypto.wrap(topic.queue, 'question', request)
+        // Extend the timeout if the cluster has been responding slowly.
         const stretch = runtime.nodes.get(request.cluster)?.pace.stretch('call', request.guest.node)
         const deadline = startDeadline(topic.waitMs, undefined, stretch)
         return answers.ask(question, undefined, deadline.signal).finally(deadline.end)
@@ -47,7 +53,7 @@ export const screenFeature = {
     const visit = (request: ConsoleRequest): Promise<ConsoleResult> =>
       visitConsole(request, { ...locks, proxmox: writers.get(request.cluster), pictures: runtime.pictures })
 
-    // A student's commands are planned by this worker, so it need not wait for questions.
+    // On a student's simulated cluster, this worker also plans the commands, so they can skip the queue.
     if (isAlone) {
       services.screens.visit = visit
       return {}
@@ -55,7 +61,7 @@ export const screenFeature = {
 
     return answerQuestions<string, ConsoleResult | undefined>(
       topic,
-      toInstallation(runtime),
+      toRemoteStore(runtime),
       async (signed) => {
         const request = runtime.recordCrypto.unwrap<ConsoleRequest>(topic.queue, 'question', signed)
         return request && visit(request)

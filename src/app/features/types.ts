@@ -1,9 +1,10 @@
 /**
- * What a feature can contribute to Quorum's processes, and what it is given for that.
+ * Defines the `Feature` interface, through which a feature plugs into the bot and worker processes, and the context
+ * that its hooks receive.
  *
- * The logic of a feature is in src/features, and knows neither the configuration nor the process that it runs in. Its
- * file in this folder connects it, by exporting one `Feature`. The bot and the workers call the hooks of all features
- * in the order of ../wiring/feature-list.ts. Every hook is optional; ./usage.ts is a small example.
+ * A feature's logic lives in `src/features` and knows nothing about the configuration or the process it runs in. A file
+ * in this folder wires it up by exporting a `Feature`. The bot and the workers call the hooks of all features in the
+ * order of `../wiring/feature-list.ts`. Every hook is optional, and `./usage.ts` is a small example.
  */
 import type { Hono } from 'hono'
 import type { Config, Environment } from '../../config.ts'
@@ -18,51 +19,62 @@ import type { openWriters } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
 
 export interface Feature {
-  /** Creates what commands may use. A worker has these services too, because it plans each job again before it runs it. */
+  /** Creates services for commands. Workers get them too, because a worker plans each job again before running it. */
   services?(context: ServiceContext): Partial<DispatchServices>
-  /** Creates what running jobs may use. */
+  /** Creates services for running jobs. */
   jobServices?(context: ProcessContext): Partial<RunServices>
-  /** Replaces services by ones that reach the machines of this cluster only. */
+  /** Returns replacement services that can only reach the machines of `cluster`. */
   limitToCluster?(cluster: string, services: MachineServices, context: ClusterContext): Partial<MachineServices>
-  /** Adds what the feature knows better than Proxmox to the clients with which commands read. */
+  /** Wraps the Proxmox clients that commands read with, to add facts that the feature knows better than Proxmox. */
   wrapReaders?(runtime: Runtime, readers: Clusters): Clusters
-  /** Recognizes the buttons on the feature's own cards. */
+  /** Returns a handler for the buttons on the feature's own chat messages (cards). */
   clicks?(runtime: Runtime): CardClicks
 
-  /** Runs before the bot takes its first line or delivers its first card. */
+  /** Runs before the bot handles its first incoming message or delivers its first card. */
   extendBot?(context: ProcessContext): BotExtension
-  /** Runs when the bot has opened its chats, just before it opens its HTTP listeners. */
+  /** Runs once the bot has connected to its chat platforms, just before it opens its HTTP listeners. */
   startInBot?(context: ProcessContext): RunningInBot
-  /** Runs in every worker, including the one that each student's simulated cluster has inside the bot. */
+  /**
+   * Runs in every worker. In a class, that includes the worker that the bot runs for each student's simulated cluster.
+   */
   startInWorker?(context: WorkerContext): Running
-  /** Runs afterwards, and not for students. Whatever calls people belongs here. */
+  /** Runs after `startInWorker`, but not in students' workers. Anything that pages or notifies people belongs here. */
   startInWorkerProcess?(context: ProcessContext): Running
 }
 
-/** A process that ends stops its loops itself. `close` is for what it must wait for. */
+/**
+ * What a start hook returns. The process stops all background loops on shutdown, so `close` is only needed for work
+ * that the process must wait for.
+ */
 export interface Running {
   close?(): Promise<unknown>
 }
 
 export interface RunningInBot extends Running {
-  /** The parts that `/readyz` reports as failing, such as `{ 'watcher:main': false }`. */
+  /** Returns the parts that `/readyz` should report as failing, such as `{ 'watcher:main': false }`. */
   failingParts?(): Record<string, false>
-  /** Lines for `/metrics`, in the text format of Prometheus. */
+  /** Returns lines for `/metrics`, in the Prometheus text format. */
   metrics?(): Promise<string>
-  /** Adds routes to the public listener. Leave it out if none is configured, since a webhook implies a proxy in front of it. */
+  /**
+   * Adds webhook routes to the public HTTP listener. Omit this if no webhook is configured, because having one implies
+   * that a proxy sits in front of the listener.
+   */
   addWebhooks?(app: Hono): void
 }
 
 export interface BotExtension {
   /** Services that only the bot has. */
   services?: Partial<DispatchServices>
-  /** Senders for targets that are no chat. */
+  /** Senders for delivery targets that aren't chat platforms. */
   senders?: readonly ChatSender[]
   /** Lets the feature see each card before it is posted or edited. */
   wrapSender?(sender: ChatSender): ChatSender
 }
 
-/** The services that reach machines which quorum.yaml lists, such as power devices. Each machine belongs to one cluster. */
+/**
+ * The services that control machines listed in `quorum.yaml`, such as power devices. Each machine belongs to one
+ * cluster.
+ */
 export type MachineServices = Pick<RunServices, 'powerDevices' | 'drills'>
 
 export interface ClusterContext {
@@ -80,17 +92,20 @@ interface BaseContext {
 
 export interface ServiceContext extends BaseContext {
   config: Config
-  /** The connection for answers to commands. It fails at once in the bot, and waits for Redis in a worker. */
+  /**
+   * The Redis connection for responding to commands. While Redis is down, its requests fail immediately in the bot, but
+   * wait in a worker.
+   */
   commandRedis: Redis
-  /** Checks of the chat tokens, which only the bot has. */
+  /** Checks for the chat platforms' tokens, which only the bot has. */
   chat: ChatInspectors
-  /** Registers something to close when the services are closed. */
+  /** Registers a cleanup function to run when the services are closed. */
   onClose(close: () => Promise<void>): void
 }
 
 export interface ProcessContext extends BaseContext {
   services: DispatchServices
-  /** For tests on a fast simulator: how much shorter the pauses between requests are. @default 1 */
+  /** Divides the pauses between requests by this factor, for tests on a fast simulator. Defaults to 1. */
   tempo?: number | undefined
 }
 
@@ -98,13 +113,13 @@ export interface WorkerContext extends ProcessContext {
   config: Config
   jobs: JobService
   jobServices: RunServices
-  /** Clients with the read token, whose answers are not checked for quorum. */
+  /** Proxmox clients with the read-only token. They don't check that the responding node has quorum. */
   readers: Clusters
-  /** Clients with the acting token. */
+  /** Proxmox clients with the `act` token, which may make changes. */
   writers: ReturnType<typeof openWriters>
   accessTokens: AccessTokens
-  /** Whether no other process works on this store, as for a student. */
+  /** Whether this is the only process that uses this data in Redis, as with a student's simulated cluster. */
   isAlone: boolean
-  /** A longer pause for loops that have nothing to do. Only a worker that is alone has one. */
+  /** A longer pause for loops that are idle. Only set if `isAlone` is true. */
   restMs: number | undefined
 }

@@ -1,4 +1,4 @@
-/** Gives `top` the earlier readings of the guests' counters, which the watcher saves. */
+/** Provides the `top` command with earlier samples of the guests' usage counters, which the cluster watcher saves. */
 import { type CounterStore, openCounterStore } from '../../features/usage/counters.ts'
 import type { Feature } from './types.ts'
 

@@ -1,8 +1,10 @@
 /**
- * Finds the certificate and key files that Quorum cannot use, for `doctor`.
+ * Checks the certificate and key files that the configuration refers to, for the `doctor` command. It reports files
+ * that are missing, unreadable or invalid.
  *
- * `quorum doctor` is often run by root, who can read every file, while the bot runs as a user of its own. A bot that
- * cannot read a file does not start, so it cannot be asked. Its user is taken to be the owner of the data folder.
+ * `quorum doctor` is often run by root, who can read every file, while the bot runs as its own user. We can't ask the
+ * bot, because it doesn't start if it can't read a file. So we assume that the bot runs as the owner of the data
+ * folder, and check that user's access.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs'
@@ -11,32 +13,36 @@ import type { CertificateProblem, PemProblem } from '../../../features/doctor/ce
 import { getOwnUid, nameUser, testReadAccess } from '../../system-users.ts'
 
 interface CertificateFile {
-  /** The key in `quorum.yaml`, or the environment variable, that names the file. */
+  /** The `quorum.yaml` key or environment variable that specifies the file. */
   setting: string
   path: string
-  /** Returns what is wrong with the file's text, if anything. */
+  /** Returns the problem with the file's contents, or `undefined` if there is none. */
   inspect(pem: string): PemProblem | undefined
 }
 
-interface Viewpoint {
-  /** A running bot knows its user, and need not have the files that only workers read. */
+interface ProcessInfo {
+  /**
+   * Whether the check runs inside the bot. If so, we know the bot's user, and skip the files that the bot may not need.
+   */
   isBot: boolean
   dataDir: string
   env: Env
 }
 
-export function findCertificateProblems(config: Config, viewpoint: Viewpoint): CertificateProblem[] {
-  const uid = viewpoint.isBot ? getOwnUid() : findBotUser(viewpoint.dataDir)
+export function findCertificateProblems(config: Config, processInfo: ProcessInfo): CertificateProblem[] {
+  const uid = processInfo.isBot ? getOwnUid() : findBotUser(processInfo.dataDir)
 
-  return listFiles(config, viewpoint).flatMap((file) => {
+  return listFiles(config, processInfo).flatMap((file) => {
     const problem = inspectFile(file, uid)
     return problem ? [{ ...problem, setting: file.setting, path: file.path, user: nameUser(uid) }] : []
   })
 }
 
 /**
- * Returns the user as whom the bot runs: the owner of the data folder. Returns this process's user if there is no
- * folder yet, or if that user is not root and may write to it, as with a container's volume that belongs to root.
+ * Guesses the UID that the bot runs as, which is normally the owner of the data folder.
+ *
+ * Returns this process's UID instead if the folder doesn't exist yet, or if we aren't root but can write to it. The
+ * latter happens with a container volume that belongs to root.
  */
 function findBotUser(dataDir: string): number {
   if (!existsSync(dataDir)) return getOwnUid()
@@ -55,7 +61,7 @@ function isWritable(path: string): boolean {
 
 function listFiles(
   { clusters, hosts, power, people, http }: Config,
-  { isBot, dataDir, env }: Viewpoint,
+  { isBot, dataDir, env }: ProcessInfo,
 ): CertificateFile[] {
   const files: CertificateFile[] = []
   const addCertificate = (setting: string, path: string | undefined): void => {
@@ -74,18 +80,18 @@ function listFiles(
   if (isBot) return files
 
   for (const [i, { ntfy }] of people.entries()) addCertificate(`people[${i}].ntfy.tls.ca`, ntfy?.tls?.ca)
-  // This variable holds either a path or the certificate itself.
+  // `REDIS_CA` holds either a path or the certificate itself.
   if (!env.REDIS_CA?.includes('-----BEGIN')) addCertificate('REDIS_CA', env.REDIS_CA)
   addCertificate('NODE_EXTRA_CA_CERTS', env.NODE_EXTRA_CA_CERTS)
 
-  // The signing key is no PEM file. Other checks test its content.
+  // The signing key isn't a PEM file, so only check that it's readable. Other checks test its contents.
   const signingKey = locateKey({ env, dataDir })
   if (signingKey.kind === 'file')
     files.push({ setting: 'QUORUM_DATA/key', path: signingKey.file, inspect: () => undefined })
   return files
 }
 
-/** Checks that the user `uid` can read the file, and that it holds what it should. */
+/** Checks that the user `uid` can read the file and that its contents are valid. Returns `undefined` if so. */
 function inspectFile({ path, inspect }: CertificateFile, uid: number): PemProblem | undefined {
   const isOwnUser = uid === getOwnUid()
 
@@ -95,6 +101,7 @@ function inspectFile({ path, inspect }: CertificateFile, uid: number): PemProble
   } catch (error) {
     const { code = String(error) } = error as NodeJS.ErrnoException
     if (code !== 'EACCES' && code !== 'EPERM') return { kind: 'unreadable', code }
+    // Being denied ourselves says nothing about another user's access.
     return { kind: isOwnUser ? 'denied' : 'untested' }
   }
 
@@ -118,11 +125,12 @@ function inspectCertificate(pem: string): PemProblem | undefined {
   return parseCertificate(() => pem) ? undefined : { kind: 'no-certificate' }
 }
 
+/** Checks that `pem` is a private key and that it matches the certificate. */
 function inspectKey(pem: string, certificatePath: string): PemProblem | undefined {
   try {
     const key = createPrivateKey(pem)
 
-    // A certificate that cannot be read has a row of its own.
+    // Ignore an unreadable certificate here, because it is reported separately.
     const certificate = parseCertificate(() => readFileSync(certificatePath, 'utf8'))
     return certificate && !certificate.checkPrivateKey(key) ? { kind: 'other-key' } : undefined
   } catch {

@@ -1,11 +1,12 @@
 /**
- * Gives the checks of `doctor` their view of the real world: the network, the data folder, Redis and each cluster.
+ * Connects the checks of `doctor`, which diagnoses a Quorum installation, to the things they inspect: the network, the
+ * data folder, Redis and each cluster. The chat command and the `quorum doctor` CLI command share these checks.
  *
- * The same checks serve the chat command and `quorum doctor`. They get clients of their own, including one for each
- * configured endpoint, because the usual client would hide a dead node by asking another.
+ * The checks get their own Proxmox clients, including one per configured endpoint, because the normal client would hide
+ * a dead node by failing over to another.
  *
- * A process can test only the tokens that it has. For the others it reads what workers have reported with
- * `reportRights`.
+ * A process can only test the API tokens that it has. For the others it reads the reports that workers store in Redis
+ * (the `board`) through `reportRights`.
  */
 import { accessSync, constants, existsSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -42,19 +43,20 @@ import { readUpsOf } from '../power/power.ts'
 import { findCertificateProblems } from './certificate-files.ts'
 import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
+/** How long the checks wait for a connection. */
 export const reachTimeoutMs = 3000
 
 type Cluster = Config['clusters'][number]
 type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes'>
 type Client = Proxmox & { close(): Promise<void> }
 
-/** The checks of the chat command `doctor`. They use the connections of the running bot. */
+/** Creates the checks for the `doctor` chat command. They use the running bot's connections. */
 export function openDoctor(parts: {
   config: Config
   nodes: Runtime['nodes']
   environment: Environment
   catalogue: Catalogue
-  /** In the bot, its commands fail at once while Redis is away. */
+  /** In the bot, requests on this connection fail immediately while Redis is down. */
   redis: Redis
   board: RightsReportStore
   chat: ChatInspectors
@@ -83,14 +85,20 @@ export function openDoctor(parts: {
   return { ...doctor, close: async () => void (await Promise.all(clusters.map((cluster) => cluster.close()))) }
 }
 
-/** Undefined without Slack. Its SDK is slow to load, so it is loaded only for the check. */
+/**
+ * Returns a function that validates our message layouts with Slack, or `undefined` if Slack isn't configured. Slack's
+ * SDK is slow to load, so it is only imported when the check runs.
+ */
 export function slackCardValidator({ chat }: Pick<Config, 'chat'>): ValidateCards | undefined {
   const { botToken, apiUrl } = chat.slack ?? {}
   if (!botToken) return undefined
   return async () => (await import('../../../chat/slack/validate.ts')).validateCards({ botToken, apiUrl })
 }
 
-/** Checks a cluster with the tokens of this process. For tokens that only workers have, it reads what they reported. */
+/**
+ * Creates the object through which the checks access one cluster. It tests this process's tokens directly, and uses the
+ * workers' reports for tokens that only they have.
+ */
 export function openClusterInspector(
   cluster: Cluster,
   config: Config,
@@ -99,19 +107,21 @@ export function openClusterInspector(
 ): WatchedCluster & { close(): Promise<void> } {
   const { name, endpoints, tls } = cluster
   const explain = createErrorExplainer(config)
-  const codeOf = (error: unknown) => explain(error, name)?.code
+  const getErrorCode = (error: unknown) => explain(error, name)?.code
 
   const trust = readTlsTrust(cluster)
   const clients: Client[] = []
-  const open = (token: 'read' | 'act', route: Route): Client | undefined => {
+  const openClient = (token: 'read' | 'act', route: Route): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
     const client = createProxmox({ ...clientOptions(cluster, token), ...route, connectTimeoutMs: reachTimeoutMs })
     clients.push(client)
     return client
   }
 
-  const ownClients = { read: open('read', { endpoints, nodes }), act: open('act', { endpoints, nodes }) }
-  const clientsByEndpoint = new Map(endpoints.map((endpoint) => [endpoint, open('read', { endpoints: [endpoint] })]))
+  const ownClients = { read: openClient('read', { endpoints, nodes }), act: openClient('act', { endpoints, nodes }) }
+  const clientsByEndpoint = new Map(
+    endpoints.map((endpoint) => [endpoint, openClient('read', { endpoints: [endpoint] })]),
+  )
 
   return {
     name,
@@ -124,7 +134,9 @@ export function openClusterInspector(
     at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {
       const client = kind === 'access' ? undefined : ownClients[kind]
-      if (client) return readTokenRights(client, codeOf, signal)
+      if (client) return readTokenRights(client, getErrorCode, signal)
+      // `none` means that we have neither the token nor a way to get a report on it. `nobody` means that no worker's
+      // report was found.
       if (kind === 'read' || !board) return 'none'
       return (
         (await bestEffort(board.read<TokenInspection>(name, kind), 'a missing report is shown as unknown')) ?? 'nobody'
@@ -136,6 +148,7 @@ export function openClusterInspector(
   }
 }
 
+/** Collects the facts about the local setup: configuration, data folder, signing key, certificates and on-call. */
 export function inspectInstallation(
   config: Config,
   { dataDir: dir, labControl }: Environment,
@@ -152,15 +165,20 @@ export function inspectInstallation(
   }
 }
 
+/** Returns the names of the clusters that have no alert channel on any configured chat platform. */
 function findClustersWithoutChannel(config: Config): string[] {
   const { slack, discord, web } = config.chat
   const connections: Record<string, unknown> = { slack: slack?.botToken, discord: discord?.token, web }
+  // A target starts with its platform, as in `slack:C123`.
   const isConnected = (target: string): boolean => Boolean(connections[target.split(':')[0]!])
   const { posts } = describeChannels(config)
   return config.clusters.map(({ name }) => name).filter((name) => !posts(name).some(isConnected))
 }
 
-/** Only the bot has the secret that the pager signs its webhooks with. */
+/**
+ * Summarizes the on-call setup. Only the bot has the secret that signs the pager service's webhooks, so other processes
+ * report a configured pager as `unseen`.
+ */
 function inspectOncall(config: Config, { isBot }: { isBot: boolean }): OncallFacts {
   const { rotation, pager } = config.oncall
 
@@ -181,7 +199,8 @@ function inspectOncall(config: Config, { isBot }: { isBot: boolean }): OncallFac
 }
 
 /**
- * The error code if the folder cannot be written. A missing folder is created later, so its parent must be writable.
+ * Returns the error code if the folder isn't writable, otherwise `undefined`. A missing folder will be created later,
+ * so we check its parent instead.
  */
 function findWriteError(dir: string): string | undefined {
   try {
@@ -193,8 +212,11 @@ function findWriteError(dir: string): string | undefined {
 }
 
 /**
- * Reports to the bot, now and every few minutes, what the tokens of this worker may do and whether it has root's password. After
- * an error, the next turn reports again. The cheap `testTokens` runs more often, and a change that it finds is reported at once.
+ * Starts the loops that store a worker's report for the bot: which privileges its tokens have, and whether it has the
+ * root password.
+ *
+ * The report is written now and every few minutes, and a failed attempt is made up for by the next one. The cheaper
+ * `testTokens` runs more often, and triggers a report immediately if it finds a change.
  */
 export function reportRights(parts: {
   config: Config
@@ -208,16 +230,20 @@ export function reportRights(parts: {
   const { config, board, writers, access, loops, testTokens } = parts
   const explain = createErrorExplainer(config)
 
-  /** A cluster that was built from `hosts:` needs no `root:` of its own, because each node keeps its password. */
+  /**
+   * Returns whether this worker has the root password for every node. A cluster built from `hosts:` entries needs no
+   * `root:` setting, because each node keeps the password from its entry.
+   */
   const knowsRootPasswords = async ({ name, root }: Cluster): Promise<boolean> => {
     if (root?.password) return true
     if (!config.hosts.some(({ password }) => password !== undefined)) return false
 
-    // At the first start, the node names that decide whose a host is are not known yet.
-    const unread = config.clusters.filter(
+    // We need the other clusters' node names to tell which cluster a host belongs to. On the first startup they aren't
+    // known yet, so fetch them.
+    const clustersWithUnknownNodes = config.clusters.filter(
       (other) => other.name !== name && parts.nodes.get(other.name)?.names === 'unknown',
     )
-    await Promise.allSettled(unread.map((other) => writers.get(other.name).clusterStatus()))
+    await Promise.allSettled(clustersWithUnknownNodes.map((other) => writers.get(other.name).clusterStatus()))
 
     const status = await observe(writers.get(name).clusterStatus())
     const hosts = listOwnHosts(config.hosts, scopeOfNodes(parts, name))
@@ -227,11 +253,11 @@ export function reportRights(parts: {
 
   const report = async (cluster: Cluster) => {
     const { name } = cluster
-    const codeOf = (error: unknown) => explain(error, name)?.code
+    const getErrorCode = (error: unknown) => explain(error, name)?.code
     if (await knowsRootPasswords(cluster)) await board.post(name, 'root', true)
-    await board.post(name, 'act', await readTokenRights(writers.get(name), codeOf))
+    await board.post(name, 'act', await readTokenRights(writers.get(name), getErrorCode))
     const accessClient = access.get(name)
-    if (accessClient) await board.post(name, 'access', await readTokenRights(accessClient, codeOf))
+    if (accessClient) await board.post(name, 'access', await readTokenRights(accessClient, getErrorCode))
   }
 
   for (const cluster of config.clusters) {

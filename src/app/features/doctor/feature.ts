@@ -1,9 +1,9 @@
 /**
- * Connects `doctor`, which checks the installation itself, to the processes.
+ * Wires the `doctor` command, which checks the Quorum installation itself, into the bot and worker processes.
  *
- * The bot answers the command, but has only the read token of each cluster. So workers report what their own tokens may do, and
- * whether they have root's password, to a `RightsReportStore` in Redis, where the bot reads it. Each process also
- * reports whether its background loops work.
+ * The bot handles the command, but it only has each cluster's read-only token. So the workers store a report in Redis
+ * (`RightsReportStore`) that says which privileges their tokens have and whether they have the root password, and the
+ * bot reads it from there. Every process also reports whether its background loops are working.
  */
 
 import type { Services } from '../../../core/services.ts'
@@ -21,11 +21,11 @@ declare module '../../../core/services.ts' {
   interface Services {
     doctor: Doctor
     /**
-     * Lists the API tokens (`user@realm!name`) that this installation uses on a cluster, as its processes reported them lately.
-     * `access` is the one for managing access, if a worker has reported one.
+     * Returns the IDs (`user@realm!name`) of the API tokens that Quorum uses on a cluster, based on its processes'
+     * recent reports. `access` is the token for managing users and permissions, if a worker has reported one.
      */
     ownTokens(cluster: string): Promise<{ all: string[]; access?: string }>
-    /** Whether a worker with root's password for this cluster has reported in the last 20 minutes. */
+    /** Returns whether a worker that has this cluster's root password has reported in the last 20 minutes. */
     hasRootWorker(cluster: string): Promise<boolean>
   }
 }

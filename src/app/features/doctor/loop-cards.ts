@@ -1,8 +1,9 @@
 /**
- * Tells the channels once that a background loop fails or hangs, and edits that card when the loop works again.
+ * Posts a warning in the chat when one of Quorum's background loops keeps failing or hangs, and edits that message (a
+ * card) when the loop recovers.
  *
- * Every bot and worker does this for the loops of all, so that none has to report its own silence. They share the card's
- * id in Redis, so a restart or a second process posts no second card.
+ * Every bot and worker does this for the loops of all processes, so that a stuck process doesn't have to report itself.
+ * The card's ID is shared in Redis, so a restart or a second process doesn't post a duplicate.
  */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
@@ -26,24 +27,30 @@ const texts = defineTexts({
 
 export class LoopCards {
   readonly #runtime: Runtime
-  readonly #postsOf: (cluster: string) => IncidentChannel[]
+  /** Returns the channels that receive a cluster's alerts. */
+  readonly #channelsOf: (cluster: string) => IncidentChannel[]
   readonly #clusters: string[]
-  /** The ids of the cards that this process has posted. */
-  readonly #posted = new Set<string>()
+  /** The IDs of the failure cards that this process has already posted. */
+  readonly #postedCardIds = new Set<string>()
 
-  constructor(runtime: Runtime, postsOf: (cluster: string) => IncidentChannel[]) {
+  constructor(runtime: Runtime, channelsOf: (cluster: string) => IncidentChannel[]) {
     this.#runtime = runtime
-    this.#postsOf = postsOf
+    this.#channelsOf = channelsOf
     this.#clusters = runtime.config.clusters.map(({ name }) => name)
   }
 
   #cardIdKey = (loop: LoopId): string => `${this.#runtime.prefix}:loop-card:${formatLoopId(loop)}`
 
+  /**
+   * Announces new failures and recoveries. Recoveries are skipped unless `areReportsComplete()` returns true, because
+   * the process with the broken loop may not have reported yet.
+   */
   async update(areReportsComplete: () => boolean): Promise<void> {
     const { queueRedis: redis, processReports } = this.#runtime
     const loops = listLoopIds(this.#clusters)
 
-    // In this order, a report from before a failure cannot end the card that another process has just posted.
+    // Read the card IDs before the reports. Otherwise a report from before a failure could resolve the card that
+    // another process has just posted.
     const cardIds = await redis.mget(loops.map(this.#cardIdKey))
     const reports = await processReports.list()
 
@@ -58,12 +65,13 @@ export class LoopCards {
 
   async #announceFailure(loop: BrokenLoop): Promise<void> {
     const { queueRedis: redis } = this.#runtime
+    // The first process to notice the failure chooses the card ID, and the others reuse it.
     await redis.set(this.#cardIdKey(loop), loop.failureId, 'NX')
     const cardId = await redis.get(this.#cardIdKey(loop))
-    if (cardId === null || this.#posted.has(cardId)) return
+    if (cardId === null || this.#postedCardIds.has(cardId)) return
 
     await this.#post(loop, cardId, CardStage.running, (language) => buildFailureCard(loop, language))
-    this.#posted.add(cardId)
+    this.#postedCardIds.add(cardId)
   }
 
   async #announceRecovery(loop: LoopId, cardId: string): Promise<void> {
@@ -74,21 +82,27 @@ export class LoopCards {
     await this.#runtime.queueRedis.del(this.#cardIdKey(loop))
   }
 
+  /** Posts or edits the card in each relevant channel. `order` keeps an older version from replacing a newer one. */
   async #post(loop: LoopId, cardId: string, order: number, messageIn: (language: Language) => Message): Promise<void> {
+    // A loop that doesn't belong to a cluster is announced in the channels of all clusters.
     const clusters = this.#clusters.filter((name) => name === (loop.cluster ?? name))
-    for (const { target, renderContext } of clusters.flatMap(this.#postsOf)) {
+    for (const { target, renderContext } of clusters.flatMap(this.#channelsOf)) {
       const { language } = renderContext
       await this.#runtime.outbox.put({ key: `loop-${cardId}-${target}`, target, order, message: messageIn(language) })
     }
   }
 }
 
-/** Errors also stop when their process dies, so only a round that has succeeded proves a recovery. */
+/**
+ * Returns whether the loop is working in every process that runs it, and at least one does. A lack of errors isn't
+ * enough, because errors also stop when the process dies.
+ */
 function worksEverywhere(loop: LoopId, reports: readonly ProcessReport[]): boolean {
-  const running = reports.flatMap(({ loops }) => loops).filter((other) => formatLoopId(other) === formatLoopId(loop))
-  return running.length > 0 && running.every(({ state }) => state === 'working')
+  const statuses = reports.flatMap(({ loops }) => loops).filter((other) => formatLoopId(other) === formatLoopId(loop))
+  return statuses.length > 0 && statuses.every(({ state }) => state === 'working')
 }
 
+/** Builds the warning. For a critical loop, it also explains what Quorum may fail to do in the meantime. */
 function buildFailureCard(loop: BrokenLoop, language: Language): Message {
   const { title, advice } = describeBrokenLoop(loop, language)
   if (!isCritical(loop)) return { title, state: 'warning', text: advice }

@@ -1,9 +1,13 @@
+/** Implements the `ownTokens` service, which tells commands which of a cluster's API tokens belong to Quorum itself. */
 import type { TokenInspection } from '../../../cluster/access/rights.ts'
 import type { Config } from '../../../config.ts'
 import type { Services } from '../../../core/services.ts'
 import type { RightsReportStore } from '../../../features/doctor/rights-board.ts'
 
-/** Ids of Quorum's own tokens in a cluster. The bot has only the read token; workers report the ids of theirs. */
+/**
+ * Returns a function that lists the IDs of Quorum's tokens on a cluster. The `read` token comes from the configuration.
+ * The bot doesn't have the `act` and `access` tokens, so their IDs come from the workers' reports.
+ */
 export function createOwnTokenLister(
   { clusters }: Pick<Config, 'clusters'>,
   board: RightsReportStore,

@@ -1,7 +1,9 @@
 /**
- * Reports the state of this process every two seconds, and reads that of the others.
+ * Publishes the status of this process's background loops to Redis every two seconds, and reads the reports of the
+ * other processes. Broken loops are announced in the chat, and critical ones also fail `/readyz`.
  *
- * This is the clock of all background loops, and so none of them. It can fail only with Redis, which has its own alarm.
+ * The reporting advances the clock that all monitored loops are measured by, so it can't be a monitored loop itself. It
+ * can only fail if Redis does, and Redis has its own alarm.
  */
 import { hostname } from 'node:os'
 import { bestEffort } from '../../../core/observed.ts'
@@ -12,7 +14,10 @@ import { openIncidents } from '../incidents/incidents.ts'
 import type { ProcessContext, RunningInBot } from '../types.ts'
 import { LoopCards } from './loop-cards.ts'
 
-/** Reports expire during an outage of Redis. After so many of its own, a process can expect those of the others. */
+/**
+ * How many consecutive reports we must post before we assume that the other processes have posted theirs. This matters
+ * after a Redis outage, during which all reports expire.
+ */
 const reportsUntilComplete = 3
 
 export function startSelfReport({ runtime, lab }: ProcessContext, role: ProcessReport['role']): RunningInBot {
@@ -24,6 +29,7 @@ export function startSelfReport({ runtime, lab }: ProcessContext, role: ProcessR
 
   async function reportUntilStopped(): Promise<void> {
     while (!stopping.signal.aborted) {
+      // Don't advance the loops' clock after a failed report, so that a Redis outage doesn't make them look broken.
       const elapsedMs = reportsInARow > 0 ? intervalMs : 0
       try {
         await processReports.post(runtime.process, {

@@ -1,7 +1,7 @@
 /**
- * Tests Quorum's own API tokens regularly, so that a revoked or expired one is noticed before a job needs it.
+ * Tests Quorum's own API tokens regularly, so that we notice a revoked or expired token before a job needs it.
  *
- * Every worker runs this, but only the holder of a cluster's lease in Redis sends requests.
+ * Every worker runs this, but only the one that holds the cluster's lease in Redis sends requests.
  */
 import { pause } from '../../../core/pause.ts'
 import { checkTokens } from '../../../features/doctor/token-watch.ts'
@@ -11,10 +11,15 @@ import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 
 export const testTokensIntervalMs = 30_000
+/** How long to wait before repeating a test to confirm that a token's state has changed. */
 const confirmAfterMs = 10_000
-/** A worker keeps its lease while it runs, so two workers with different secrets do not contradict each other in the chat. */
+/**
+ * The lease outlasts the test interval, so a worker keeps it for as long as it runs. Otherwise two workers with
+ * different token secrets would contradict each other in the chat.
+ */
 const leaseMs = testTokensIntervalMs + confirmAfterMs + 15_000
 
+/** Tests a cluster's tokens, and returns whether their state has changed since the last test. */
 export type TokenTest = (cluster: string, signal: AbortSignal) => ReturnType<typeof checkTokens>
 
 export function openTokenTest(
@@ -26,6 +31,7 @@ export function openTokenTest(
   const { posts } = openIncidents(runtime, lab)
 
   return async (cluster, signal) => {
+    // Acquire the lease if it is free, and renew it if we hold it.
     const key = `${prefix}:token-turn:${cluster}`
     await redis.set(key, holder, 'PX', leaseMs, 'NX')
     if ((await redis.get(key)) !== holder) return 'unchanged'
