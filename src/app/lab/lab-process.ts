@@ -1,9 +1,10 @@
 /**
- * Runs the bot or the worker of the lab, in a child process that ends when `quorum lab` ends.
+ * Runs the bot or the worker of `quorum lab` (Quorum against a simulated cluster), in a child process that exits with
+ * its parent.
  *
- * The parent sends the addresses and credentials of its simulated cluster. They replace any clusters in quorum.yaml, so
- * the lab never reaches a real one. As in production, the bot's configuration gets only the read token, and the
- * worker's the others and root's password.
+ * The parent sends us the simulated cluster's addresses and credentials over IPC. They replace any clusters in
+ * `quorum.yaml`, so the lab never contacts a real one. As in production, the bot only gets the read-only token, while
+ * the worker gets the other tokens and the root password.
  */
 import { join } from 'node:path'
 import { type Config, type Environment, loadConfig, loadKey, parseRedisUrl, readEnvironment } from '../../config.ts'
@@ -16,10 +17,14 @@ import { labRoles, localMembership } from '../membership.ts'
 import type { RuntimeOptions } from '../runtime.ts'
 import { startWorker } from '../worker/worker.ts'
 
-/** The lab's own roles have one admin, whom nobody could approve. */
+/**
+ * The wait between the two confirmations that replace an approval. The lab's default roles have a single admin, so
+ * nobody else could approve.
+ */
 const labSoloMs = 5000
 
 export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): Promise<void> }> {
+  // The first message has the settings. Later ones either update the simulated clock or announce a reset.
   const settings = await new Promise<LabSettings & ClockMessage>((resolve) =>
     process.once('message', (message) => resolve(message as LabSettings & ClockMessage)),
   )
@@ -39,7 +44,8 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
 
   const bot = await startBot(options)
   const reportReady = (): void => void process.send?.({ chatUrl: bot.web } satisfies ReadyMessage)
-  // A failure ends this process, and the lab asks the next one.
+  // On a reset, the bot drops what it knows about the old cluster. If that fails, the process exits and the parent asks
+  // its replacement.
   process.on('message', (message) => {
     if (message === forgetMessage) void bot.forgetLab?.().then(reportReady)
   })
@@ -65,28 +71,30 @@ export function buildLabOptions(
   }
 }
 
-/** The configuration file if there is one, with the simulated cluster in place of the configured ones. */
+/** Loads `quorum.yaml`, if there is one, and replaces its clusters with the simulated cluster. */
 function buildLabConfig(
   role: 'bot' | 'worker',
   { cluster, hosts, rootPassword, prefix, linkPort }: LabSettings,
 ): Config {
-  const file = loadConfig({ role: 'lab' })
-  const token = ({ id, secret }: { id: string; secret: string }) => ({ id, secret: new Secret(secret) })
+  const fileConfig = loadConfig({ role: 'lab' })
+  const toToken = ({ id, secret }: { id: string; secret: string }) => ({ id, secret: new Secret(secret) })
   const { endpoints, act, read, access, ca, ups, runsQuorumOn } = cluster
   const password = role === 'worker' ? new Secret(rootPassword) : undefined
-  const tokens = role === 'worker' ? { act: token(act), access: token(access) } : { read: token(read) }
+  const tokens = role === 'worker' ? { act: toToken(act), access: toToken(access) } : { read: toToken(read) }
 
-  const hasOwnRoles = file.roles.length > 0
-  // The web chat takes requests only for its own address and the public one, so a configured one stays.
-  const publicUrl = file.http.publicUrl ?? `http://127.0.0.1:${linkPort}`
+  const hasOwnRoles = fileConfig.roles.length > 0
+  // Keep a configured public URL, because the web chat only accepts requests for its own address and the public one.
+  const publicUrl = fileConfig.http.publicUrl ?? `http://127.0.0.1:${linkPort}`
   return {
-    ...file,
+    ...fileConfig,
     clusters: [{ name: 'lab', endpoints, tokens, tls: { ca }, root: { password }, pollMs: 2000, ups, runsQuorumOn }],
     hosts: hosts.map((host) => ({ ...host, password, tls: { ca } })),
-    channels: file.channels.map((channel) => ({ ...channel, cluster: 'lab' })),
-    roles: hasOwnRoles ? file.roles : labRoles,
-    approvals: hasOwnRoles ? file.approvals : { ...file.approvals, soloMs: file.approvals.soloMs ?? labSoloMs },
+    channels: fileConfig.channels.map((channel) => ({ ...channel, cluster: 'lab' })),
+    roles: hasOwnRoles ? fileConfig.roles : labRoles,
+    approvals: hasOwnRoles
+      ? fileConfig.approvals
+      : { ...fileConfig.approvals, soloMs: fileConfig.approvals.soloMs ?? labSoloMs },
     redis: { prefix },
-    http: { ...file.http, listen: { host: '127.0.0.1', port: linkPort }, publicUrl },
+    http: { ...fileConfig.http, listen: { host: '127.0.0.1', port: linkPort }, publicUrl },
   }
 }

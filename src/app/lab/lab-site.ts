@@ -1,4 +1,7 @@
-/** Starts what surrounds the lab's bot and worker: the simulator, a simulated UPS, and a private Redis unless REDIS_URL is set. */
+/**
+ * Starts the infrastructure that `quorum lab` runs its bot and worker against: the Proxmox simulator, a simulated UPS
+ * and, unless `REDIS_URL` is set, a private Redis server.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
@@ -17,14 +20,18 @@ import type { LabSettings } from '../lab-child.ts'
 
 interface LabSite {
   sim: RunningSim
-  /** Tells the bot and the worker where all of it is. */
+  /** The addresses and credentials to send to the bot and the worker. */
   settings: LabSettings
   close(): Promise<void>
 }
 
+/** Shuts the cluster down, after a 30-second countdown, once the UPS has ten minutes of runtime left. */
 const upsRule = { runtimeLeftMs: 600_000, countdownMs: 30_000, forceAfterMs: 60_000, stableForMs: 20_000 }
 
-/** The countdown begins 15 seconds after a power cut, and the battery outlasts the shutdown at any speed of the clock. */
+/**
+ * A battery sized so that the countdown begins 15 seconds after a power cut. It drains in real time, so it outlasts the
+ * shutdown at any speed of the simulated clock.
+ */
 const battery: Partial<UpsSettings> = {
   fullRuntimeSeconds: upsRule.runtimeLeftMs / 1000 + 15,
   rechargeSeconds: 60,
@@ -41,6 +48,7 @@ export async function startLabSite(simulator: SimOptions): Promise<LabSite> {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
 
   const sim = await startSim({ ...simulator, grant: 'setup-with-screens' })
+  // Give every node some pending package updates.
   for (const node of sim.cluster.nodes) node.updates = nextUpdates(sim.cluster, node)
   const ups = await startUps(sim.cluster, battery)
 
@@ -51,7 +59,7 @@ export async function startLabSite(simulator: SimOptions): Promise<LabSite> {
 
   const settings: LabSettings = {
     cluster: {
-      // Servers without a cluster each answer for themselves, so only one of them can be the endpoint.
+      // Without a cluster, each server only reports on itself, so use just one as the endpoint.
       endpoints: isClustered(sim) ? sim.endpoints : sim.endpoints.slice(0, 1),
       act: sim.token,
       read: sim.readToken,
@@ -66,7 +74,8 @@ export async function startLabSite(simulator: SimOptions): Promise<LabSite> {
     control: sim.control,
     linkPort: await findFreePort(),
     redisUrl: redis?.url,
-    // Each lab starts with a new cluster, so what an earlier lab stored in Redis must not be read.
+    // Use a new key prefix. Every lab starts with a new cluster, so it must not read what an earlier lab stored in
+    // Redis.
     prefix: `${config.redis.prefix}-lab-${randomUUID().slice(0, 8)}`,
   }
 

@@ -1,8 +1,8 @@
 /**
- * `quorum lab`: a whole Quorum in front of a simulated Proxmox cluster, for trying it out and for development.
+ * Runs `quorum lab`: a complete Quorum connected to a simulated Proxmox cluster, for trying it out and for development.
  *
- * This process runs the site of lab-site.ts. The bot and a worker are its child processes. A child that ends is started
- * again, so that people can kill one and see its jobs go on.
+ * This process hosts the simulator and its surroundings (see `lab-site.ts`). The bot and a worker run as child
+ * processes and are restarted if they exit, so users can kill one and watch its jobs continue.
  */
 
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
@@ -14,7 +14,7 @@ import { isClustered, startLabSite } from './lab-site.ts'
 
 interface LabOptions {
   simulator: SimOptions
-  /** Restarts the bot and the worker after each build. */
+  /** Whether to restart the bot and the worker after each build. */
   isWatching: boolean
   language: Language
   print: (line: string) => void
@@ -60,6 +60,7 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   const { sim, settings } = site
 
   const { clock } = sim.cluster
+  // Send the children the simulated time (`shows`), the real time (`at`) and the speed, so they can follow the clock.
   const readClock = () => ({ at: Date.now(), shows: clock.now() * 1000, speed: clock.speed })
   const bot = new LabChild('lab-bot', settings, readClock)
   let worker = new LabChild('lab-worker', settings, readClock)
@@ -69,7 +70,8 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
 
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
 
-  // No job of the former cluster may reach the new one, and a new worker remembers nothing.
+  // Extend the simulator's reset to replace the worker. That keeps jobs for the old cluster from reaching the new one,
+  // and discards the worker's in-memory state.
   const resetCluster = sim.reset
   const resets = new SerialQueue()
   let isClosing = false
@@ -104,10 +106,11 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   }
 }
 
-function suggestFirstLine(sim: RunningSim, { simulator, language }: LabOptions): string {
+/** Returns a first command for the user to try, which depends on the scenario. */
+function suggestFirstCommand(sim: RunningSim, { simulator, language }: LabOptions): string {
   const { firstLines } = texts[language]
 
-  // The blueprint creates the cluster itself, and refuses one with another name.
+  // Don't suggest `cluster create` here. The blueprint creates the cluster itself, and rejects one with another name.
   if (simulator.scenario === 'azuay') return firstLines.blueprint
   return isClustered(sim) || simulator.scenario === 'single' ? firstLines.vm : firstLines.cluster
 }
@@ -116,7 +119,7 @@ function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string, log
   const welcome = interpolate(texts[options.language].welcome, {
     version: sim.cluster.pve.full,
     chatUrl,
-    firstLine: suggestFirstLine(sim, options),
+    firstLine: suggestFirstCommand(sim, options),
     endpoints: sim.endpoints.join('  '),
     password: sim.root.password,
     control: sim.control,

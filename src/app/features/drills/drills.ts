@@ -1,9 +1,13 @@
 /**
- * Creates the services of drills: probes, stored reports and schedules, pictures, and messages to the channels.
- * A probe tests whether a guest answers. In the lab it finds the guest through the simulator's control port (`labControl`).
+ * Creates the services that drills use. A drill deliberately takes a node down to measure how HA recovers. It needs
+ * probes (tests of whether a guest responds), stored reports and schedules, image rendering, and a way to post to the
+ * chat.
  *
- * A drill's job can repeat a call after a crash. So the keys of cards are derived from the job, and a second call edits
- * the same card.
+ * In `quorum lab`, which runs against a simulated cluster, probes find their guests through the simulator's control
+ * port (`labControl`).
+ *
+ * A drill's job may repeat a call after a crash. The keys of its chat messages (cards) are therefore derived from the
+ * job, so that a repeated call edits the same card.
  */
 
 import { createScope } from '../../../cluster/nodes/ownership.ts'
@@ -29,7 +33,7 @@ import type { ClusterContext } from '../types.ts'
 import { openSignals } from '../watch/signals.ts'
 import { openEventLog } from '../watch/watch.ts'
 
-/** A snapshot of the watcher is used for two of its rounds, and this much longer. */
+/** Added to two polling rounds to get the maximum age of a usable snapshot from the cluster watcher. */
 const snapshotGraceMs = 1000
 
 const maxIncidentsToSearch = 50
@@ -41,17 +45,17 @@ export function openDrills(
   const { config, log, outbox, queueRedis, runs, recordCrypto } = runtime
   const { tz } = config.oncall
   const { incidents, posts } = openIncidents(runtime, lab)
-  const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
+  const eventLogs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
   const onlyCluster = nameOnlyCluster(config)
-  const guestScope = createScope(onlyCluster, [...logs.keys()], () => 'unknown')
+  const guestScope = createScope(onlyCluster, [...eventLogs.keys()], () => 'unknown')
 
   return {
-    // With several clusters, `limitDrillsTo` replaces the probes.
+    // With several clusters, `limitDrillsTo` replaces these probes with ones for the right cluster.
     ...openProbes(config.probes, labControl, { cluster: onlyCluster, read: async () => guestScope }),
     tz,
     nameOf: (identity) => runtime.access.nameOf(identity),
     proofMaxAgeMs: config.drills.proofMaxAgeMs,
-    // The clock of the simulator may be fast; a real cluster is asked less than once a second.
+    // Poll a real cluster less than once a second, and the simulator more often because its clock may run fast.
     polling:
       labControl === undefined ? { intervalMs: 1050, hasRealClock: true } : { intervalMs: 150, hasRealClock: false },
 
@@ -59,13 +63,14 @@ export function openDrills(
     ...openReportStore(queueRedis, runtime.prefix, recordCrypto),
     ...openScheduleServices<NewSchedule>(runtime, drillScheduleKind),
 
+    // Lets the drill reuse the cluster watcher's latest poll, if it is recent enough.
     async watcherSnapshot(cluster) {
-      const shared = await logs.get(cluster)?.sharedSnapshot<ClusterSnapshot>()
+      const shared = await eventLogs.get(cluster)?.sharedSnapshot<ClusterSnapshot>()
       if (!shared) return undefined
 
       const pollMs = config.clusters.find(({ name }) => name === cluster)?.pollMs ?? 0
       const ageMs = Date.now() - shared.at
-      // A slow cluster has older snapshots, and can least afford that the drill reads it all again.
+      // Accept older snapshots from a slow cluster, which can least afford having everything read a second time.
       const lagMs = runtime.nodes.get(cluster)?.pace.lagMs ?? 0
       const isFresh = Math.abs(ageMs) < (pollMs + lagMs) * 2 + snapshotGraceMs
       if (!isFresh) return undefined
@@ -73,6 +78,7 @@ export function openDrills(
       const snapshot = snapshotOfWatcher(shared)
       return snapshot && { ...snapshot, ageMs }
     },
+    // Starts a background task that brings the node back if Redis fails or loses the job during the drill.
     restoreWithoutRedis(about, restore) {
       const job = wholeJobId(about.drill)
       const readJobState = async () => {
@@ -90,6 +96,7 @@ export function openDrills(
       }
     },
 
+    // Announces the start or end of a drill in the job's thread and in the cluster's other channels.
     async postEvent({ kind, node, drill, at }) {
       const record = await runs.record(wholeJobId(drill))
       if (!record) throw new Error(`${drill} is not a job of this installation`)
@@ -101,7 +108,7 @@ export function openDrills(
       const key = `${card}.${drill}.${kind}`
       await outbox.put({ key, target, thread, language, message, order: CardStage.final })
 
-      // In other channels one card shows the start, and later the end.
+      // The other channels get a single card, which shows the start and is later edited to show the end.
       const order = kind === 'drill.started' ? CardStage.running : CardStage.final
       for (const other of posts(cluster).filter((post) => post.target !== target)) {
         const { language } = other.renderContext
@@ -112,9 +119,10 @@ export function openDrills(
     },
     reportEvents: (cluster, proxmox, events) =>
       createIncidentUpdater(runtime, { cluster, proxmox, lab, labControl }).report(events),
+    // Returns the incidents with events that the drill didn't predict, and how long each took to be acknowledged.
     async incidentsOf(cluster, drill) {
-      const all = await incidents.list({ cluster, limit: maxIncidentsToSearch })
-      return all
+      const recentIncidents = await incidents.list({ cluster, limit: maxIncidentsToSearch })
+      return recentIncidents
         .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobId(drill)))
         .map(({ id, learntAt, firstAckAt }) => {
           if (!firstAckAt) return { incident: id }
@@ -125,7 +133,7 @@ export function openDrills(
   }
 }
 
-/** Keeps the drill of one plan or job from probing the guests of another cluster. */
+/** Returns drill services whose probes can only reach the guests of `cluster`, for use by one plan or job. */
 export function limitDrillsTo(
   cluster: string,
   drills: DrillServices,

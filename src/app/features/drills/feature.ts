@@ -1,4 +1,7 @@
-/** Connects drills to the processes. A drill runs as a job, which a person orders or a schedule starts. */
+/**
+ * Wires drills (deliberate node failures that test HA) into the bot and worker processes. A drill runs as a job, which
+ * is either requested by a user or started by a schedule.
+ */
 import type { OwnWork } from '../../../core/work/own-work.ts'
 import type { DrillServices, Drills } from '../../../features/drills/drills.ts'
 import { nextSteps } from '../../../features/drills/next-step/offer-step.ts'

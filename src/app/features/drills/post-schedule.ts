@@ -1,10 +1,10 @@
 /**
- * Posts what happens to the runs of recurring drills: in the channels of the cluster, and where the drill was
- * scheduled.
+ * Posts the chat messages about a scheduled drill, such as one that takes a node down every Monday at 03:00. They go to
+ * the cluster's channels and to the channel in which the drill was scheduled.
  *
- * Each run has one card per channel, which is edited from its announcement to its outcome. Its key is made of the
- * schedule, the time of the run and the channel, so a call that is repeated after a crash posts nothing new. `order`
- * keeps an earlier stage from overwriting a later one.
+ * Each run has one message (card) per channel, which we edit as the run goes from announced to waiting to its outcome.
+ * The card's key is derived from the schedule, the run's due time and the channel, so a call that is repeated after a
+ * crash posts nothing new. `order` keeps an earlier stage from overwriting a later one.
  */
 
 import { copyCardKey } from '../../../core/cards/card-keys.ts'
@@ -24,29 +24,31 @@ import { nextRunAfter } from '../../../features/schedules/schedule.ts'
 import type { ScheduleActions } from '../../../features/schedules/schedule-manager.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 
+/** Creates the callbacks through which the scheduler posts. `getChannels` returns a cluster's alert channels. */
 export function postSchedules(
   { outbox, access, recordCrypto }: Runtime,
-  posts: (cluster: string) => readonly IncidentChannel[],
+  getChannels: (cluster: string) => readonly IncidentChannel[],
   now: () => number,
 ): Omit<ScheduleActions<DrillSchedule>, 'checkConditions' | 'start'> {
-  const listPosts = (schedule: DrillSchedule): readonly IncidentChannel[] => {
-    const clusterPosts = posts(schedule.cluster)
+  const listChannels = (schedule: DrillSchedule): readonly IncidentChannel[] => {
+    const clusterChannels = getChannels(schedule.cluster)
     const { target } = schedule
-    return clusterPosts.some((post) => post.target === target)
-      ? clusterPosts
-      : [...clusterPosts, { target, renderContext: createRenderContext(strings, access, schedule) }]
+    return clusterChannels.some((channel) => channel.target === target)
+      ? clusterChannels
+      : [...clusterChannels, { target, renderContext: createRenderContext(strings, access, schedule) }]
   }
 
   const toCardKey = (schedule: DrillSchedule, at: number, target: Target) =>
     copyCardKey(announcementId(schedule, at), recordCrypto.name(target).slice(0, 8))
 
+  /** Posts or edits, in every channel, the card of the run that is due at `at`. */
   const putCards = async (
     schedule: DrillSchedule,
     at: number,
     order: number,
     buildCard: (context: RenderContext) => Message,
   ) => {
-    for (const { target, renderContext } of listPosts(schedule)) {
+    for (const { target, renderContext } of listChannels(schedule)) {
       const key = toCardKey(schedule, at, target)
       await outbox.put({ key, target, message: buildCard(renderContext), language: renderContext.language, order })
     }
@@ -62,8 +64,8 @@ export function postSchedules(
       const buildCard = (context: RenderContext) => outcomeCard(schedule, { at, outcome, next }, context)
       await putCards(schedule, at, CardStage.final, buildCard)
 
-      // An edited card notifies nobody, so the outcome is also a new line in its thread.
-      for (const { target, renderContext } of listPosts(schedule)) {
+      // Editing a card doesn't notify anyone, so also post the outcome as a new reply in its thread.
+      for (const { target, renderContext } of listChannels(schedule)) {
         const thread = toCardKey(schedule, at, target)
         const message = { ...buildCard(renderContext), thread }
         const { language } = renderContext

@@ -1,8 +1,9 @@
 /**
- * Names, every Monday morning, the HA groups that no drill has tested for a long time.
+ * Posts a reminder every Monday morning that lists the HA groups whose failover no drill has tested for a long time. It
+ * is enabled by `drills.remind: weekly`.
  *
- * With `drills.remind: weekly`, every worker does so every ten minutes, for 24 hours from 9:00. The card has the same
- * key each time, so it is posted once, even if no worker was running at 9:00.
+ * Every worker tries to post it every ten minutes during the 24 hours from Monday 09:00, so it goes out even if no
+ * worker was running at 09:00. All attempts use the same message key, so it is only posted once.
  */
 
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -26,15 +27,16 @@ export function startDrillReminder(
 ) {
   const { config, loops, outbox, recordCrypto } = runtime
   const { posts } = openIncidents(runtime, lab)
-  const views = openQuorumCheckedReaders(runtime)
+  const readers = openQuorumCheckedReaders(runtime)
 
   const remind = async (cluster: string, monday: number) => {
-    const signal = views.get(cluster).pace.signal('background')
-    const groups = await readProvenGroups(views.get(cluster), drills, { cluster, signal, now: now() })
+    const signal = readers.get(cluster).pace.signal('background')
+    const groups = await readProvenGroups(readers.get(cluster), drills, { cluster, signal, now: now() })
     if (!groups.some(({ overdue }) => overdue)) return
 
     const sources = openOwnPlaceSources(config, runtime.environment)
-    const obstacles = await readObstacles(views.get(cluster), sources, { cluster, signal })
+    // Find the nodes that we shouldn't suggest for a drill, such as one whose loss would cost the cluster its quorum.
+    const obstacles = await readObstacles(readers.get(cluster), sources, { cluster, signal })
     for (const { target, renderContext } of posts(cluster)) {
       const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext, obstacles)
       const key = `overdue-${recordCrypto.name([cluster, monday, target]).slice(0, 12)}`
@@ -43,6 +45,7 @@ export function startDrillReminder(
   }
 
   const check = async ({ fail }: Pick<Round, 'fail'>): Promise<void> => {
+    // Find the first Monday 09:00 since this time yesterday. If that is still ahead, no reminder is due.
     const monday = findNextCronTime({ pattern: mondayMorning, tz: config.oncall.tz }, now() - dayMs)
     if (monday === undefined || monday > now()) return
     for (const { name: cluster } of config.clusters) {

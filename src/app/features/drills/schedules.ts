@@ -1,7 +1,8 @@
 /**
- * Starts the runs of scheduled drills, which take a node down while nobody may be watching.
+ * Starts the runs of scheduled drills, which deliberately take a node down, possibly while nobody is watching.
  *
- * A run starts only if a fresh plan is no riskier than the approved one. ../scheduled-runs.ts has the other conditions.
+ * We plan the drill again before each run, and only start it if the new plan is no riskier than the one that was
+ * approved. See `../scheduled-runs.ts` for the other conditions.
  */
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -22,15 +23,15 @@ import type { WorkerContext } from '../types.ts'
 import { limitDrillsTo } from './drills.ts'
 import { postSchedules } from './post-schedule.ts'
 
-interface Parts extends Pick<WorkerContext, 'config' | 'environment' | 'jobs'> {
+interface DrillScheduleOptions extends Pick<WorkerContext, 'config' | 'environment' | 'jobs'> {
   lab?: boolean
   drills: DrillServices
-  /** Milliseconds since 1970. Tests set their own clock. */
+  /** Returns the current Unix time in milliseconds. Tests pass their own clock. */
   now?: () => number
 }
 
-export function startDrillSchedules(runtime: Runtime, parts: Parts) {
-  const { config, environment, drills, jobs, lab = false, now = Date.now } = parts
+export function startDrillSchedules(runtime: Runtime, options: DrillScheduleOptions) {
+  const { config, environment, drills, jobs, lab = false, now = Date.now } = options
   const { posts, incidents } = openIncidents(runtime, lab)
   const factSources = { work: runtime.work, incidents, power: openOwnPlaceSources(config, environment) }
 
@@ -38,15 +39,16 @@ export function startDrillSchedules(runtime: Runtime, parts: Parts) {
   const loop = 'drill-schedules'
   return startScheduler(runtime, { kind: drillScheduleKind, loop, config, jobs, cards, now, planRun })
 
+  /** Plans the drill against the cluster's current state. Returns its job, or the reasons for skipping the run. */
   async function planRun(schedule: DrillSchedule, _at: number, views: Clusters): Promise<PlannedRun> {
     const { cluster, approved, order, language } = schedule
     const signal = views.get(cluster).pace.signal('background')
-    const ownDrills = limitDrillsTo(cluster, drills, { runtime, environment, clients: views })
+    const clusterDrills = limitDrillsTo(cluster, drills, { runtime, environment, clients: views })
     const powerDevices = openPowerDevices(runtime, environment, cluster)
-    const services = { ...factSources, drills: ownDrills, powerDevices }
+    const services = { ...factSources, drills: clusterDrills, powerDevices }
     const facts = await readDrillFacts(views.get(cluster), { ...order, services, cluster, signal })
     const { nodes } = facts.look.ha
-    // This throws if the node has left the cluster.
+    // Throw if the node has left the cluster.
     findNode(nodes, order.node, cluster)
 
     const plan = planDrill(facts, order)
@@ -58,6 +60,7 @@ export function startDrillSchedules(runtime: Runtime, parts: Parts) {
       worker: 'drill',
       payload: order,
       drilled: listDrillTargets([plan]),
+      // The job is timed by this node's clock, so prefer a node that stays up.
       node: findOtherNode(nodes, order.node),
       title: interpolate(drillJobTexts[language].title, { node: nameFaultTarget(order), kind }),
       shows: drillFields(plan, order, strings[language]),

@@ -1,10 +1,9 @@
 /**
- * Connects the conversations about alerts to their incidents.
+ * Links chat conversations to the incidents that they are about. This serves two purposes:
  *
- * Somebody who answers in the thread of an alert means that incident and its cluster, without naming them.
- *
- * A change that somebody orders in a direct message during an incident gets a trace, a message in the incident's thread
- * for their colleagues to see.
+ * - A user who replies in an alert's thread doesn't have to specify the incident or its cluster.
+ * - If a user requests a change in a direct message during an incident, we mirror it in the incident's thread so that
+ *   their colleagues can see it. That copy is called a trace.
  */
 import type { ChatSender } from '../../../engine/messaging/delivery.ts'
 import { AlertThreads } from '../../../features/incidents/cards/alert-threads.ts'
@@ -18,7 +17,9 @@ import { findThreadBelow } from '../../thread-below.ts'
 
 interface OpenAlerts {
   alerts: Alerts
-  /** Makes a sender update the traces of a card before it delivers the card. */
+  /**
+   * Modifies a sender so that it updates a message's traces, if there are any, before it posts or edits the message.
+   */
   withTraces(sender: ChatSender): ChatSender
 }
 
@@ -47,8 +48,8 @@ export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAl
       const post = sender.post.bind(sender)
       const edit = sender.edit.bind(sender)
       return Object.assign(sender, {
-        post: (...call: Parameters<typeof post>) => traces.follow(call[0]).then(() => post(...call)),
-        edit: (...call: Parameters<typeof edit>) => traces.follow(call[0]).then((): unknown => edit(...call)),
+        post: (...args: Parameters<typeof post>) => traces.follow(args[0]).then(() => post(...args)),
+        edit: (...args: Parameters<typeof edit>) => traces.follow(args[0]).then((): unknown => edit(...args)),
       })
     },
   }

@@ -1,7 +1,9 @@
 /**
- * Connects incidents to the processes.
+ * Wires incidents into the bot and worker processes. An incident collects the events of one failure, such as a node
+ * going down, in a single chat message.
  *
- * Workers open and update incidents. The bot takes the clicks on their cards, and follows the conversations below them.
+ * Workers open and update incidents. The bot handles the buttons on those messages and the conversations in their
+ * threads.
  */
 
 import { incidentClicks } from '../../../features/incidents/cards/incident-clicks.ts'
@@ -16,7 +18,7 @@ import { startIncidentUpdaters, startVerdictPosters } from './updaters.ts'
 declare module '../../../core/services.ts' {
   interface Services {
     incidents: Incidents
-    /** Only the bot of the installation knows the threads of alerts. */
+    /** Links alert threads to their incidents. Only the installation's bot has this service. */
     alerts?: Alerts
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Opens the incidents in Redis, and finds the channels that they are posted to.
+ * Provides access to the incidents in Redis, and to the chat channels in which they are posted.
  *
- * An `IncidentChannel` is one such channel, with the language and time zone in which its cards are written. Other
- * features use the same list for their own messages about a cluster.
+ * Each channel is an `IncidentChannel`, which includes the language and time zone for its messages. Other features use
+ * the same list of channels for their own messages about a cluster.
  */
 import type { Language } from '../../../core/language.ts'
 import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
@@ -11,10 +11,14 @@ import { IncidentService } from '../../../features/incidents/incident-service.ts
 import { IncidentStore } from '../../../features/incidents/incident-store.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 
+/**
+ * Returns the incident store, the incident service, and `posts`, a function that lists a cluster's channels. `lab` is
+ * whether we are running against a simulated cluster.
+ */
 export function openIncidents(runtime: Runtime, lab: boolean) {
   const { access, outbox, audit } = runtime
   const store = new IncidentStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto)
-  const posts = (cluster: string) => listPosts(runtime, cluster, { lab })
+  const posts = (cluster: string) => listChannels(runtime, cluster, { lab })
 
   const incidents = new IncidentService({
     store,
@@ -27,8 +31,11 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
   return { store, posts, incidents }
 }
 
-/** Lists the channels of a cluster, each with its language. If none is configured, only the lab posts, to its own chat. */
-function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): IncidentChannel[] {
+/**
+ * Returns the channels that receive a cluster's alerts. If no channels are configured, the lab posts to its own web
+ * chat, and a real installation posts nowhere.
+ */
+function listChannels(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): IncidentChannel[] {
   const { channels, oncall } = runtime.config
   const renderContextIn = (language: Language = 'en'): RenderContext =>
     createRenderContext(strings, runtime.access, { language, tz: oncall.tz })
@@ -36,7 +43,8 @@ function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean })
   if (channels.length === 0 && lab) {
     const labChat: IncidentChannel = {
       target: 'web:general',
-      // Posts are kept for the life of a process, and the person in the lab can change their language.
+      // Use a getter because callers keep this object for the life of the process, and the lab's user can switch
+      // languages.
       get renderContext(): RenderContext {
         return renderContextIn(runtime.labLanguage?.read())
       },
@@ -44,6 +52,7 @@ function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean })
     return [labChat]
   }
 
+  // A channel without a `cluster` setting receives the alerts of all clusters.
   return channels
     .filter((channel) => (channel.cluster ?? cluster) === cluster)
     .flatMap(({ post, language }) => post.map((target) => ({ target, renderContext: renderContextIn(language) })))

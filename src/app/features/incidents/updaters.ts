@@ -1,10 +1,12 @@
 /**
- * Starts the loops that turn what the watcher has seen into incidents.
+ * Starts the background loops that turn cluster events into incidents in the chat.
  *
- * The watcher writes events, such as a node that went offline, to a log in Redis. For each cluster, an
- * `IncidentUpdater` groups them into incidents and updates their cards, an `OutageFollower` checks how a shutdown of
- * the whole cluster ends, and a `VerdictPoster` says why a node went down. A cluster with a UPS also gets the loop that
- * reports power cuts.
+ * The cluster watcher writes events, such as a node going offline, to a log in Redis. For each cluster we then run:
+ *
+ * - an `IncidentUpdater`, which groups the events into incidents and updates their chat messages
+ * - an `OutageFollower`, which checks how a shutdown of the whole cluster ends
+ * - a `VerdictPoster`, which explains why a node went down
+ * - if the cluster has a UPS, a loop that reports power cuts
  */
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
@@ -36,11 +38,16 @@ interface UpdaterOptions {
   cluster: string
   proxmox: Proxmox
   lab: boolean
+  /** The address of the simulator's control port. Undefined for a real cluster. */
   labControl: string | undefined
+  /** A longer pause for the loop while it is idle. */
   restMs?: number | undefined
 }
 
-/** Any number of updaters may work on one cluster, so a job that has an event to report creates its own. */
+/**
+ * Creates an updater without starting its loop. Any number of updaters may work on the same cluster, so a job that has
+ * an event to report creates its own.
+ */
 export function createIncidentUpdater(
   runtime: Runtime,
   { cluster, proxmox, lab, labControl, restMs }: UpdaterOptions,
@@ -48,7 +55,8 @@ export function createIncidentUpdater(
   const { store, posts } = openIncidents(runtime, lab)
   const { config, recordCrypto, outbox, log, expectations, access } = runtime
   const oncall = openOncall(runtime)
-  // After a reset the lab counts its events from 1 again, while the cards of the earlier incidents remain.
+  // After a reset, the lab numbers its events from 1 again while the old incidents' messages remain in the chat.
+  // Include the reset count in the IDs to keep them unique.
   const { labResets } = runtime.environment
   const makeId = (value: unknown) => recordCrypto.name(labResets ? [labResets, value] : value)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
@@ -57,6 +65,7 @@ export function createIncidentUpdater(
   const { pollMs } = config.clusters.find(({ name }) => name === cluster)!
   const events = openEventLog(runtime, cluster)
   const devices = openPowerDevices(runtime, { labControl }, cluster)
+  // For an urgent alert, reuse the HA status from the watcher's latest poll if it is still fresh.
   const read: ReadCluster = (options) => {
     const isForAlert = options.wait === 'urgent'
     return readCluster(proxmox, { ...options, haEntries: isForAlert ? runtime.polledHa.findFresh(cluster) : undefined })
@@ -71,15 +80,18 @@ export function createIncidentUpdater(
     outbox,
     posts: posts(cluster),
     expectations: () => expectations.list(cluster),
+    // An event that a running job expected is posted as a reply to that job instead of opening an incident.
     async showExpected({ job, shown: { card, ...place } }, event) {
       const context = createRenderContext(strings, access, { ...place, tz: config.oncall.tz })
       const message = expectedEventCard(await omitDowntimeInDrill(event, () => runtime.runs.record(job)), context)
       const step = findStep(event)
+      // The start and end of a step, such as fencing a node, share a topic, and users only see a topic's last reply. A
+      // redundant event is only shown to scripts.
       const reply: Reply = { ...message, job, thread: place.thread }
       if (step) reply.topic = `${card}.${job}.${makeId(step.subject)}`
       if (isImplied(event)) reply.isForPrograms = true
 
-      // A beginning that is shown again after a crash must not replace its end.
+      // Rank a step's end higher, so that a start that is posted again after a crash can't replace it.
       const order = step?.isEnd ? CardStage.final + 1 : CardStage.final
       const key = `${card}.${job}.${makeId(event.key)}`
       const routed = routeReply({ ...place, key, order, message: reply })
@@ -104,7 +116,7 @@ export function createIncidentUpdater(
   })
 }
 
-/** Starts the loops that update the incidents of each cluster. Every worker process runs these loops. */
+/** Starts the incident, shutdown and power cut loops for each cluster. Every worker process runs them. */
 export function startIncidentUpdaters(
   runtime: Runtime,
   clusters: { get(name: string): Proxmox },
@@ -130,7 +142,7 @@ export function startIncidentUpdaters(
   })
 }
 
-/** Starts the loop that tells why a node went down, for each cluster. Every worker process runs these loops too. */
+/** Starts one loop per cluster that explains why a node went down. Every worker process runs them. */
 export function startVerdictPosters(
   runtime: Runtime,
   clusters: { get(name: string): Proxmox },

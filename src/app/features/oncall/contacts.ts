@@ -1,8 +1,9 @@
 /**
- * Looks up how a person is reached: their chat accounts, their push contacts and their language.
+ * Looks up how to notify a person: their chat accounts, their push notification contacts and their language.
  *
- * A person is named as in the rotation, by a name under `people:` in quorum.yaml or by an account such as `slack:U123`.
- * Every process knows which push services (ntfy, Pushover) somebody has, but only workers have the secrets to use them.
+ * The `person` arguments take the same form as the on-call rotation: either a name under `people:` in `quorum.yaml`, or
+ * an account such as `slack:U123`. Every process knows which push services (ntfy, Pushover) a person uses, but only
+ * workers have the secrets needed to send to them.
  */
 import { readFileSync } from 'node:fs'
 import { isGroup } from '../../../config/people-kinds.ts'
@@ -15,11 +16,14 @@ import { pushServices } from '../../../features/incidents/oncall/push/push.ts'
 import type { PushContacts } from '../../../features/incidents/oncall/push/push-steps.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 
-/** The rotation can also name an account, which need not have a person. */
+/** Finds a `people:` entry by name or account. An account in the rotation doesn't need to have an entry. */
 const findPerson = ({ people }: Config, person: string): Config['people'][number] | undefined =>
   people.find(({ name, ids }) => name === person || ids.includes(person))
 
-/** A person's accounts on the platforms that are configured, and their push services. Every process knows these. */
+/**
+ * Returns a person's accounts on the configured chat platforms, and the names of their push services. Works in every
+ * process.
+ */
 export function findReach(config: Config, person: string): Reach {
   const configured = findPerson(config, person)
   const isAccount = person.includes(':') && !isGroup(person)
@@ -31,7 +35,7 @@ export function findReach(config: Config, person: string): Reach {
   }
 }
 
-/** Returns the lookup of a person's push contacts. Only workers have these secrets. */
+/** Returns a function that looks up a person's push contacts. They include secrets that only workers have. */
 export function loadPushContacts(config: Config): (person: string) => PushContacts {
   const contactsByName = new Map<string | undefined, PushContacts>()
   for (const { name, ntfy, pushover } of config.people) {
@@ -45,15 +49,19 @@ export function loadPushContacts(config: Config): (person: string) => PushContac
   return (person) => contactsByName.get(findPerson(config, person)?.name) ?? {}
 }
 
+/** Creates the per-person lookups that the code for sending notifications needs. */
 export function openRecipients({ config, access, queueRedis, prefix }: Runtime) {
   const preferences = new RedisPreferences(queueRedis, prefix, access)
+  // Use the person's first account, or a stand-in identity if we find none.
   const identityOf = (person: string): Identity => findPerson(config, person)?.ids[0] ?? `pushover:${person}`
 
   return {
     reachOf: (person: string): Reach => findReach(config, person),
     identityOf,
 
-    /** The language that the person has set by command, else the configured one. */
+    /**
+     * Returns the person's language and time zone. A language that they set by command overrides the configured one.
+     */
     async renderContextOf(person: string, account: Identity = identityOf(person)): Promise<RenderContext> {
       const configured = findPerson(config, person)
       const language = (await preferences.language(account)) ?? configured?.language ?? 'en'

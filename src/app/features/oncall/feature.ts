@@ -1,9 +1,10 @@
 /**
- * Connects on-call to the processes: the rotation, pages (a person calls another with `page`), the external pager and the
- * heartbeat.
+ * Wires the on-call features into the bot and worker processes: the rotation, pages (one user calling another with
+ * `page`), the external pager service, and the heartbeat that tells an outside monitor that Quorum is alive.
  *
- * The secrets are split. Workers have those that send to phones and to the pager, so they do the notifying. The bot has the one
- * that verifies the pager's webhook, by which Quorum learns what people have done with an alert there.
+ * The secrets are split between the processes. Workers have the ones for sending to phones and to the pager, so they
+ * send the notifications. The bot has the one that verifies the pager's webhook, through which we learn what users did
+ * with an alert in the pager.
  */
 
 import { followWindows, followWindowsIntervalMs } from '../../../features/incidents/follow-windows.ts'
@@ -30,6 +31,7 @@ export const oncallFeature = {
     pages: openPages(runtime, openIncidents(runtime, lab).incidents),
   }),
   clicks: () => pageClicks,
+  // The heartbeat sends test messages through the outbox to check that the bot still delivers messages.
   extendBot: ({ runtime }) => ({ senders: runtime.config.heartbeat ? [probeSender] : [] }),
 
   startInBot({ runtime, services }): RunningInBot {
@@ -41,6 +43,7 @@ export const oncallFeature = {
   },
 
   startInWorker({ runtime, services }) {
+    // Maintain the maintenance windows that last until their node is back online.
     for (const cluster of services.clusterNames) {
       runtime.loops.start({ name: 'maintenance', cluster, intervalMs: followWindowsIntervalMs }, () =>
         followWindows(services.clusters.get(cluster), services, cluster),

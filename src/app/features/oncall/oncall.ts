@@ -1,9 +1,11 @@
 /**
- * Starts the loops that call people, and opens their stores.
+ * Starts the background loops that notify people, and creates the stores and clients that they need. There are three
+ * loops:
  *
- * One loop notifies those on call about open incidents, and keeps the external pager (PagerDuty's API) up to date. One
- * follows the pages that people send each other. One sends the heartbeat, a regular request to an outside monitor,
- * which raises the alarm when Quorum itself has gone silent.
+ * - `oncall` notifies the people on call about open incidents, and keeps the external pager (PagerDuty's API) up to
+ *   date.
+ * - `pages` follows up on the pages that users send each other with the `page` command.
+ * - `heartbeat` sends a regular request to an outside monitor, which raises the alarm if Quorum itself goes silent.
  */
 
 import { isCritical } from '../../../engine/loops/list.ts'
@@ -33,7 +35,7 @@ import { loadPushContacts, openRecipients } from './contacts.ts'
 export const openOncall = ({ config, queueRedis, prefix, recordCrypto, audit, now, team }: Runtime): OncallStore =>
   new OncallStore({ redis: queueRedis, prefix, recordCrypto, plan: config.oncall, team, audit: audit.log.append, now })
 
-/** Opens what `page` sends with. */
+/** Creates the service through which the `page` command notifies a user. */
 export function openPages(runtime: Runtime, incidents: Incidents): PageService {
   const { queueRedis: redis, prefix, recordCrypto, outbox, cards, audit } = runtime
   const store = new PageStore({ redis, prefix, recordCrypto })
@@ -53,13 +55,13 @@ type IncidentParts = Pick<ReturnType<typeof openIncidents>, 'incidents' | 'posts
 
 const notifyIntervalMs = 1000
 
-/** Starts on-call notifications, pages, the pager and the heartbeat. Every worker runs them. */
+/** Starts the three loops. The heartbeat only runs if it is configured. Every worker process calls this. */
 export function startOncall(runtime: Runtime, { incidents, posts }: IncidentParts): { close(): Promise<void> } {
   const { loops, processReports } = runtime
   const oncall = openOncall(runtime)
   const pager = openPager(runtime, incidents, oncall)
   const pages = openPages(runtime, incidents)
-  const pushes = openPushQueue(runtime, { incidents, posts }, pages)
+  const pushQueue = openPushQueue(runtime, { incidents, posts }, pages)
   const { reachOf, renderContextOf } = openRecipients(runtime)
 
   const notifier = new OncallNotifier({
@@ -70,18 +72,20 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
     posts,
     clusterNames: runtime.config.clusters.map(({ name }) => name),
     accountsOf: (person) => reachOf(person).accounts,
-    push: { queue: pushes, servicesOf: (person) => reachOf(person).services },
+    push: { queue: pushQueue, servicesOf: (person) => reachOf(person).services },
     renderContextOf,
     updatePager: pager && ((incident, context) => pager.update(incident, context)),
   })
 
   const running = [
     loops.start({ name: 'oncall', intervalMs: notifyIntervalMs }, () => notifier.notify()),
-    loops.start({ name: 'pages', intervalMs: notifyIntervalMs }, () => pages.follow(pushes)),
+    loops.start({ name: 'pages', intervalMs: notifyIntervalMs }, () => pages.follow(pushQueue)),
   ]
 
   const heartbeat = openHeartbeat(runtime)
   if (heartbeat) {
+    // Withhold the heartbeat while a critical loop is broken, so that the outside monitor raises the alarm. `skip`
+    // keeps a withheld heartbeat from counting as a successful round.
     const sendIfAlertsWork = async ({ skip }: Round): Promise<void> => {
       if (listBrokenLoops(await processReports.list()).some(isCritical)) return skip()
 
@@ -94,14 +98,15 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   return {
     async close() {
       await Promise.all([stopAll(running), pager?.close()])
-      await pushes.close()
+      await pushQueue.close()
     },
   }
 }
 
+/** Creates the queue that sends push notifications (ntfy and Pushover) about incidents and pages. */
 function openPushQueue(runtime: Runtime, { incidents, posts }: IncidentParts, pages: PageService): PushQueue {
   const { config, access } = runtime
-  const application = config.oncall.pushover
+  const pushoverApp = config.oncall.pushover
   const oncall = openOncall(runtime)
   const responders = {
     ...openRecipients(runtime),
@@ -117,11 +122,12 @@ function openPushQueue(runtime: Runtime, { incidents, posts }: IncidentParts, pa
     readSubject: (cause) =>
       cause.kind === 'page' ? pages.readSubject(cause.id) : readIncidentSubject(cause, incidents, responders, oncall),
     contactsOf: loadPushContacts(config),
-    pushover: application?.token && new Pushover({ url: application.url, token: application.token }),
+    pushover: pushoverApp?.token && new Pushover({ url: pushoverApp.url, token: pushoverApp.token }),
     now: Date.now,
   })
 }
 
+/** Creates the object that mirrors incidents to the external pager, or returns `undefined` without a pager key. */
 function openPager(runtime: Runtime, incidents: Incidents, oncall: OncallStore): PagerSync | undefined {
   const { pager, tz } = runtime.config.oncall
   if (!pager?.key) return undefined
@@ -152,7 +158,7 @@ function openHeartbeat(runtime: Runtime): Heartbeat | undefined {
     cards,
     intervalMs: config.heartbeat.intervalMs,
     watched: () => Promise.all(logs.map(async ({ log, pollMs }) => ({ polledAt: await log.lastPolledAt(), pollMs }))),
-    // Only the message is kept: other parts of the error can contain the URL, which is a secret.
+    // Keep only the error's message. Its other properties can contain the URL, which is a secret.
     send: () => sendHeartbeat(url).catch(({ message }: Error) => Promise.reject(new Error(message))),
     now: Date.now,
   })

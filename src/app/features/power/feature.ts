@@ -1,8 +1,9 @@
 /**
- * Connects the shutdown and start of a whole cluster, and the UPS that can order them, to the processes.
+ * Wires cluster power management into the bot and worker processes: shutting down and starting a whole cluster, and the
+ * UPS that can trigger this in a power cut.
  *
- * Workers follow each UPS, and offer `cluster start` when the nodes are back. The bot takes the button that aborts the countdown
- * to a shutdown.
+ * Workers monitor each UPS, and suggest `cluster start` in the chat once the nodes are back. The bot handles the button
+ * that aborts the countdown to a shutdown.
  */
 import { explainOutage } from '../../../features/power/planned-outage.ts'
 import type { Power } from '../../../features/power/power.ts'

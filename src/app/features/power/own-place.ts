@@ -1,4 +1,7 @@
-/** Gives src/cluster/hosts/own-place.ts its sources: the setting `runsQuorumOn`, and the addresses of this machine and of Redis. */
+/**
+ * Supplies the facts from which `src/cluster/hosts/own-place.ts` works out whether Quorum itself runs on a cluster that
+ * it manages (its "own place"): the `runsQuorumOn` setting, and the addresses of this machine and of Redis.
+ */
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import type { OwnPlace, OwnPlaceSources } from '../../../cluster/hosts/own-place.ts'
@@ -6,7 +9,7 @@ import type { Config, Environment } from '../../../config.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { type Network, resolveRedisMachine } from '../../../features/doctor/location-checks.ts'
 
-/** This machine, and the names that it can resolve. */
+/** Lists this machine's IP addresses and resolves hostnames. A failed lookup returns an empty list. */
 export const network: Network = {
   own: () =>
     Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address.toLowerCase())),
@@ -16,6 +19,7 @@ export const network: Network = {
   },
 }
 
+/** Returns `{ network }` to spread into an options object, or `{}` when the cluster is simulated. */
 export const networkOption = ({ labControl }: Environment): { network?: Network } =>
   labControl === undefined ? { network } : {}
 
@@ -28,8 +32,9 @@ export function openOwnPlaceSources({ clusters }: Config, environment: Environme
   }
 }
 
-export function toOwnPlace(stated: Config['clusters'][number]['runsQuorumOn']): OwnPlace {
-  if (stated?.guest !== undefined) return { kind: 'guest', vmid: stated.guest }
-  if (stated?.node !== undefined) return { kind: 'node', node: stated.node }
+/** Converts a cluster's `runsQuorumOn` setting, which specifies either a guest or a node. */
+export function toOwnPlace(setting: Config['clusters'][number]['runsQuorumOn']): OwnPlace {
+  if (setting?.guest !== undefined) return { kind: 'guest', vmid: setting.guest }
+  if (setting?.node !== undefined) return { kind: 'node', node: setting.node }
   return { kind: 'not-stated' }
 }

@@ -1,9 +1,9 @@
 /**
- * Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration.
+ * Creates the `power` service, which gives `cluster shutdown` and `cluster start` access to three things:
  *
- * The record says what a shutdown has stopped, so that the start can bring the same back. The UPS is read from a server
- * of NUT (Network UPS Tools). The configuration can also say where Quorum itself runs, since a shutdown of that node or
- * guest ends Quorum too.
+ * - The shutdown record, which lists what a shutdown stopped so that `cluster start` can bring the same things back.
+ * - The UPS, which we read from a NUT (Network UPS Tools) server.
+ * - Where Quorum itself runs, because shutting down that node or guest stops Quorum too.
  */
 import type { Config } from '../../../config.ts'
 import { readNutUps } from '../../../features/power/nut/client.ts'
@@ -23,11 +23,16 @@ export function openPower({ config, environment, queueRedis, prefix, recordCrypt
   const findCluster = (name: string) => config.clusters.find((cluster) => cluster.name === name)
   const findUpsRule = (cluster: string) => findCluster(cluster)?.ups?.shutdown
 
+  /**
+   * Reads the UPS and interprets the result using the stored state, for example to presume a status if it doesn't
+   * respond.
+   */
   async function readUps(cluster: string): Promise<UpsReading> {
     const reading = await readUpsOf(findCluster(cluster))
     if (reading.state === 'not-configured') return reading
 
-    // Only the monitor follows the UPS, so this reader has witnessed nothing and goes by what is stored.
+    // Only the UPS monitor polls continuously. We have no observations of our own, so pass an empty set and rely on the
+    // stored state.
     const state = await upsStates.read(cluster)
     const witnessed = new UpsObserver().recall()
     return judgeReading(state, { reading, witnessed, rule: findUpsRule(cluster), nowMs: Date.now() })
@@ -44,6 +49,7 @@ export function openPower({ config, environment, queueRedis, prefix, recordCrypt
   }
 }
 
+/** Reads the cluster's UPS from its NUT server, without interpreting the result. */
 export async function readUpsOf(cluster: Cluster | undefined): Promise<UpsReading> {
   return cluster?.ups ? readNutUps(cluster.ups) : { state: 'not-configured' }
 }

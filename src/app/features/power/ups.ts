@@ -1,11 +1,11 @@
 /**
- * Starts the loops that follow the UPS of a cluster through a power cut.
+ * Starts the background loops that monitor a cluster's UPS and react to a power cut.
  *
- * The monitor reads the UPS every two seconds and applies the cluster's rule, which can count down and then order the
- * shutdown as a job. The reporter turns what the monitor has stored into an incident. They are separate loops, so that
- * a failure to report does not hold up the shutdown.
+ * The monitor reads the UPS every two seconds and applies the cluster's shutdown rule, which can start a countdown and
+ * then queue the shutdown as a job. The reporter turns the state that the monitor stored into an incident in the chat.
+ * They are separate loops so that a failure to report can't delay the shutdown.
  *
- * The state of an outage is in Redis, so after a crash any worker goes on from there.
+ * The state of an outage is kept in Redis, so any worker can continue after a crash.
  */
 
 import type { Enqueue } from '../../../core/order.ts'
@@ -27,7 +27,7 @@ const pollIntervalMs = 2000
 const reportIntervalMs = 500
 const pagerIntervalMs = 5000
 
-/** A job needs a place for its card, also if nobody can read it there. */
+/** Used if the cluster has no channel. Every job needs a channel for its message, even if nobody can read it there. */
 const fallbackChannel = { target: 'web:general', language: 'en' } as const
 
 interface Options {
@@ -35,7 +35,7 @@ interface Options {
   lab: boolean
 }
 
-/** Starts to follow the UPS of each cluster that has one. Every worker process does. */
+/** Starts monitoring the UPS of each cluster that has one. Every worker process calls this. */
 export function startUpsMonitors(runtime: Runtime, options: Options): { close(): Promise<unknown> } {
   const { config, log, loops, queueRedis, prefix, recordCrypto } = runtime
   const clusters = config.clusters.filter(({ ups }) => ups !== undefined)
@@ -46,13 +46,14 @@ export function startUpsMonitors(runtime: Runtime, options: Options): { close():
     const monitor = openMonitor(runtime, { ...options, cluster, store })
     running.push(loops.start({ name: 'ups', cluster, intervalMs: pollIntervalMs }, () => monitor.poll()))
 
-    // The pager has a loop of its own, because it is often out of reach in a power failure.
+    // Resolve a stored pager alert once its outage is over. This gets its own loop because the pager is often
+    // unreachable during a power cut.
     const send = openPagerClient(runtime)
     if (!send) continue
 
     const warn = ({ message }: Error) => log.warn({ cluster, error: message }, 'the pager was not told of the outage')
-    const sync = () => resolveFormerPagerAlert({ cluster, store, send, onRefused: warn })
-    running.push(loops.start({ name: 'former-pager-alerts', cluster, intervalMs: pagerIntervalMs }, sync))
+    const resolveAlert = () => resolveFormerPagerAlert({ cluster, store, send, onRefused: warn })
+    running.push(loops.start({ name: 'former-pager-alerts', cluster, intervalMs: pagerIntervalMs }, resolveAlert))
   }
 
   return { close: () => stopAll(running) }
@@ -67,9 +68,9 @@ function openMonitor(
   const posts = openIncidents(runtime, lab).posts(cluster)
   const events = openEventLog(runtime, cluster)
 
-  const findPlace = () => {
-    const [post] = posts
-    const place = post ? { target: post.target, language: post.renderContext.language } : fallbackChannel
+  const findJobChannel = () => {
+    const [channel] = posts
+    const place = channel ? { target: channel.target, language: channel.renderContext.language } : fallbackChannel
     return { ...place, tz: config.oncall.tz }
   }
 
@@ -83,7 +84,7 @@ function openMonitor(
     observer: new UpsObserver(),
     jobs: new RuleJobs({
       cluster,
-      findPlace,
+      findPlace: findJobChannel,
       runs,
       locks,
       enqueue,
@@ -93,6 +94,7 @@ function openMonitor(
       trail: audit.trail,
     }),
     toCardTime: openCardClock(runtime),
+    // The time of the watcher's last poll, if a node with quorum responded to it.
     async readClusterSeenAtMs() {
       const poll = await events.lastPoll()
       return poll?.view.state === 'fresh' ? poll.at : undefined
@@ -106,7 +108,7 @@ function openPagerClient({ config }: Runtime): ReturnType<typeof pagerClient> | 
   return pager?.key ? pagerClient({ url: pager.url, key: pager.key }) : undefined
 }
 
-/** Starts the loop that makes an incident of each power cut of a cluster. */
+/** Starts the loop that opens an incident for each of a cluster's power cuts. */
 export function startOutageReporter(
   runtime: Runtime,
   { cluster, lab }: { cluster: string; lab: boolean },
@@ -132,7 +134,13 @@ export function startOutageReporter(
 
 const labTimesByRuntime = new WeakMap<Runtime, Map<number, number>>()
 
-/** The clock of a lab can run fast or stand still. So each moment is converted once, and then stays the same on all cards. */
+/**
+ * Returns a function that converts a real timestamp to the time shown in chat messages. Outside the lab, they are the
+ * same.
+ *
+ * The lab's simulated clock can run fast or be paused, so we cache each conversion. That way a moment shows the same
+ * time in every message.
+ */
 function openCardClock(runtime: Runtime): (ms: number) => number {
   const { labTime } = runtime
   if (!labTime) return (ms) => ms

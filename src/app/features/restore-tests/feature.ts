@@ -1,6 +1,6 @@
 /**
- * Connects restore tests to the processes. A restore test boots a temporary copy of a backup, to prove that it works. It
- * runs as a job, which a person orders or a schedule starts.
+ * Wires restore tests into the bot and worker processes. A restore test boots a temporary copy of a backup to prove
+ * that the backup works. It runs as a job, which is either requested by a user or started by a schedule.
  */
 import { planScheduledTest } from '../../../features/restore-tests/plan-test.ts'
 import type { RestoreTestServices, RestoreTests } from '../../../features/restore-tests/restore-tests.ts'
@@ -32,9 +32,9 @@ export const restoreTestsFeature = {
   }),
 
   startInWorker(context) {
-    const watching = watchLeftCopies(context)
+    const cleanupLoop = watchLeftCopies(context)
     const schedules = startTestSchedules(context)
-    return { close: () => Promise.all([watching.stop(), schedules.close()]) }
+    return { close: () => Promise.all([cleanupLoop.stop(), schedules.close()]) }
   },
 } satisfies Feature
 

@@ -1,8 +1,10 @@
 /**
- * Orders the deletion of copies that their restore tests could not delete, as soon as their nodes are online.
+ * Cleans up after restore tests. A test restores a backup as a temporary guest (a copy) and deletes it afterwards. If
+ * that deletion fails, this loop queues a job to delete the copy once its node is online.
  *
- * The job runs in the name of the person who ordered the test. Its id follows from the copy and the attempt, so it exists
- * once however many workers look. After the last attempt the copy remains a finding of `health`.
+ * The job runs on behalf of the user who requested the test. Its ID is derived from the copy and the attempt number, so
+ * there is only one job however many workers run this loop. After the last attempt, the `health` command keeps
+ * reporting the copy.
  */
 
 import { orderCardKey } from '../../../core/cards/card-keys.ts'
@@ -16,8 +18,9 @@ import { queueJob } from '../scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
 
 const checkIntervalMs = 10_000
-/** How long each attempt waits after the one before. A backup job can lock the copy for hours. */
+/** How long each attempt waits after the previous job has finished. A backup job can lock the copy for hours. */
 const attemptDelaysMs = [0, 10 * 60_000, 6 * 3600_000]
+/** How long one worker's claim on an attempt keeps the others from queueing it too. */
 const claimSeconds = 60
 
 export function watchLeftCopies(context: WorkerContext): RunningLoop {
@@ -25,19 +28,25 @@ export function watchLeftCopies(context: WorkerContext): RunningLoop {
   return runtime.loops.start({ name: 'restore-test-copies', intervalMs: checkIntervalMs }, async ({ fail }) => {
     for (const cluster of services.clusterNames) {
       for (const copy of await services.restoreTests.store.copies(cluster)) {
-        await orderDeletion(context, cluster, copy).catch(fail)
+        await queueDeletionIfDue(context, cluster, copy).catch(fail)
       }
     }
   })
 }
 
-async function orderDeletion(context: WorkerContext, cluster: string, { order, ...copy }: NotedCopy): Promise<void> {
+/** Queues a job that deletes the copy, if an attempt is due and the copy's node is online. */
+async function queueDeletionIfDue(
+  context: WorkerContext,
+  cluster: string,
+  { order, ...copy }: NotedCopy,
+): Promise<void> {
   const { runtime, jobs, readers } = context
   const id = await findDueAttempt(context, cluster, copy)
   if (id === undefined) return
 
   const proxmox = readers.get(cluster)
   const { nodes, guests } = await proxmox.resources()
+  // Prefer the node that Proxmox lists the copy on now, and fall back to the recorded one.
   const { node } = guests.find(({ vmid }) => vmid === copy.vmid) ?? copy
   if (!listUpNodes(nodes).includes(node)) return
 
@@ -61,7 +70,10 @@ async function orderDeletion(context: WorkerContext, cluster: string, { order, .
   if (await runtime.audit.log.claimOnce(job.id, claimSeconds)) await queueJob(runtime, jobs, job, Date.now())
 }
 
-/** Names the next attempt, if every job before it has ended long enough ago. */
+/**
+ * Returns the ID for the next attempt. Returns `undefined` if the previous job (initially the test itself) hasn't
+ * finished or finished too recently, or if all attempts have been used.
+ */
 async function findDueAttempt(
   { runtime, jobs }: WorkerContext,
   cluster: string,

@@ -1,8 +1,9 @@
 /**
- * Starts the runs of scheduled restore tests, by the same rules as those of drills (../scheduled-runs.ts).
+ * Starts the runs of scheduled restore tests, which boot temporary copies of backups to prove that they work. The
+ * conditions for starting a run are the same as for drills (see `../scheduled-runs.ts`).
  *
- * A test disturbs no guest, so a run is not announced. It has one card, in the channel where it was scheduled: that of
- * its job, or one that says why it was skipped.
+ * A test doesn't disturb any guest, so runs aren't announced. Each run gets one chat message, in the channel where it
+ * was scheduled: either its job's message, or one that explains why it was skipped.
  */
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
 import { toGuestId } from '../../../cluster/guests/guest-job.ts'
@@ -22,13 +23,14 @@ import { type Runtime, strings } from '../../runtime.ts'
 import { type PlannedRun, startScheduler } from '../scheduled-runs.ts'
 import type { WorkerContext } from '../types.ts'
 
-/** This bounds the card and the requests of a run. The other guests come first in the next one. */
+/** Limits the size of a run's message and its number of requests. The remaining guests come first in the next run. */
 const maxGuestsPerRun = 50
 
 export function startTestSchedules({ runtime, config, jobs, services }: WorkerContext): ScheduleManager<TestSchedule> {
-  const parts = { config, jobs, cards: postRuns(runtime), now: Date.now, planRun }
+  const parts = { config, jobs, cards: createMessageCallbacks(runtime), now: Date.now, planRun }
   return startScheduler(runtime, { ...parts, kind: testScheduleKind, loop: 'restore-test-schedules' })
 
+  /** Selects the guests to test: those that the schedule covers and that have a backup, longest untested first. */
   async function planRun(schedule: TestSchedule, at: number, views: Clusters): Promise<PlannedRun> {
     const { cluster, language, withinMs, timeoutSeconds } = schedule
     const texts = restoreTestTexts[language]
@@ -40,6 +42,7 @@ export function startTestSchedules({ runtime, config, jobs, services }: WorkerCo
     const backedUpVmids = new Set(backups.map(({ vmid }) => vmid))
     const guests = resources.guests.filter((guest) => isCovered(guest, schedule) && backedUpVmids.has(guest.vmid))
 
+    // `unread` lists the places whose backups couldn't be read, so there may be backups that we can't see.
     if (guests.length === 0 && unread.length > 0)
       return { reasons: [{ code: 'unreachable', about: unread.join(', ') }] }
     if (guests.length === 0) return { reasons: [{ code: 'check', about: texts.noBackups }] }
@@ -56,13 +59,14 @@ export function startTestSchedules({ runtime, config, jobs, services }: WorkerCo
   }
 }
 
-function postRuns({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'checkConditions' | 'start'> {
+/** Creates the scheduler's callbacks for posting. Only a skipped run and the schedule's expiry get a message. */
+function createMessageCallbacks({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'checkConditions' | 'start'> {
   const post = async (
     { id, target, language }: TestSchedule,
-    name: string | number,
+    keySuffix: string | number,
     message: Message,
   ): Promise<void> => {
-    await outbox.put({ key: `restore-test-${id}.${name}`, target, language, message, order: CardStage.final })
+    await outbox.put({ key: `restore-test-${id}.${keySuffix}`, target, language, message, order: CardStage.final })
   }
 
   return {
@@ -73,12 +77,14 @@ function postRuns({ outbox }: Runtime): Omit<ScheduleActions<TestSchedule>, 'che
 
       const { language } = schedule
       const texts = restoreTestTexts[language]
-      const shared = strings[language].schedules
+      const scheduleTexts = strings[language].schedules
       const next = nextRunAfter(schedule, Math.max(at, Date.now()))
-      const reason = interpolate(shared.reason, {
+      const reason = interpolate(scheduleTexts.reason, {
         why: describeReasons(outcome.reasons, { strings: strings[language] }),
       })
-      const nextRun = interpolate(texts.nextRun, { time: next ? formatRunTime(schedule, next, schedule) : shared.none })
+      const nextRun = interpolate(texts.nextRun, {
+        time: next ? formatRunTime(schedule, next, schedule) : scheduleTexts.none,
+      })
 
       const title = interpolate(texts.runSkipped, { time: formatRunTime(schedule, at, schedule) })
       await post(schedule, at, { title, state: 'warning', text: `${reason} ${nextRun}` })

@@ -1,8 +1,9 @@
 /**
- * Connects the watchers, which poll each cluster and turn its changes into events, to the processes.
+ * Wires the cluster watchers into the bot and worker processes. A watcher polls a cluster and turns its changes into
+ * events.
  *
- * Workers run the watchers. The bot checks that they do, and serves the webhook for Proxmox's own notifications, which wakes
- * the watcher before its next poll is due.
+ * Workers run the watchers. The bot checks that they are running, and serves the webhook for Proxmox's own
+ * notifications, which makes the watcher poll early.
  */
 import { proxmoxHook } from '../../../chat/http/hooks.ts'
 import type { SignalStore } from '../../../features/watch/signals/signal-store.ts'
@@ -13,9 +14,9 @@ import { addWatchedFacts, openEventLog, readWatchMetrics, startWatchers } from '
 
 declare module '../../../core/services.ts' {
   interface Services {
-    /** Whether guests answer. Without it, nothing is known of that. */
+    /** The stored results of checking whether guests respond. If omitted, that is unknown. */
     signals?: SignalStore
-    /** Whether no background check may ask this guest's agent, since that can hang some systems. */
+    /** Returns whether background checks must not query this guest's agent, because that can hang some systems. */
     isLeftOut?(cluster: string, sid: string): boolean
   }
 }
@@ -29,9 +30,9 @@ export const watchFeature = {
   wrapReaders: addWatchedFacts,
 
   startInBot({ runtime, services }) {
-    // An HTTP request must fail at once while Redis does not answer.
-    const failingFast = { ...runtime, queueRedis: runtime.requestRedis }
-    const logs = new Map(services.clusterNames.map((name) => [name, openEventLog(failingFast, name)]))
+    // Use the Redis connection that fails immediately during an outage, so that HTTP requests don't hang.
+    const failFastRuntime = { ...runtime, queueRedis: runtime.requestRedis }
+    const logs = new Map(services.clusterNames.map((name) => [name, openEventLog(failFastRuntime, name)]))
     for (const cluster of runtime.config.clusters) awaitPolls(runtime, cluster)
 
     const running: RunningInBot = { metrics: () => readWatchMetrics(logs, Date.now) }

@@ -1,7 +1,9 @@
 /**
- * Connects the signal monitors, which ask guests whether they answer, to quorum.yaml, the probes and the announced work.
+ * Starts the signal monitors, which regularly check that guests still respond, through their guest agent or a
+ * configured probe. This file supplies them with the `watch` settings, the probes, and the maintenance windows and jobs
+ * that explain a silent guest.
  *
- * Students get none: their clusters share one process, and no lesson needs one.
+ * Students' simulated clusters get no monitor, because they share one process and no lesson needs one.
  */
 
 import { listEntries } from '../../../config/entry-keys.ts'
@@ -16,15 +18,20 @@ import { readScopeOfGuests } from '../../cluster-entries.ts'
 import type { Runtime } from '../../runtime.ts'
 import type { WorkerContext } from '../types.ts'
 
-/** A worker that has just started has much else to read, and one that keeps crashing asks no guest. */
+/**
+ * Delays the first check. A worker has a lot else to read on startup, and one that keeps crashing then never queries
+ * any guest.
+ */
 const startDelayMs = 30_000
-/** Which VMIDs the other clusters have is read again after this time. */
+/** How long we reuse the probes before reading again which VMIDs the other clusters have. */
 const scopeMaxAgeMs = 10 * 60_000
 
 export const openSignals = ({ queueRedis, prefix, recordCrypto, now }: Runtime): SignalStore =>
   openSignalStore({ redis: queueRedis, prefix, recordCrypto, now })
 
-/** Starts the monitor of a cluster, unless nothing is to be asked. */
+/**
+ * Starts a cluster's monitor. Returns `undefined` for a student's cluster, or if both agents and probes are turned off.
+ */
 export function startSignalMonitor(
   context: WorkerContext,
   { name: cluster, pollMs }: { name: string; pollMs: number },
@@ -47,10 +54,11 @@ export function startSignalMonitor(
     asksAgents: agents === 'on',
     probes: openWatchedProbes(context, cluster),
     isExcluded: (sid) => isLeftOut(config, cluster, sid),
+    // Whether a maintenance window or a running job covers the guest, so that it isn't expected to respond.
     async isAnnounced(guest) {
       const [windows, expectations] = await Promise.all([services.oncall.windows(), runtime.expectations.list(cluster)])
-      const running = expectations.filter(({ until }) => Date.now() < until)
-      return isGuestAnnounced({ ...guest, cluster }, windows, running, services.oncall.now())
+      const activeExpectations = expectations.filter(({ until }) => Date.now() < until)
+      return isGuestAnnounced({ ...guest, cluster }, windows, activeExpectations, services.oncall.now())
     },
     isOutsideFault: (error) => services.explain(error) !== undefined,
     onError,
@@ -63,29 +71,30 @@ export function startSignalMonitor(
   return monitor
 }
 
-/** Whether `watch.except` names the guest. */
+/** Returns whether `watch.except` lists the guest, either by its ID (`sid`) alone or as `cluster/sid`. */
 export const isLeftOut = ({ watch: { except } }: Config, cluster: string, sid: string): boolean =>
   except.includes(sid) || except.includes(`${cluster}/${sid}`)
 
-const listOwnNames = (entries: readonly { name: string; cluster?: string }[], cluster: string): Set<string> =>
+/** Returns the names of the entries that belong to `cluster` or don't specify a cluster. */
+const listNamesInCluster = (entries: readonly { name: string; cluster?: string }[], cluster: string): Set<string> =>
   new Set(entries.filter((entry) => (entry.cluster ?? cluster) === cluster).map(({ name }) => name))
 
 function openWatchedProbes(
   { runtime, config, environment: { labControl }, readers }: WorkerContext,
   cluster: string,
 ): MonitorOptions['probes'] {
-  const configured = listOwnNames(listEntries(config.probes), cluster)
+  const guestsWithProbe = listNamesInCluster(listEntries(config.probes), cluster)
   const hasLabProbes = runtime.labTime !== undefined && labControl !== undefined
   const scope = { cluster, read: () => readScopeOfGuests(readers, cluster) }
 
-  let opened: { probes: Probes; at: number } | undefined
+  let cached: { probes: Probes; at: number } | undefined
   return {
-    has: (sid) => config.watch.probes === 'on' && (hasLabProbes || configured.has(sid)),
+    has: (sid) => config.watch.probes === 'on' && (hasLabProbes || guestsWithProbe.has(sid)),
     ask(sid) {
-      if (!opened || steadyNow() - opened.at > scopeMaxAgeMs) {
-        opened = { probes: openProbes(config.probes, labControl, scope), at: steadyNow() }
+      if (!cached || steadyNow() - cached.at > scopeMaxAgeMs) {
+        cached = { probes: openProbes(config.probes, labControl, scope), at: steadyNow() }
       }
-      return opened.probes.watchProbe(sid)
+      return cached.probes.watchProbe(sid)
     },
   }
 }

@@ -1,8 +1,9 @@
 /**
- * Tells the channels of a time in which a cluster was not watched, and keeps it for `recap`.
+ * Reports a period in which Quorum wasn't watching a cluster. We post it in the cluster's channels and store it for the
+ * `recap` command.
  *
- * While no worker runs, a node can fail and come back without an alert. People must not take that silence for a quiet
- * night. If the gap follows a shutdown of the cluster, the card says so.
+ * While no worker is running, a node can fail and come back without an alert, and users shouldn't mistake that silence
+ * for a quiet night. If the gap follows a shutdown of the cluster, the message says so.
  */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { RedisHealthStore } from '../../../features/health/health-store.ts'
@@ -13,14 +14,18 @@ import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { openPower } from '../power/power.ts'
 
-/** In a power cut, Quorum's own machine goes off within this time after the cluster. */
+/**
+ * A gap that begins within this time of a cluster shutdown is attributed to it. In a power cut, Quorum's own machine
+ * goes off some time after the cluster.
+ */
 const offAfterShutdownMs = 3600_000
 
-/** Each channel gets one message for a period, which is edited as more nodes can be read. */
+/** Stores the period and posts one message per channel. Later calls edit it as more nodes become readable. */
 export async function reportUnwatched(runtime: Runtime, cluster: string, period: UnwatchedPeriod): Promise<void> {
   const { queueRedis: redis, prefix, recordCrypto, outbox, now } = runtime
 
   await new RedisHealthStore({ redis, prefix, recordCrypto, now }).saveUnwatched(cluster, period)
+  // Don't post until we have the first list of guests, or have given up waiting for it.
   if (period.restarts === 'pending') return
 
   const shutdown = await openPower(runtime).readShutdown(cluster)

@@ -1,9 +1,9 @@
 /**
- * Starts the watchers, which poll each cluster and turn what has changed into events.
+ * Starts the cluster watchers, which poll each cluster and turn its changes into events, such as a node going offline.
  *
- * Quorum finds failures by comparing each poll with the one before. The events and the watcher's state go to an
- * `EventLog` in Redis, from which incidents are made. Because the state is stored, another worker continues the
- * comparison after a crash.
+ * Quorum detects failures by comparing each poll with the previous one. The events and the watcher's state are stored
+ * in an `EventLog` in Redis, from which other code builds incidents. Because the state is stored, another worker can
+ * continue the comparison after a crash.
  */
 import type { Config } from '../../../config.ts'
 import type { Log } from '../../../core/log.ts'
@@ -26,37 +26,45 @@ import { reportUnwatched } from './unwatched.ts'
 
 type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'recordCrypto'>
 
-/** The events of a cluster, and when it was last polled. */
+/** Opens a cluster's event log, which also records when the cluster was last polled. */
 export const openEventLog = (
   { queueRedis, subscriber, prefix, recordCrypto }: Connections,
   cluster: string,
 ): EventLog<WatchState> => new EventLog<WatchState>({ redis: queueRedis, subscriber, prefix, cluster, recordCrypto })
 
-/** The same readers, whose lists have what only the watcher knows: dead storages, and the guests of a dead node. */
+/**
+ * Wraps Proxmox clients so that their results include what only the watcher knows: which storages are lost, and the
+ * guests of a dead node.
+ */
 export function addWatchedFacts({ requestRedis: redis, prefix, recordCrypto }: Runtime, readers: Clusters): Clusters {
-  const correct = (cluster: string): Proxmox => {
+  const wrapClient = (cluster: string): Proxmox => {
     const store = { redis, prefix, recordCrypto, cluster }
-    const named = withKnownNames(readers.get(cluster), async () => (await readStoredState<WatchState>(store)).state)
-    return withLostStorages(named, () => readLastPoll(store), Date.now)
+    const withNames = withKnownNames(readers.get(cluster), async () => (await readStoredState<WatchState>(store)).state)
+    return withLostStorages(withNames, () => readLastPoll(store), Date.now)
   }
-  return createClusters(readers.names.map(correct))
+  return createClusters(readers.names.map(wrapClient))
 }
 
-/** The watcher of one cluster. Every worker has one, and one of them polls at a time. */
+/** Creates the watcher for one cluster. Every worker has one, but only one of them polls at a time. */
 export function createWatcher(parts: {
   cluster: string
   log: EventLog<WatchState>
   proxmox: ConstructorParameters<typeof ClusterPoller>[0]['proxmox']
   pollMs: number
+  /** Identifies this process when it holds the right to poll. */
   holder: string
   clock: { now(): number; steady(): number }
-  /** The simulator's clock, in milliseconds. Without it, the clock skew is measured with the HA manager's timestamps. */
+  /**
+   * Returns the simulator's time in milliseconds. If omitted, the clock skew is measured from the HA manager's
+   * timestamps.
+   */
   clusterTime?: (() => number) | undefined
   warn: Log['warn']
+  /** Called for a period in which no worker was watching the cluster. */
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
-  /** The id of the client's token, for the advice when Proxmox refuses it. */
+  /** The ID of the client's API token, which we mention in the advice if Proxmox rejects it. */
   token?: string | undefined
-  /** It gets each snapshot, and adds whether guests answer. */
+  /** Receives each snapshot, and returns what is known about whether the guests respond. */
   signals?: Pick<SignalMonitor, 'observe'> | undefined
   work?: OwnWork
 }): Watcher {
@@ -65,6 +73,7 @@ export function createWatcher(parts: {
     state && clusterTime ? { ...state, clockSkewMs: Math.round(clusterTime() - clock.now()) } : state
 
   let lastClusterTimeMs: number | undefined
+  /** Returns the simulated time since the previous call, or `undefined` on the first call and for a real cluster. */
   function measureSimulatedGap(): number | undefined {
     const previousMs = lastClusterTimeMs
     lastClusterTimeMs = clusterTime?.()
@@ -90,7 +99,9 @@ export function createWatcher(parts: {
   })
 }
 
-/** Starts a watcher for each cluster. `monitors` has the signal monitors of those clusters that have one. */
+/**
+ * Starts a watcher for each cluster. `monitors` maps cluster names to the monitors that check whether guests respond.
+ */
 export function startWatchers(
   runtime: Runtime,
   config: Config,
@@ -109,7 +120,7 @@ export function startWatchers(
       token: tokens.read?.id,
       signals: monitors?.get(name),
       work: runtime.work,
-      // A simulated cluster stands still while its lab is stopped, so nothing is missed there.
+      // A simulated cluster is frozen while its lab is stopped, so there is nothing to miss.
       onUnwatched: runtime.labTime ? undefined : (period) => reportUnwatched(runtime, name, period),
       warn: (about, text) => runtime.log.warn(about, text),
     }).start(runtime.loops.supervise({ name: 'watcher', cluster: name })),
@@ -118,7 +129,10 @@ export function startWatchers(
   return { close: () => Promise.all(watchers.map((watcher) => watcher.stop())) }
 }
 
-/** `top` needs an earlier reading of the guests' counters, and the watcher has the list anyway. */
+/**
+ * Wraps a client so that it saves the guests' usage counters. The `top` command needs an earlier sample, and the
+ * watcher fetches the list of guests anyway.
+ */
 function withSavedCounters(
   { queueRedis, prefix, recordCrypto, labTime, log }: Runtime,
   cluster: string,
@@ -133,7 +147,9 @@ function withSavedCounters(
   })
 }
 
-/** For `/metrics`: how long ago each cluster was polled, and whether a node with quorum answered. */
+/**
+ * Returns Prometheus metrics for each cluster: the time since the last poll, and whether a node with quorum responded.
+ */
 export async function readWatchMetrics(
   logs: ReadonlyMap<string, EventLog<WatchState>>,
   now: () => number,
@@ -164,7 +180,7 @@ export async function readWatchMetrics(
 const repeatErrorAfterMs = 10 * 60_000
 const maxRememberedErrors = 100
 
-/** Logs the same error only every ten minutes, not with every poll. */
+/** Returns an error handler that logs each distinct error at most once every ten minutes, rather than on every poll. */
 function throttle(clock: { steady(): number }, log: (error: string) => void): (error: unknown) => void {
   const loggedAt = new Map<string, number>()
   return (error) => {
