@@ -1,10 +1,10 @@
 /**
- * The answer of the `top` command for a cluster or a node: first what stands out, then a table of the guests that use
- * the most.
+ * Builds the reply of the `top` command for a cluster or a node: first anything that stands out, and then a table of
+ * the guests that use the most resources.
  *
- * The title names the first of these that applies: an overloaded node, a guest at its CPU limit, a guest with heavy
- * traffic. If there is none, it says so, and also whether some figures were missing. A reader whose role is limited to
- * some pools of guests (`own-pools`) gets no figures of nodes.
+ * The title reports the first of these that applies: an overloaded node, a guest at its CPU limit, or a guest with
+ * heavy traffic. Otherwise it says that nothing stands out, and whether some figures were missing. A user whose role is
+ * limited to some pools (`own-pools`) doesn't see any node figures.
  */
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { joinGuestNames } from '../../cluster/guests/selection.ts'
@@ -33,19 +33,20 @@ import { findBusiest, findCpuLimit, findTraffic, judgeNode, rankGuests, type Usa
 import { buildRanking } from './ranking.ts'
 import { findLatest, type GuestUsage, maxHistories, type NodeUsage, type Usage } from './read-usage.ts'
 
-/** One thing that stands out. The first gives the card its title. */
-interface Verdict {
+/** Something that stands out. The first highlight provides the reply's title and state. */
+interface Highlight {
   title: string
   state: State
   lines: string[]
   buttons: Action[]
 }
 
-/** What the card is about. */
+/** The cluster or node that the reply is about. */
 interface Scope {
   name: string
-  /** The command that shows it. */
+  /** The command line that produces this reply, such as `top pve1`. */
   line: string
+  /** The text to show if nothing stands out. */
   calmText: string
 }
 
@@ -55,7 +56,7 @@ export function describeCluster(cluster: string, usage: Usage, context: UsageCon
   return buildCard({ name: cluster, line: 'top', calmText: context.texts.calm }, usage, context)
 }
 
-/** @param usage of this node alone */
+/** Builds the reply for one node. `usage` must contain only that node. */
 export function describeNode(usage: Usage, context: UsageContext): Answer {
   const { texts } = context
   const nodeUsage = usage.nodes[0]!
@@ -70,20 +71,20 @@ export function describeNode(usage: Usage, context: UsageContext): Answer {
 function buildCard(scope: Scope, usage: Usage, context: UsageContext): Answer {
   const { texts } = context
   const gaps = describeGaps(usage, context)
-  const nodeVerdicts = judgeNodes(usage, context)
-  const guestVerdicts = [...judgeCpuLimits(usage.guests, context), ...judgeTraffic(usage.guests, context)]
+  const nodeHighlights = highlightNodes(usage, context)
+  const guestHighlights = [...highlightCpuLimits(usage.guests, context), ...highlightTraffic(usage.guests, context)]
 
-  // A guest that is named as the busiest of an overloaded node needs no sentence of its own.
-  const offeredButtonIds = new Set(nodeVerdicts.flatMap(({ buttons }) => buttons.map(({ id }) => id)))
-  const verdicts = [
-    ...nodeVerdicts,
-    ...guestVerdicts.filter(({ buttons }) => buttons.some(({ id }) => !offeredButtonIds.has(id))),
+  // Skip guests that are already mentioned as the busiest on an overloaded node, which we detect by their button.
+  const offeredButtonIds = new Set(nodeHighlights.flatMap(({ buttons }) => buttons.map(({ id }) => id)))
+  const highlights = [
+    ...nodeHighlights,
+    ...guestHighlights.filter(({ buttons }) => buttons.some(({ id }) => !offeredButtonIds.has(id))),
   ]
-  if (verdicts.length === 0) verdicts.push(judgeCalm(scope, usage, gaps.lines, context))
+  if (highlights.length === 0) highlights.push(describeCalm(scope, usage, gaps.lines, context))
 
-  const { title, state } = verdicts[0]!
+  const { title, state } = highlights[0]!
   const tasks = describeRunningTasks(usage, context)
-  const parts = [...verdicts, tasks, gaps]
+  const parts = [...highlights, tasks, gaps]
   const buttons = parts.flatMap((part) => part.buttons).filter(({ line }) => line !== scope.line)
 
   const card: Answer = { title, state, text: parts.flatMap(({ lines }) => lines).join('\n') }
@@ -99,7 +100,8 @@ function buildCard(scope: Scope, usage: Usage, context: UsageContext): Answer {
   return card
 }
 
-function judgeNodes({ nodes, guests }: Usage, context: UsageContext): Verdict[] {
+/** Returns a single highlight that covers all overloaded nodes, or none. */
+function highlightNodes({ nodes, guests }: Usage, context: UsageContext): Highlight[] {
   if (context.sees === 'own-pools') return []
 
   const { texts } = context
@@ -110,7 +112,7 @@ function judgeNodes({ nodes, guests }: Usage, context: UsageContext): Verdict[] 
   if (!first) return []
 
   const subject = interpolate(texts.titles.node, { node: first.usage.node.name })
-  const verdict: Verdict = {
+  const verdict: Highlight = {
     title: titleFinding(first.findings[0]!, subject, context),
     state: 'warning',
     lines: [],
@@ -147,13 +149,13 @@ function describeBusiest(
   return interpolate(texts.busiest, { name: busiest.guest.name, amount })
 }
 
-function judgeCpuLimits(guests: readonly GuestUsage[], context: UsageContext): Verdict[] {
+function highlightCpuLimits(guests: readonly GuestUsage[], context: UsageContext): Highlight[] {
   const { texts } = context
   const atLimit = guests.filter((usage) => findCpuLimit(usage).length > 0)
   atLimit.sort((a, b) => b.amounts.cpu! - a.amounts.cpu!)
   const [first] = atLimit
   if (!first) return []
-  if (atLimit.length === 1) return [judgeOneGuest(first, findCpuLimit(first)[0]!, 'warning', context)]
+  if (atLimit.length === 1) return [highlightGuest(first, findCpuLimit(first)[0]!, 'warning', context)]
 
   const names = joinGuestNames(
     atLimit.map(({ guest }) => guest),
@@ -164,22 +166,34 @@ function judgeCpuLimits(guests: readonly GuestUsage[], context: UsageContext): V
   return [{ title, state: 'warning', lines: [interpolate(texts.alsoAtLimit, { names })], buttons }]
 }
 
-function judgeTraffic(guests: readonly GuestUsage[], context: UsageContext): Verdict[] {
+/** Returns highlights for the guests with the most disk and the most network traffic, if that traffic is heavy. */
+function highlightTraffic(guests: readonly GuestUsage[], context: UsageContext): Highlight[] {
   return (['disk', 'network'] as const).flatMap((resource) => {
     const [busiest] = rankGuests(guests, resource, 1)
     const finding = busiest && findTraffic(busiest).find((candidate) => candidate.resource === resource)
-    return busiest && finding ? judgeOneGuest(busiest, finding, 'info', context) : []
+    return busiest && finding ? highlightGuest(busiest, finding, 'info', context) : []
   })
 }
 
-const judgeOneGuest = ({ guest }: GuestUsage, finding: UsageFinding, state: State, context: UsageContext): Verdict => ({
+const highlightGuest = (
+  { guest }: GuestUsage,
+  finding: UsageFinding,
+  state: State,
+  context: UsageContext,
+): Highlight => ({
   title: titleFinding(finding, guestTitle(guest), context),
   state,
   lines: [describeUsageFinding(finding, guest.name, context.texts.now, context)],
   buttons: [topButton(guest, context)],
 })
 
-function judgeCalm({ name, calmText }: Scope, usage: Usage, gaps: readonly string[], context: UsageContext): Verdict {
+/** Builds the fallback for when nothing stands out. Its title says so if some or all measurements are missing. */
+function describeCalm(
+  { name, calmText }: Scope,
+  usage: Usage,
+  gaps: readonly string[],
+  context: UsageContext,
+): Highlight {
   const { texts } = context
   const values = { subject: name }
   const [busiest] = rankGuests(usage.guests, 'cpu', 1)
@@ -197,9 +211,9 @@ function judgeCalm({ name, calmText }: Scope, usage: Usage, gaps: readonly strin
   return { title, state: 'info', lines, buttons }
 }
 
-type Part = Pick<Verdict, 'lines' | 'buttons'>
+type Part = Pick<Highlight, 'lines' | 'buttons'>
 
-/** An open console is a task too, but does no work. */
+/** Matches console tasks such as `vncproxy`. An open console is listed as a running task, but causes no load. */
 const consolePattern = /(?:proxy|shell)$/
 
 function describeRunningTasks({ nodes, tasks }: Usage, context: UsageContext): Part {
@@ -209,7 +223,7 @@ function describeRunningTasks({ nodes, tasks }: Usage, context: UsageContext): P
   const running = keepVisibleTasks(tasks, context).filter(
     ({ type, endtime }) => endtime === undefined && !consolePattern.test(type),
   )
-  // The last list of an offline node still has the tasks that ran when it failed.
+  // Skip offline nodes, whose last task list still shows the tasks that were running when they failed.
   const busyNodes = nodes
     .filter(({ statistics }) => statistics !== 'offline')
     .map(({ node }) => ({ node: node.name, own: running.filter((task) => task.node === node.name) }))
@@ -222,7 +236,7 @@ function describeRunningTasks({ nodes, tasks }: Usage, context: UsageContext): P
   return { lines, buttons: offersTasks ? [commandButton('task list running:true', texts.buttons.tasks)] : [] }
 }
 
-/** What could not be measured. */
+/** Describes what couldn't be measured. */
 function describeGaps({ nodes, unmeasuredCount }: Usage, context: UsageContext): Part {
   const { texts } = context
   const gaps: Part = { lines: [], buttons: [] }

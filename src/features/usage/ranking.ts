@@ -1,7 +1,8 @@
 /**
- * The table in the answer of `top`: the three guests that use the most of each resource. A bar for CPU or memory shows
- * the share of the guest's node. Disks and links have no known maximum, so their bars share one scale, which grows with
- * the highest rate.
+ * Builds the table in the reply of `top`, with the three guests that use the most of each resource.
+ *
+ * A CPU or memory bar shows the guest's share of its node. Disks and network links have no known maximum, so their bars
+ * share one scale, which grows with the highest rate.
  */
 import { percentOf } from '../../core/cards/marks.ts'
 import { interpolate } from '../../core/language.ts'
@@ -14,7 +15,7 @@ import { type GuestUsage, type Resource, resources, type Usage } from './read-us
 
 const guestsPerResource = 3
 
-/** Three narrow columns, so that a row stays on one line of a phone. */
+/** Returns the table and its footnotes. It has only three narrow columns, so that a row fits on one line on a phone. */
 export function buildRanking({ guests, nodes }: Usage, context: UsageContext): { table: Table; notes: Field[] } {
   const { texts, strings } = context
   const { labels } = texts
@@ -30,7 +31,7 @@ export function buildRanking({ guests, nodes }: Usage, context: UsageContext): {
     const amount = amounts[resource]!
     const usageCell = { text: formatAmount(resource, amount, context), percent: percentOf(amount, fullScale) }
 
-    // The bar is a share of the node, so it does not show that a small guest is at its limit.
+    // Highlight a guest that is at its CPU limit. The bar is relative to the node, so it wouldn't show that.
     const isAtLimit = resource === 'cpu' && findCpuLimit(usage).length > 0
     return [texts.resources[resource], isAtLimit ? { text: guest.name, tone: 'warning' } : guest.name, usageCell]
   }
@@ -48,6 +49,7 @@ export function buildRanking({ guests, nodes }: Usage, context: UsageContext): {
   return { table: tableOf([labels.resource, labels.guest, labels.use], rows), notes }
 }
 
+/** Says over which period the disk and network rates were measured, and for how many guests they are missing. */
 function describePeriod(guests: readonly GuestUsage[], { texts: { notes } }: UsageContext): string {
   const longestSeconds = guests.reduce((longest, { periodSeconds = 0 }) => Math.max(longest, periodSeconds), 0)
   if (longestSeconds === 0) return notes.noRates

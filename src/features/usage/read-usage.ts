@@ -1,9 +1,9 @@
 /**
- * Reads what nodes and guests use now, for the `top` command.
+ * Fetches the current resource usage of nodes and guests for the `top` command.
  *
- * Proxmox's list of resources has the current CPU and memory of everything, as collected by each node's status daemon,
- * pvestatd. How long processes wait is only in a node's history, which has a row for each minute and costs a request.
- * So only the busiest nodes are asked, and a guest's history is read only for an answer about that guest.
+ * Proxmox's resource list has the current CPU and memory usage of everything, as collected by each node's status daemon
+ * (pvestatd). But waiting times are only in a node's history, which has one sample per minute and costs a request. So
+ * we only fetch the history of the busiest nodes, and only fetch a guest's history when the user asks about that guest.
  */
 import { keepPeriod } from '../../cluster/guests/usage-chart.ts'
 import { hasLeftCluster, hasStatistics } from '../../core/evidence/node-liveness.ts'
@@ -13,7 +13,7 @@ import { MiB } from '../../core/values/args.ts'
 import type { Guest, GuestRef, Node, NodeUsageSample, Proxmox, Task, UsageSample } from '../../proxmox/port.ts'
 import { type CounterReading, computeRates, type Rates } from './counters.ts'
 
-/** A node that has just booted has no recent rows in its history yet. */
+/** Below this uptime, we don't expect a node's history to have recent samples yet. */
 const justBootedSeconds = 180
 
 export const resources = ['cpu', 'memory', 'disk', 'network'] as const
@@ -21,46 +21,56 @@ export type Resource = (typeof resources)[number]
 
 export interface GuestUsage {
   guest: Guest
-  /** Cores, bytes of the node's memory, and bytes a second. Undefined where it is unknown. */
+  /** Cores for CPU, bytes of node memory, and bytes per second for disk and network. Undefined if unknown. */
   amounts: Record<Resource, number | undefined>
-  /** The time over which disk and network were measured. */
+  /** The period over which the disk and network rates were measured. Undefined if there are no rates. */
   periodSeconds: number | undefined
 }
 
 export interface NodeUsage {
   node: Node
   statistics: 'current' | 'missing' | 'offline'
-  /** The last hour. Empty if it was not asked for or could not be read. */
+  /** The last hour's samples. Empty if they weren't requested or couldn't be fetched. */
   history: NodeUsageSample[]
-  /** Other nodes are busier, so its history was not asked for. */
+  /** Set if we didn't request the history because other nodes are busier. */
   isSkipped?: true
 }
 
-/** Of a cluster, or of one node. */
+/** The usage of a whole cluster or of one node. */
 export interface Usage {
   nodes: NodeUsage[]
   /** The running guests that have statistics. */
   guests: GuestUsage[]
-  /** Guests that run, or may run, and have none. */
+  /** The number of guests that are or may be running but have no statistics. */
   unmeasuredCount: number
-  /** Absent if they could not be read. */
+  /** Undefined if the tasks couldn't be fetched. */
   tasks: Task[] | undefined
 }
 
-/** Proxmox needs two samples of a process to compute its CPU use, and reports 0 after the first. */
+/**
+ * The uptime that a guest needs before we trust its statistics. Proxmox needs two samples of a process to compute its
+ * CPU usage, and reports 0 after the first.
+ */
 const firstStatisticsSeconds = 10
 
-/** Only a history tells how long a node waits. Those of more nodes would delay the answer on a large cluster. */
+/** How many node histories we fetch at most. More would slow down the reply on a large cluster. */
 export const maxHistories = 8
 
-/** For choosing the busiest nodes, this much disk traffic counts like a full CPU. */
+/** When ranking nodes, this much disk traffic weighs as much as a fully used CPU. */
 const busyDiskBytesPerSecond = 100 * MiB
 
-/** The last row of a history, unless Proxmox has stopped writing it. The newest row alone may still be empty. */
+/**
+ * Returns the latest sample, or `undefined` if Proxmox has stopped recording. The very last sample may not have been
+ * filled in yet, so we also accept the one before it.
+ */
 export const findLatest = <Sample extends { cpu?: number | undefined }>(
   history: readonly Sample[],
 ): Sample | undefined => history.slice(-2).findLast(({ cpu }) => cpu !== undefined)
 
+/**
+ * Returns the usage of the listed nodes and their guests. `earlier` holds the previous disk and network totals, from
+ * which we compute the rates.
+ */
 export async function readUsage(
   proxmox: Pick<Proxmox, 'nodeUsage' | 'pace'>,
   listed: { nodes: readonly Node[]; guests: readonly Guest[] } & Pick<Usage, 'tasks'>,
@@ -92,7 +102,7 @@ export async function readUsage(
   return { nodes, tasks: listed.tasks, ...measureGuests(listed.guests, nodes, ratesByVmid) }
 }
 
-/** The nodes that are not offline, the busiest first by CPU, memory and the disk traffic of their guests. */
+/** Sorts the nodes that aren't offline by their combined CPU, memory and guest disk load, busiest first. */
 function rankNodes(
   { nodes, guests }: { nodes: readonly Node[]; guests: readonly Guest[] },
   ratesByVmid: ReadonlyMap<number, Rates>,
@@ -110,7 +120,10 @@ function rankNodes(
   return nodes.filter((node) => !hasLeftCluster(node)).sort((a, b) => measureLoad(b) - measureLoad(a))
 }
 
-/** When pvestatd hangs, Proxmox goes on listing its last figures for five minutes. Only the history shows that they are old. */
+/**
+ * Returns whether the node's statistics are current. If pvestatd hangs, Proxmox keeps listing its last figures for five
+ * minutes, and only the history reveals that they are stale.
+ */
 function isReporting(node: Node, history: readonly NodeUsageSample[]): boolean {
   const hasJustBooted = node.uptime < justBootedSeconds
   const hasStopped = history.length > 0 && !findLatest(history) && !hasJustBooted
@@ -134,7 +147,7 @@ function measureGuests(
   const guests = measured.map((guest): GuestUsage => {
     const rates = ratesByVmid.get(guest.vmid)
     const cpu = guest.cpu === undefined ? undefined : guest.cpu * guest.cpus
-    // No running guest does without memory, so 0 means that it was not measured.
+    // Every running guest uses some memory, so 0 means that it wasn't measured.
     const memory = guest.hostMemory ?? (guest.memory || undefined)
     const amounts = { cpu, memory, disk: rates?.disk, network: rates?.network }
     return { guest, amounts, periodSeconds: rates?.periodSeconds }
@@ -143,9 +156,9 @@ function measureGuests(
 }
 
 export interface GuestPast {
-  /** The last hour. Empty if it could not be read. */
+  /** The last hour's samples. Empty if they couldn't be fetched. */
   history: UsageSample[]
-  /** The cluster's list has only the last few tasks of each node, so these come from the guest's node. */
+  /** Recent tasks from the guest's node. The cluster-wide list only has the last few of each node. */
   tasks: Task[]
 }
 

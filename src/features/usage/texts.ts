@@ -1,9 +1,13 @@
+/**
+ * The English and Spanish texts of the `top` command. `now` and `past` describe a finding in the present and past
+ * tense.
+ */
 import { defineTexts } from '../../core/language.ts'
 import type { Translation } from '../../core/placeholders.ts'
 
 const en = {
   resources: { cpu: 'CPU', memory: 'Memory', disk: 'Disk', network: 'Network' },
-  /** As they stand in a sentence. */
+  /** The resource names as they appear in the middle of a sentence. */
   objects: { cpu: 'CPU', memory: 'memory', disk: 'the disk', network: 'the network' },
   cores: '{cores} cores',
 

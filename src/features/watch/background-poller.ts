@@ -1,8 +1,10 @@
 /**
- * Requests what changes slowly in a cluster, such as guests, tasks and votes, for `ClusterPoller`.
+ * Fetches the data that changes slowly in a cluster, such as guests, tasks and votes, for `ClusterPoller`, which polls
+ * Proxmox every few seconds to detect failures.
  *
- * The requests take turns, and nobody waits for them, so a list of 10,000 guests never delays the news of a failed node.
- * Their answers go into the next snapshot. The schedule is kept in memory: a new process starts with all requests due.
+ * These requests take turns and run in the background, so that fetching 10,000 guests never delays the detection of a
+ * failed node. Each response is merged into the next poll's snapshot. The schedule is only kept in memory, so a new
+ * process starts with all requests due.
  */
 import { type QdeviceRequests, sampleQdevice } from '../../cluster/hosts/voters.ts'
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
@@ -18,28 +20,28 @@ import { StoragePoller, type StorageRequests } from './storage-poller.ts'
 import { findReadUntil } from './tasks.ts'
 
 type Requests = Pick<Proxmox, 'resources' | 'clusterTasks' | 'taskLog' | 'votes' | 'replication'>
-type Answers = Partial<ClusterSnapshot>
+type Responses = Partial<ClusterSnapshot>
 type PollContext = { options: CallOptions; snapshot: ClusterSnapshot; state: WatchState | undefined }
 
 export interface PollerOptions {
   proxmox: Requests & CephRequests & QdeviceRequests & StorageRequests
-  /** Whether somebody stopped this task through Quorum. A backup that ended so is not reported as failed. */
+  /** Returns whether a user stopped this task through Quorum. Such a backup isn't reported as failed. */
   wasStoppedOnRequest?: ((upid: string) => Promise<boolean>) | undefined
-  /** Logs a failed request. The snapshot goes without that part, and the request is repeated at its next turn. */
+  /** Logs a failed request. The snapshot omits that part, and the request is retried on its next turn. */
   onError(error: unknown): void
 }
 
 interface ScheduledRequest {
   intervalMs: number
-  send(context: PollContext): Promise<Answers>
+  send(context: PollContext): Promise<Responses>
   sentAt?: number
   isPending?: boolean
 }
 
-/** The rate limit: one request per slot. A watcher that polls less often sends up to two at once. */
+/** The rate limit is one request per slot. If polls are further apart, each may send up to `maxRequestsPerPoll`. */
 const slotMs = 2_000
 const maxRequestsPerPoll = 2
-/** A poll that comes a little early must not miss its slot. */
+/** Keeps a poll that comes slightly early from missing its slot. */
 const toleranceMs = slotMs / 4
 
 export class BackgroundPoller {
@@ -54,7 +56,7 @@ export class BackgroundPoller {
     { intervalMs: 60_000, send: async ({ options }) => ({ votes: await this.#options.proxmox.votes(options) }) },
   ]
   #lastSlotAt: number | undefined
-  #answers: Answers = {}
+  #responses: Responses = {}
   #replicationTurn = 0
   #startErrors: StartErrors = {}
   #lastQdeviceNode: string | undefined
@@ -65,31 +67,37 @@ export class BackgroundPoller {
     this.#storages = new StoragePoller(options.proxmox, options.onError)
   }
 
-  /** Returns the snapshot with the answers that arrived since the last one, and sends the requests that are due. */
+  /**
+   * Returns the snapshot with the responses that have arrived since the last poll, and sends the requests that are due.
+   */
   poll(snapshot: ClusterSnapshot, state: WatchState | undefined): ClusterSnapshot {
     const storageVerdicts = this.#storages.takeVerdicts()
-    if (storageVerdicts.length > 0) this.#answers.storageVerdicts = storageVerdicts
-    // Answers that arrived before a long gap in polling are stale.
-    const fullSnapshot = snapshot.followsUnwatchedTime ? snapshot : { ...snapshot, ...this.#answers }
+    if (storageVerdicts.length > 0) this.#responses.storageVerdicts = storageVerdicts
+    // Drop responses that arrived before a long gap in polling, because they are stale.
+    const fullSnapshot = snapshot.followsUnwatchedTime ? snapshot : { ...snapshot, ...this.#responses }
     this.discardAnswers()
 
-    // The node that has just answered is known to have quorum.
+    // Prefer the node that has just responded, because we know that it has quorum.
     const options: CallOptions = { wait: 'routine' }
     const node = answeredBy(snapshot)
     if (node !== undefined) options.prefer = node
 
     for (const request of this.#takeDue(snapshot.watchedMs)) void this.#send(request, { options, snapshot, state })
-    // Storages and Ceph have schedules of their own, outside the slots. The poll of Ceph never rejects.
+    // Storages and Ceph have their own schedules outside the slots. The Ceph poll never rejects.
     if (state) this.#storages.startDueRounds(fullSnapshot, state)
-    void this.#ceph.poll(fullSnapshot, { ...options, wait: 'long' }).then((ceph) => Object.assign(this.#answers, ceph))
+    void this.#ceph
+      .poll(fullSnapshot, { ...options, wait: 'long' })
+      .then((ceph) => Object.assign(this.#responses, ceph))
     return fullSnapshot
   }
 
   discardAnswers(): void {
-    this.#answers = {}
+    this.#responses = {}
   }
 
-  /** The requests to send now, the longest overdue first. */
+  /**
+   * Returns the requests to send now and marks them as sent. The most overdue, relative to their interval, go first.
+   */
   #takeDue(watchedMs: number): ScheduledRequest[] {
     this.#lastSlotAt ??= watchedMs - slotMs
     const slots = Math.floor((watchedMs - this.#lastSlotAt + toleranceMs) / slotMs)
@@ -110,9 +118,9 @@ export class BackgroundPoller {
   async #send(request: ScheduledRequest, context: PollContext): Promise<void> {
     request.isPending = true
     try {
-      // A poll replaces `#answers` in the meantime, so it is looked up after the answer.
-      const answer = await request.send(context)
-      Object.assign(this.#answers, answer)
+      // Await the response before reading `#responses`, because a poll may replace that object in the meantime.
+      const response = await request.send(context)
+      Object.assign(this.#responses, response)
     } catch (error) {
       this.#options.onError(error)
     } finally {
@@ -120,17 +128,18 @@ export class BackgroundPoller {
     }
   }
 
-  /** A guest's start is the time of the request minus its uptime, so the list keeps that time for the later snapshot. */
-  async #requestResources({ options, snapshot }: PollContext): Promise<Answers> {
+  /** Fetches the guest list, along with the request time, which we need to compute start times from uptimes. */
+  async #requestResources({ options, snapshot }: PollContext): Promise<Responses> {
     return { resources: { ...(await this.#options.proxmox.resources(options)), watchedMs: snapshot.watchedMs } }
   }
 
-  async #requestTasks({ options, snapshot, state }: PollContext): Promise<Answers> {
+  /** Fetches the task list, and reads the logs of new backups and failed starts. */
+  async #requestTasks({ options, snapshot, state }: PollContext): Promise<Responses> {
     const { proxmox, wasStoppedOnRequest } = this.#options
     if (!state) return { tasks: await proxmox.clusterTasks(options) }
 
-    // `follow` adds the tasks that newer ones have pushed out of the list. Its position is part of the stored state, so an
-    // answer that is lost with its process is requested again.
+    // `follow` also fetches tasks that newer ones have pushed out of the list. Its position is part of the stored
+    // state, so if a response is lost in a crash, those tasks are requested again.
     const follow = {
       endedSince: (node: string) => findReadUntil(state, node),
       onlineNodes: listUpNodes(snapshot.status?.members ?? []),
@@ -148,20 +157,20 @@ export class BackgroundPoller {
     return { tasks, backups, stoppedBackups, startErrors: this.#startErrors }
   }
 
-  /** Asks the nodes in turn whether they get the vote of the QDevice, a tie-breaker that only a cluster can have. */
-  async #requestQdevice({ options, snapshot, state }: PollContext): Promise<Answers> {
+  /** Asks the next node whether it has the vote of the QDevice (an external tie-breaker). Skips standalone nodes. */
+  async #requestQdevice({ options, snapshot, state }: PollContext): Promise<Responses> {
     if (!snapshot.status?.cluster) return {}
 
     const nodes = orderQdeviceNodes(state, snapshot, this.#lastQdeviceNode)
-    // A node that fails to answer has had its turn too.
+    // Advance before sending, so that a node that fails to respond has also had its turn.
     this.#lastQdeviceNode = nodes[0]
     const qdevice = await sampleQdevice(snapshot.status, nodes, this.#options.proxmox, options)
     this.#lastQdeviceNode = qdevice.node
     return { qdevice }
   }
 
-  /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */
-  async #requestReplication({ options, snapshot }: PollContext): Promise<Answers> {
+  /** Fetches the replication jobs of the next online node. Each node only knows the jobs of its own guests. */
+  async #requestReplication({ options, snapshot }: PollContext): Promise<Responses> {
     const online = (snapshot.status?.members ?? []).filter(isUp)
     const node = online[this.#replicationTurn++ % Math.max(1, online.length)]?.name
     if (node === undefined) return {}

@@ -1,8 +1,8 @@
 /**
- * Finds out which guests a backup has saved and which it has not.
+ * Works out which guests a backup has succeeded or failed for.
  *
- * Proxmox runs a backup job as one `vzdump` task for many guests. That task names no guest and fails with just `job
- * errors`, so the results are parsed from its log, from lines like `ERROR: Backup of VM 100 failed - …`.
+ * Proxmox runs a backup job as a single `vzdump` task for many guests. That task has no guest ID and fails with just
+ * `job errors`, so we parse the results from its log, from lines like `ERROR: Backup of VM 100 failed - …`.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -16,7 +16,7 @@ export type BackupResult = { vmid: string; outcome: 'done' } | { vmid: string; o
 const failedLine = /ERROR: Backup of VM (\d+) failed - (.*)/
 const finishedLine = /INFO: Finished Backup of VM (\d+)/
 
-/** Returns the results of newly ended backups by UPID (Proxmox's task id). A log that cannot be read has no results. */
+/** Returns the results of newly finished backups by task ID (UPID). A log that can't be fetched yields no results. */
 export async function readBackupResults(
   proxmox: Pick<Proxmox, 'taskLog'>,
   tasks: readonly Task[],
@@ -41,7 +41,7 @@ function needsLog(task: Task, { startedAt, tasks }: WatchState): boolean {
   if (isOld) return false
   if (!hasSucceeded(task)) return true
 
-  // A job that succeeded matters only if it may have made up for a failure.
+  // A successful job's log only matters if it may clear an earlier backup failure.
   const isBackupJob = id === ''
   return isBackupJob && Object.entries(tasks.failing).some(([name, { at }]) => name.endsWith(' vzdump') && at < endtime)
 }

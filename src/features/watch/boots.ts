@@ -1,9 +1,11 @@
 /**
- * Follows the boot of each node that was away, and reports one that stalls. It uses only lists that the watcher reads
- * anyway. The other comparisons and the incidents ask here, so that they take no stage of a boot for a new fault.
+ * Tracks the boot of each node that has been offline, and reports a boot that stalls. The cluster watcher calls this on
+ * every poll, and it only uses data that the watcher fetches anyway. Other checks consult the result, so that they
+ * don't mistake a normal stage of booting for a new fault.
  *
- * A node that returns may have lost only its network. It counts as booting until its uptime shows otherwise. The
- * `startall` of this boot is one that is later than the last known, since Quorum's clock may differ from the node's.
+ * A node that comes back may only have lost its network. We treat it as booting until its uptime shows otherwise. The
+ * boot is complete when the node's `startall` task, which starts its guests, has finished. We recognize this boot's
+ * `startall` by its being newer than the last one we saw, since Quorum's clock may differ from the node's.
  */
 import { judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { judgeBoot } from '../../core/evidence/node-boot.ts'
@@ -14,23 +16,26 @@ import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { FollowedBoot, WatchedNode, WatchState } from './state.ts'
 
-/** A node that resets itself boots again before corosync has noticed its loss. */
+/** How long corosync may take to notice that a node is gone. A node that resets itself is already booting by then. */
 const lossNoticedWithinMs = 20_000
 
-/** It also holds for a node that is still away, but not once a stall was reported. */
+/** Returns whether we are waiting for the node to boot. That includes an offline node, but not a reported stall. */
 export const isBootAwaited = (node: WatchedNode | undefined): boolean =>
   node?.boot !== undefined && !node.boot.isStallReported
 
 export const listAwaitedBoots = ({ nodes = {} }: Partial<WatchState>): string[] =>
   Object.keys(nodes).filter((name) => isBootAwaited(nodes[name]))
 
-/** For how long a state has lasted, without the time until the end of this node's boot. */
+/** Returns how long a state has lasted since `since`, not counting any time before the node finished booting. */
 export function measureSinceBoot(since: number, node: WatchedNode | undefined, watchedMs: number): number {
   if (isBootAwaited(node) && node?.boot?.votedSince !== undefined) return 0
   return watchedMs - Math.max(since, node?.bootedSince ?? since)
 }
 
-/** @param missedAtMs on Proxmox's clock. A boot that is already followed keeps its beginning. */
+/**
+ * Returns the record for tracking a boot. If one is already being tracked, its `missedAtMs` is kept.
+ * @param missedAtMs when we lost sight of the node, on Proxmox's clock
+ */
 export const expectBoot = ({ boot }: WatchedNode, missedAtMs: number): FollowedBoot => ({
   missedAtMs: boot?.missedAtMs ?? missedAtMs,
 })
@@ -41,18 +46,21 @@ export function compareBoots(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode
   for (const member of snapshot.status?.members ?? []) {
     const old = nodes.get(member.name)!
     const node = { ...old }
+    // Expect a boot if the node went offline, including in the middle of a boot, or if nobody was watching.
     const hasLeft = !isUp(member) && node.wasOnline && (!node.boot || node.boot.votedSince !== undefined)
     const wasUnwatched = snapshot.followsUnwatchedTime && !node.boot
     if (hasLeft || wasUnwatched) node.boot = expectBoot(node, previousPollAtMs)
 
     if (node.boot && isUp(member)) followBoot(member.name, node, node.boot, snapshot, collector)
 
+    // Outside a boot, remember the newest `startall`, so that we can tell the next boot's from it.
     const bulkStart = findNewBulkStart(member.name, node, snapshot)
     if (bulkStart && !node.boot) node.bulkStartAt = bulkStart.starttime
     if (JSON.stringify(node) !== JSON.stringify(old)) nodes.set(member.name, node)
   }
 }
 
+/** Advances the boot of a node that is online again, and reports a stall or its end. Mutates `node`. */
 function followBoot(
   name: string,
   node: WatchedNode,
@@ -71,13 +79,13 @@ function followBoot(
   if (!tasks) return
 
   const bulkStart = findNewBulkStart(name, node, snapshot)
-  const ownTasks = tasks.filter((task) => task.type !== 'startall' || task === bulkStart)
+  const tasksOfThisBoot = tasks.filter((task) => task.type !== 'startall' || task === bulkStart)
   const progress = judgeBoot({
-    seen: { node: name, nowSeconds: collector.now / 1000, haEntries: ha, tasks: ownTasks },
+    seen: { node: name, nowSeconds: collector.now / 1000, haEntries: ha, tasks: tasksOfThisBoot },
     secondsSinceVote: (watchedMs - boot.votedSince) / 1000,
   })
 
-  // Without an uptime that shows a boot, a working node may just have had no `startall` to run.
+  // If the uptime hasn't confirmed a boot, a healthy node may simply have had no `startall` to run.
   const isUnprovedStall = progress.verdict === 'stalled' && progress.awaits === 'guests' && !boot.isConfirmed
   if (isUnprovedStall && !bulkStart && !boot.isStallReported) {
     delete node.boot
@@ -94,11 +102,16 @@ function followBoot(
   if (boot.isStallReported) collector.report('node.booted', name, { node: name })
   node.bootedSince = watchedMs
   delete node.boot
-  // The LRM may write its first status a moment after `startall` has ended.
+  // Reset the timer for the node's HA service (LRM), which may write its first status just after `startall` ends.
   delete node.lrmDeadSince
 }
 
-/** Right after its vote, a node can still be listed with the uptime of its last boot. Notes that uptime in `boot`. */
+/**
+ * Returns whether the node turns out not to have rebooted, and records what its uptime shows in `boot`.
+ *
+ * Right after rejoining, a node can still be listed with its uptime from before the reboot. So a high uptime only
+ * counts once it has increased, or once the node's HA service (LRM) is alive.
+ */
 function hasKeptRunning(name: string, boot: FollowedBoot, { resources, ha }: ClusterSnapshot, nowMs: number): boolean {
   const uptime = resources?.nodes?.find((row) => row.name === name)?.uptime
   if (!uptime || boot.isConfirmed) return false
@@ -113,7 +126,10 @@ function hasKeptRunning(name: string, boot: FollowedBoot, { resources, ha }: Clu
   return uptime > boot.firstUptime || (lrm !== undefined && judgeLrm(lrm).verdict === 'alive')
 }
 
-/** A task that ended with the node's power has the status `unexpected status`, and has finished no boot. */
+/**
+ * Returns the node's newest `startall` that we haven't seen before. Ignores those with `unexpected status`, which were
+ * cut short by a power loss and didn't complete a boot.
+ */
 function findNewBulkStart(name: string, node: WatchedNode, { tasks = [] }: ClusterSnapshot): Task | undefined {
   const bulkStarts = tasks.filter((task) => task.type === 'startall' && task.node === name)
   const unseen = bulkStarts.filter(({ starttime }) => starttime > (node.bulkStartAt ?? 0))

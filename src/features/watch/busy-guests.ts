@@ -1,35 +1,37 @@
 /**
- * Recognises failed starts by Proxmox's high-availability (HA) manager that are harmless.
+ * Recognizes failed starts by Proxmox's HA manager that are harmless.
  *
  * A rollback, restore, reboot or backup can stop a guest without telling HA. HA then tries to start the guest, finds it
- * locked, and may begin to move it to another node. The watcher reports neither that failed start nor the abandoned
- * move.
+ * locked, and may begin to move it to another node. The cluster watcher uses this file to avoid reporting either the
+ * failed start or the abandoned move.
  */
 import type { Task } from '../../proxmox/port.ts'
 
-/** The types of tasks that can stop a guest for a while. `qm` is for VMs, `vz` for containers. */
+/** Task types that can stop a guest temporarily. The prefix `qm` is for VMs and `vz` for containers. */
 const interruptingTasks = /^(qm|vz)(rollback|restore|reboot)$|^vzdump$/
 const lockError = /is locked|can't lock file/
-/** Task times are whole seconds, and the lock is released a moment after the task. */
+/** Task times are in whole seconds, and a lock is released shortly after its task ends. */
 const lockToleranceSeconds = 2
-/** HA gives up a relocation, which it began because of the lock, within a few of its rounds. */
+/**
+ * How long a guest counts as busy. Within a few of its rounds, HA abandons a move that it began because of the lock.
+ */
 const relocationSeconds = 60
 
-/** Whether a task of the HA manager failed only because another task was restarting the guest at that moment. */
+/** Returns whether an HA task only failed because another task was restarting the guest at that moment. */
 export function hasFailedOnBusyGuest(failedTask: Task, tasks: readonly Task[]): boolean {
   const { exit = '', starttime, endtime = starttime } = failedTask
   if (exit.includes('already running')) return true
   if (!lockError.test(exit)) return false
 
   return tasks.some((other) => {
-    // A backup job for several guests names none of them.
+    // A backup job for several guests has an empty `id`, so assume that it covers every guest on its node.
     const isSameGuest = other.id === failedTask.id || (other.id === '' && other.node === failedTask.node)
     const overlaps = other.starttime <= endtime && !hasEndedBefore(other, starttime - lockToleranceSeconds)
     return interruptingTasks.test(other.type) && isSameGuest && overlaps
   })
 }
 
-/** The VMIDs, sorted, that HA could not start lately because another task had locked them. */
+/** Returns the sorted VMIDs of the guests that HA recently failed to start because another task had locked them. */
 export function findBusyGuests(tasks: readonly Task[], nowSeconds: number): string[] {
   const starts = tasks.filter(
     (task) => /^(qm|vz)start$/.test(task.type) && !hasEndedBefore(task, nowSeconds - relocationSeconds),

@@ -1,14 +1,16 @@
 /**
- * Copy-on-write drafts for the records in the watcher's state.
+ * Copy-on-write drafts for the keyed records in the cluster watcher's state. `Draft` is for small records and
+ * `TableDraft` for large ones.
  *
- * A draft never changes the record that it was made from. If nothing is changed, or a row is set to an equal value,
- * `value` is still the original object. So the watcher can tell with `===` that a poll has nothing to store.
+ * A draft never modifies the record that it was created from. If nothing is changed, or a row is only set to an equal
+ * value, `value` is still the original object. The watcher can therefore use `===` to detect that a poll has nothing to
+ * store.
  */
 import { RowIndex } from './row-index.ts'
 
 export type Row = object | string | number | boolean
 
-/** For a record of up to some hundred rows, which is copied as a whole. */
+/** A draft of a record with up to a few hundred rows. The first change copies the whole record. */
 export class Draft<T extends Row> {
   readonly #original: Readonly<Record<string, T>>
   #copy: Record<string, T> | undefined
@@ -35,7 +37,7 @@ export class Draft<T extends Row> {
     if (this.get(name) !== undefined) delete this.#ensureCopy()[name]
   }
 
-  /** Deletes all other rows and returns their names. */
+  /** Deletes the rows that aren't wanted, and returns their names. */
   keepOnly(isWanted: (name: string) => boolean): string[] {
     const unwanted = Object.keys(this.value).filter((name) => !isWanted(name))
     for (const name of unwanted) delete this.#ensureCopy()[name]
@@ -48,7 +50,7 @@ export class Draft<T extends Row> {
   }
 }
 
-/** A record in pages, as plain JSON. A row's page follows from a hash of its name. */
+/** A record split into pages, as plain JSON. A hash of each row's name determines its page. */
 export interface PagedTable<T> {
   readonly size: number
   readonly pages: readonly Readonly<Record<string, T>>[]
@@ -56,19 +58,22 @@ export interface PagedTable<T> {
 
 export const emptyTable: PagedTable<never> = { size: 0, pages: [{}] }
 
-/** Rows on a page, on average; with more of them the number of pages doubles. */
+/** The maximum average number of rows per page. Beyond it, the number of pages doubles. */
 const rowsPerPage = 16
 
-/** All rows of one version of a table. The draft that changes that version takes the index along to the next one. */
+/**
+ * A fast lookup of all rows in one version of a table. The first draft to change that version takes the index over and
+ * keeps it up to date for the next version.
+ */
 interface Index<T> {
   pages: PagedTable<T>['pages']
   readonly rows: RowIndex<T>
 }
 
-/** Indexes are never stored. A table that was read from Redis gets a new one. */
+/** Indexes only live in memory, so a table that was read from Redis gets a new one. */
 const indexByPages = new WeakMap<PagedTable<Row>['pages'], Index<Row>>()
 
-/** For thousands of rows: a change copies one page. */
+/** A draft of a table with thousands of rows. A change only copies the affected page and the list of pages. */
 export class TableDraft<T extends Row> {
   readonly #original: PagedTable<T>
   #size: number
@@ -76,8 +81,8 @@ export class TableDraft<T extends Row> {
   #index: Index<T> | undefined
 
   /**
-   * For a pass over all guests. Each page has other keys, so V8 cannot optimize a lookup in it, and finding the stored
-   * row would take longer than comparing it (`npm run bench -- --only watch-diff`).
+   * Creates a draft with an index, for a pass over all guests. Every page has different keys, so V8 can't optimize
+   * lookups in them, and finding a row would take longer than comparing it (`npm run bench -- --only watch-diff`).
    */
   static indexed<T extends Row>(original: PagedTable<T>): TableDraft<T> {
     const { pages } = original
@@ -129,18 +134,19 @@ export class TableDraft<T extends Row> {
     this.#size -= 1
   }
 
-  /** Deletes all other rows and returns their names. */
+  /** Deletes the rows that aren't wanted, and returns their names. */
   keepOnly(isWanted: (name: string) => boolean): string[] {
     const unwanted = this.#pages.flatMap((page) => Object.keys(page).filter((name) => !isWanted(name)))
     for (const name of unwanted) this.delete(name)
     return unwanted
   }
 
-  /** Undefined without an index, and once another draft of the same table has taken it. */
+  /** The index's rows. Undefined if there is no index, or if another draft of the same table has taken it over. */
   get #indexedRows(): RowIndex<T> | undefined {
     return this.#index?.pages === this.#pages ? this.#index.rows : undefined
   }
 
+  /** Switches to a new list of pages, and moves the index along if this draft can still use it. */
   #replacePages(pages: PagedTable<T>['pages']): void {
     if (this.#index?.pages === this.#pages) {
       indexByPages.delete(this.#pages)
@@ -158,6 +164,7 @@ export class TableDraft<T extends Row> {
     return pages[index]!
   }
 
+  /** Accounts for one more row, and redistributes all rows over twice as many pages if the table is too full. */
   #grow(): void {
     this.#size += 1
     const oldPages = this.#pages
@@ -168,14 +175,14 @@ export class TableDraft<T extends Row> {
   }
 }
 
-/** @param pageCount a power of two */
+/** Hashes a row's name to a page. `pageCount` must be a power of two. */
 function getPageIndex(name: string, pageCount: number): number {
   let hash = 0
   for (let i = 0; i < name.length; i++) hash = (hash * 31 + name.charCodeAt(i)) | 0
   return hash & (pageCount - 1)
 }
 
-/** Compares one level deep; the few small objects inside of rows are compared as JSON. */
+/** Compares two rows field by field. The few small objects nested inside rows are compared as JSON. */
 function isEqual(a: Row, b: Row): boolean {
   if (a === b || typeof a !== 'object' || typeof b !== 'object') return a === b
   const [left, right] = [a as Record<string, unknown>, b as Record<string, unknown>]

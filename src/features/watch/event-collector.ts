@@ -1,9 +1,10 @@
 /**
- * Collects the events of one comparison of snapshots, and gives each its key, time and severity.
+ * Collects the events, such as `node.lost`, that the cluster watcher finds when it compares one poll's snapshot with
+ * its stored state. Each event is given a unique key, a time and a severity.
  *
- * A key consists of the kind, the subject and a running count: the second loss of pve1 is `node.lost:pve1:2`. The
- * counts are part of the watcher's stored state, so a comparison that is repeated after a crash gives the same keys.
- * When the state begins afresh on an existing log, the log's length is added, as in `node.lost:pve1:57.1`.
+ * A key consists of the kind, the subject and a running count, so the second loss of pve1 is `node.lost:pve1:2`. The
+ * counts are part of the stored state, so repeating a comparison after a crash produces the same keys. If the state
+ * starts over while the event log already has entries, the log's length is included, as in `node.lost:pve1:57.1`.
  */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import { Draft } from './copy-on-write.ts'
@@ -11,27 +12,27 @@ import { severityOf } from './severity.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
-/** The `cause` of a fault that was already there when watching began. Its event has the time of the report. */
+/** The `cause` of a fault that already existed when we began watching. Its event has the time of the report. */
 export const preexistingCause = 'found'
-/** Several snapshots must show such a fault, since the first may catch a node that is just returning. */
+/** How long such a fault must persist, because the first snapshot may have caught a node that is just coming back. */
 export const preexistingFaultAfterMs = 4_000
 
 const maxManagerClockOffsetMs = 60_000
 
-/** What is undefined is left out of the event. */
+/** The optional fields of an event. Those that are `undefined` are omitted. */
 type Details = { [K in Exclude<keyof ClusterEvent, 'kind' | 'cluster' | 'key' | 'at'>]?: ClusterEvent[K] | undefined }
 
-/** Create one for each snapshot, and store its `counts` with the new state. */
+/** Create one collector per snapshot, and store its `counts` with the new state. */
 export class EventCollector {
   readonly events: ClusterEvent[] = []
-  /** Milliseconds on Proxmox's clock: the time of this snapshot. */
+  /** The time of this snapshot, in milliseconds on Proxmox's clock. */
   readonly now: number
-  /** Milliseconds on Proxmox's clock: when the HA manager last wrote its status, so when its changes happened. */
+  /** When the HA manager last wrote its status, and thus made its changes, in milliseconds on Proxmox's clock. */
   readonly managerTime: number
-  /** Milliseconds on our clock: the time of this snapshot. */
+  /** The time of this snapshot, in milliseconds on our clock. */
   readonly seenAt: number
   readonly #watchedMs: number
-  /** How many times faster than ours Proxmox's clock runs. It is above 1 only in the lab. */
+  /** How many times faster Proxmox's clock runs than ours. Only above 1 in the simulated lab. */
   readonly #clockSpeed: number
   readonly #cluster: string
   readonly #counts: Draft<number>
@@ -46,7 +47,7 @@ export class EventCollector {
     this.#clockSpeed = Math.max(1, (snapshot.simulatedGapMs ?? 0) / Math.max(1, snapshot.gapMs))
     this.now = snapshot.at + state.clockSkewMs
     const managerSeconds = snapshot.manager?.timestamp
-    // The timestamp of a dead master, or of one with a wrong clock, is of no use.
+    // Ignore the timestamp of an HA master that is dead or has a wrong clock.
     const isPlausible =
       managerSeconds !== undefined && Math.abs(managerSeconds * 1000 - this.now) < maxManagerClockOffsetMs
     this.managerTime = isPlausible ? managerSeconds * 1000 : this.now
@@ -66,14 +67,15 @@ export class EventCollector {
     return Math.round(this.seenAt - Math.max(0, this.now - atMs) / this.#clockSpeed)
   }
 
-  /** Whether such an event was ever reported. */
+  /** Returns whether an event of this kind has ever been reported for the subject. */
   hasReported(kind: EventKind, subject: string): boolean {
     return this.#counts.get(`${kind}:${subject}`) !== undefined
   }
 
   /**
-   * @param subject what the event is about, for its key: a node, a guest, or '' for the cluster
-   * @param at milliseconds on Proxmox's clock
+   * Adds an event.
+   * @param subject what the event is about, for use in its key: a node, a guest, or `''` for the whole cluster
+   * @param at when it happened, in milliseconds on Proxmox's clock
    */
   report(kind: EventKind, subject: string, details: Details, at = this.now): void {
     const counterName = subject === '' ? kind : `${kind}:${subject}`

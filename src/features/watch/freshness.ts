@@ -1,44 +1,51 @@
 /**
- * Decides whether a snapshot shows the cluster's current state, and reports when it no longer does.
+ * Decides whether a poll's snapshot shows the cluster's current state, and reports when it no longer does.
  *
- * A Proxmox node without quorum (a majority of the cluster's votes) still answers, but with the data that it had last.
- * So the view is `fresh` if a node with quorum answers, `stale` if only nodes without it do, and `unseen` if none does.
- * A stale view leads to `quorum.lost`, an unseen one to `cluster.unseen`.
+ * A Proxmox node without quorum still responds, but with the last data it had. So our view of the cluster is:
  *
- * Losing quorum has a consequence that the event announces: a node whose HA agent (LRM) is active has armed a watchdog,
- * which will reset the node.
+ * - `fresh` if a node with quorum responds.
+ * - `stale` if only nodes without quorum respond, which leads to a `quorum.lost` event.
+ * - `unseen` if no node responds, which leads to a `cluster.unseen` event.
+ *
+ * `quorum.lost` also lists the nodes that are about to reset. A node whose HA service (LRM) is active has armed a
+ * watchdog, which resets the node when it loses quorum.
  */
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import { type EventCollector, preexistingCause, preexistingFaultAfterMs } from './event-collector.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
 
-/** Whether the data of a cluster is current. Cards that show its state must say so when it is not `fresh`. */
+/** Whether our data about a cluster is current. Messages that show the cluster's state must say so if it isn't. */
 export interface ClusterView {
-  /** `stale`: only nodes without quorum answer, with their last known data. `unseen`: no node answers. */
+  /** `stale`: only nodes without quorum respond, with their last known data. `unseen`: no node responds. */
   state: 'fresh' | 'stale' | 'unseen'
-  /** ISO 8601: since when it has been in this state. */
+  /** When this state began (ISO 8601). */
   since: string
-  /** ISO 8601: when a node with quorum last answered. */
+  /** When a node with quorum last responded (ISO 8601). */
   lastSeen?: string
-  /** ISO 8601: Proxmox's own clock at the last snapshot. */
+  /** The time on Proxmox's clock at the last snapshot (ISO 8601). */
   clock?: string
-  /** The node that answered last. */
+  /** The node that responded last. */
   answeredBy?: string
-  /** The nodes that are away or still booting, if there are any. */
+  /** The nodes that are offline or still booting. Omitted if there are none. */
   awaitedBoots?: readonly string[]
 }
 
-/** `cluster.unseen` is reported after this time without an answer. Each report in the last minutes doubles it. */
+/**
+ * How long no node may respond before we report `cluster.unseen`. Each recent report doubles this, up to the maximum.
+ */
 const unseenAfterMs = 4_000
 const maxUnseenAfterMs = 64_000
-/** The wait is longer until the cluster has been seen with quorum once, because its nodes may still be starting. */
+/** The wait is longer until we have seen the cluster with quorum once, because its nodes may still be booting. */
 const firstUnseenAfterMs = 60_000
+/** How long after the last `cluster.unseen` report the doubling is reset. */
 const flapResetAfterMs = 10 * 60_000
 
 /**
- * Reports the loss of quorum and of all connections, and their end. Two nodes must say that quorum is lost, or the only
- * one that answers must say it in two snapshots.
+ * Reports when the cluster loses or regains quorum, and when it stops or resumes responding. Returns the new state,
+ * which is the same object if nothing changed.
+ *
+ * A loss of quorum needs confirmation, either from a second node or from two consecutive snapshots.
  */
 export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, collector: EventCollector): Freshness {
   const state = classifySnapshot(snapshot)
@@ -58,7 +65,7 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
   return JSON.stringify(next) === JSON.stringify(before.freshness) ? before.freshness : next
 }
 
-/** For how long a change may have gone unnoticed before this snapshot. Polls without a current answer saw nothing. */
+/** Returns how long a change may have gone unnoticed before this snapshot, including polls without fresh data. */
 export function measureUnseenMs({ lastSeen }: Freshness, { at, gapMs, simulatedGapMs = 0 }: ClusterSnapshot): number {
   return Math.max(gapMs, simulatedGapMs, lastSeen === undefined ? 0 : at - Date.parse(lastSeen))
 }
@@ -116,7 +123,7 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
   })
 }
 
-/** Quorum was already lost when watching began. The time of the loss is unknown, so no reset of a node is predicted. */
+/** Reports that quorum was already lost when we began watching. We don't know since when, so we predict no resets. */
 function reportInitialQuorumLoss(next: Freshness, { watchedMs }: ClusterSnapshot, collector: EventCollector): void {
   if (watchedMs - next.since < preexistingFaultAfterMs) return
 
@@ -127,7 +134,10 @@ function reportInitialQuorumLoss(next: Freshness, { watchedMs }: ClusterSnapshot
 const formatLossTime = ({ lostAt }: Freshness): string | undefined =>
   lostAt === undefined ? undefined : new Date(lostAt).toISOString()
 
-/** The nodes whose LRM is not idle. The HA manager alone resets no node: it closes its watchdog when it loses its lock. */
+/**
+ * Returns the nodes with an armed watchdog, which are those whose LRM isn't idle. Being the HA master doesn't reset a
+ * node, because the manager closes its watchdog when it loses its lock.
+ */
 function findArmedNodes({ manager }: ClusterSnapshot): string[] {
   if (!manager || manager.disarm) return []
   const lrms = Object.entries(manager.lrms).filter(([, { state }]) => state === 'active' || state === 'lost_agent_lock')
@@ -153,8 +163,9 @@ function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: Eve
 }
 
 /**
- * Whether the node that answered belongs to no cluster, so that it tells nothing about this one: it has left, or its
- * pve-cluster service has only just started. If a second node says the same, the cluster no longer exists.
+ * Returns whether the node that responded isn't in any cluster, so that its response says nothing about this one. It
+ * may have left, or its pve-cluster service may have only just started. If a second node says the same, we accept that
+ * the cluster no longer exists.
  */
 export function isAnswerFromNonMember(
   state: WatchState | undefined,
@@ -164,7 +175,7 @@ export function isAnswerFromNonMember(
   return !status.cluster && witnesses.length < 2
 }
 
-/** @param now milliseconds on Proxmox's clock */
+/** Builds the `ClusterView` for this snapshot. `now` is in milliseconds on Proxmox's clock. */
 export function describeView(freshness: Freshness, snapshot: ClusterSnapshot, now: number): ClusterView {
   const view: ClusterView = { state: freshness.state, since: freshness.sinceAt, clock: new Date(now).toISOString() }
 
@@ -177,8 +188,9 @@ export function describeView(freshness: Freshness, snapshot: ClusterSnapshot, no
 }
 
 /**
- * Whether another node must confirm this snapshot: it has no quorum, or at least half of the nodes went offline at once.
- * A node that is cut off from the others answers like that. Or the node is outside of the cluster.
+ * Returns whether a second node (a witness) has to confirm this snapshot. That is the case if the responding node has
+ * no quorum, isn't in the cluster, or says that at least half of the nodes went offline at once. A node that is merely
+ * cut off from the others would respond in this way.
  */
 export function needsSecondWitness(state: WatchState | undefined, snapshot: ClusterSnapshot): boolean {
   const quorate = isQuorate(snapshot)

@@ -1,16 +1,16 @@
 /**
- * Reports guests outside of high availability (HA) that stop although nobody asked for it, VMs that QEMU has frozen or
- * halted, and the end of each fault.
+ * Detects guests outside HA that stop without anyone asking, and VMs that QEMU has frozen or halted. Also reports when
+ * each fault ends. The cluster watcher calls `compareGuestFaults` after every poll.
  *
- * In Proxmox's list of guests, a crash and a requested shutdown both show as `stopped`. Only the list of tasks tells
- * them apart, and the two lists arrive in different polls. The guest list also lags, because each node's status daemon,
- * pvestatd, refreshes it in rounds.
+ * In Proxmox's guest list, a crash and a requested shutdown both show up as `stopped`. Only the task list can tell them
+ * apart, and the two lists arrive in different polls. The guest list also lags, because each node's status daemon
+ * (pvestatd) refreshes it in rounds.
  *
- * So a stop is first stored as pending. For example, VM 100 is listed as stopped: if a `qmshutdown` task explains that,
- * the stop is dismissed. If no task does and the VM is still stopped 30 seconds and two rounds later, `guest.died` is
- * reported. Pending stops are part of the stored state, so they survive a change of the watching process.
+ * So we first store a stop as pending. For example, if VM 100 is listed as stopped and a `qmshutdown` task explains
+ * that, we dismiss the stop. If no task does, and the VM is still stopped 30 seconds and two rounds later, we report
+ * `guest.died`. Pending stops are part of the stored state, so they survive when another process takes over.
  *
- * A start that fails takes the same way, and its `guest.died` has the cause `failed-start`.
+ * A failed start is handled in the same way, and its `guest.died` event has the cause `failed-start`.
  */
 
 import { findFailedStarts } from '../../core/evidence/failed-start.ts'
@@ -29,26 +29,35 @@ import { findDeletedGuests, isSuccessfulStart, rememberLongTasks, StopReasons, s
 import { findReadUntil } from './tasks.ts'
 import { awaitsFirstList } from './unwatched.ts'
 
-/** A container that reboots itself is listed as stopped for one round of pvestatd, or two. */
+/** How long a guest must stay stopped. A container that reboots itself is listed as stopped for one or two rounds. */
 const diedAfterMs = 30_000
-/** pvestatd sends the uptime of its node before the state of the guests, so a round is complete only when the next begins. */
+/**
+ * How many more pvestatd rounds must show a stop. It sends the node's uptime before the guests' states, so we only know
+ * that a round is complete when the next one begins.
+ */
 const confirmingRounds = 2
-/** pvestatd lists a frozen VM as running in a round in which QEMU does not answer it. */
+/**
+ * How long a frozen VM must be listed as running to count as recovered. pvestatd also lists it as running in any round
+ * in which QEMU doesn't respond.
+ */
 const thawedAfterMs = 15_000
-/** A status that Quorum does not know may be temporary, so it is reported only after this time. */
+/** How long a status that we don't recognize must last before we report it, since it may be temporary. */
 const unfamiliarAfterMs = 30_000
-/** The states of a migration or a snapshot do not last this long without their lock. */
+/** How long a guest may have a migration or snapshot status without its lock, or an unrecognized status with a lock. */
 const stuckAfterMs = 10 * 60_000
-/** A stop is listed at most this long after it happened, while pvestatd and the watcher work. */
+/** The longest it takes for a stop to be listed, as long as pvestatd and the watcher are working. */
 const listLagMs = 60_000
-/** A start time that follows from a listed uptime is up to this much too late. */
+/** How much too late a start time can be when we compute it from a listed uptime. */
 const uptimeLagMs = 15_000
-/** Guests that are listed as stopped this soon after the return of their node went down with it, unless they were started since. */
+/**
+ * A guest that is listed as stopped this soon after its node came back went down with the node, unless it has been
+ * started since.
+ */
 const nodeReturnMs = 120_000
-/** After a longer time between two snapshots, nobody was watching. */
+/** A longer gap between two snapshots means that no watcher was running. */
 const unwatchedAfterMs = 20_000
 
-/** Locks of operations that leave a guest stopped. */
+/** The locks of operations that leave a guest stopped. */
 const stoppingLocks = new Set(['migrate', 'rollback', 'suspending', 'suspended', 'destroyed', 'create'])
 
 const noFault: WatchedGuest = {}
@@ -59,22 +68,29 @@ interface Context {
   before: WatchState
   faults: FaultsState
   watchedMs: number
+  /** The guests that have a fault or a pending stop, by service ID (`vm:100`). */
   guests: TableDraft<WatchedGuest>
+  /** All guests as of the previous guest list. */
   inventory: TableDraft<KnownGuest>
+  /** The guests that HA manages. */
   services: TableDraft<ServiceState>
-  /** Seconds, by node. */
+  /** Each node's uptime in seconds. */
   uptimes: ReadonlyMap<string, number>
   collector: EventCollector
 }
 
-/** @param before has the nodes of this snapshot, and the inventory of the one before */
+/**
+ * Reports new and ended faults, and returns the new fault state, or `undefined` until there has been a guest list.
+ * @param before the watcher's state, with the nodes from this snapshot but the inventory from the previous one
+ */
 export function compareGuestFaults(
   before: WatchState,
   snapshot: ClusterSnapshot,
   collector: EventCollector,
 ): FaultsState | undefined {
   const { resources, tasks, watchedMs } = snapshot
-  // Guests that are off in the first list are only the starting point. VMs that are frozen in it are reported with the second.
+  // The first guest list is only the baseline, so guests that are off in it aren't reported. VMs that are frozen in it
+  // are reported with the second list.
   if (!before.faults) return resources && { beganAtMs: collector.now, guests: emptyTable, unseenSince: {} }
 
   const faults = recordPollingGap(before, before.faults, snapshot, collector.now)
@@ -105,13 +121,15 @@ export function compareGuestFaults(
   return isUnchanged ? faults : { ...faults, guests, unseenSince, longTasks }
 }
 
+/** After a gap in polling, notes for every node since when we haven't seen its guests. */
 function recordPollingGap(
   { nodes, unwatched }: WatchState,
   faults: FaultsState,
   { gapMs }: ClusterSnapshot,
   now: number,
 ): FaultsState {
-  // The snapshot that ended an unwatched time does not get here if the cluster did not answer it.
+  // If the cluster didn't respond to the first poll after the gap, that snapshot never got here. So use the start of
+  // the recorded gap until we have had a guest list.
   const seenAtMs = unwatched && awaitsFirstList(unwatched) ? unwatched.fromMs : now - gapMs
   if (now - seenAtMs <= unwatchedAfterMs) return faults
 
@@ -119,6 +137,7 @@ function recordPollingGap(
   return { ...faults, unseenSince: { ...gapBeginnings, ...faults.unseenSince } }
 }
 
+/** Tracks since when each node with an unknown status has gone without reporting its guests. */
 function trackUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now: number): FaultsState['unseenSince'] {
   const unreported = new Set(nodes.filter((node) => judgeLiveness(node) === 'unknown').map(({ name }) => name))
   const unseenSince = new Draft(faults.unseenSince)
@@ -129,12 +148,13 @@ function trackUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, no
 
 function compareGuestList(rows: readonly ListedGuest[], context: Context): void {
   const { before, guests } = context
+  // Start with all tracked guests, and remove each one that we find in the list.
   const unlisted = new Set(guests.value.pages.flatMap((page) => Object.keys(page)))
 
   // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!
-    // Fast path: usually no guest is tracked and this one works.
+    // Fast path: usually no guests are being tracked and this one is working.
     if (unlisted.size === 0 && isWorking(row)) continue
 
     const sid = getCachedSid(row)
@@ -144,6 +164,7 @@ function compareGuestList(rows: readonly ListedGuest[], context: Context): void 
     storeGuest(sid, compareGuest(sid, row, watched, context), context)
   }
 
+  // Remember where the missing guests were last seen, in case a task shows that they were deleted.
   for (const sid of unlisted) {
     const watched = guests.get(sid)!
     const inventoryEntry = context.inventory.get(sid)
@@ -164,11 +185,13 @@ function reportDeletedGuests(tasks: readonly Task[], { guests, collector }: Cont
   }
 }
 
+/** Stores the guest's record, or deletes it if there is nothing left to track. */
 function storeGuest(sid: string, watched: WatchedGuest, { guests }: Context): void {
   if (watched.reported || watched.stop || watched.heldSince !== undefined) guests.set(sid, watched)
   else if (guests.size > 0) guests.delete(sid)
 }
 
+/** Reports any change in the guest's condition, and returns its new record. */
 function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
   const { reported, heldSince = context.watchedMs } = watched
   const reportAfter = (delayMs: number): WatchedGuest => {
@@ -196,12 +219,12 @@ function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, cont
     case 'busy':
       return row.lock ? { reported } : reportAfter(stuckAfterMs)
     default:
-      // A pause was asked for, and a start has its own task. Neither ends a fault.
+      // A pause was requested by someone, and a start is covered by its task. Neither ends a fault.
       return { reported }
   }
 }
 
-/** A guest has the whole time to start again once its backup has released it. */
+/** Restarts the timer of a pending stop, so that a guest gets the full time to start again after its backup. */
 const restartWait = (watched: WatchedGuest, { watchedMs }: Context): WatchedGuest =>
   watched.stop ? { ...watched, stop: { ...watched.stop, since: watchedMs } } : watched
 
@@ -225,17 +248,18 @@ const describeGuest = (sid: string, { node, name = sid }: { node: string; name?:
   values: { name },
 })
 
+/** Handles a guest that is listed as running, and reports `guest.back` once it has clearly recovered. */
 function compareRunning(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
   const { watchedMs, collector } = context
   const { reported, runningSince = watchedMs } = watched
   if (!reported) return noFault
 
-  // A row without statistics is from the node's own list, which has no `io-error`.
+  // A row without statistics comes from the node's own list, which never shows `io-error`.
   const mayBeFrozen = reported !== 'died' && row.cpu === undefined
   if (mayBeFrozen) return { reported }
 
   const runningMs = watchedMs - runningSince
-  // A process without traffic may hang in a start that the list of tasks does not have yet.
+  // A process without any traffic may be stuck in a start that isn't in the task list yet.
   const needsConfirmation = reported !== 'died' || judgeTraffic(row) === 'none'
   if (needsConfirmation && runningMs < thawedAfterMs) return { reported, runningSince }
 
@@ -243,6 +267,7 @@ function compareRunning(sid: string, row: ListedGuest, watched: WatchedGuest, co
   return noFault
 }
 
+/** Handles a guest that is listed as stopped: dismisses the stop, keeps it pending, or reports `guest.died`. */
 function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
   const { watchedMs, uptimes, collector } = context
   if (watched.reported === 'died') return watched
@@ -252,17 +277,19 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
     return dismissStop(sid, row, watched, context)
   }
 
-  // While pvestatd hangs, the uptime of the node stands still, and the guest may be running again.
+  // Count pvestatd's rounds by the distinct node uptimes that we have seen. While it hangs, the uptime stays the same
+  // and the guest may already be running again.
   const nodeUptime = uptimes.get(row.node) || undefined
   const nodeUptimes = addUptime(stop.nodeUptimes, nodeUptime)
   const isListStale = nodeUptime !== undefined && nodeUptimes.length <= confirmingRounds
   const nodeDownAtMs = findNodeDownTime(stop, context)
   const isNodeLossJudged = nodeDownAtMs === undefined || stop.nodeDownAtMs !== undefined
+  // Only report once `judgeStops` has checked the task list (`isCovered`), knowing of any node outage.
   const isConfirmed = stop.isCovered && isNodeLossJudged && !isListStale && watchedMs - stop.since >= diedAfterMs
   if (!isConfirmed) return { reported: watched.reported, stop: { ...stop, nodeUptimes, nodeDownAtMs } }
 
   const details = { ...describeGuest(sid, row), ...stop.failedStart, cause: stop.failedStart && 'failed-start' }
-  // The log counts only from the start of this process, so that an earlier crash is not taken for the cause.
+  // Only log entries since this process started are relevant, so that an earlier crash isn't taken for the cause.
   const notBeforeMs = Math.max(stop.notBeforeMs - staleListMs, stop.startedAtMs - uptimeLagMs)
   const values = { ...details.values, notBeforeMs }
   const beganAt = collector.fromClusterTime(stop.listedAtMs)
@@ -275,14 +302,14 @@ function addUptime(seenUptimes: readonly number[], uptime: number | undefined): 
   return isNew && seenUptimes.length <= confirmingRounds ? [...seenUptimes, uptime] : seenUptimes
 }
 
-/** There is no stop to explain if the guest was off in the list before. */
+/** Creates the record for a new stop. Returns `undefined` if the guest was already off or was managed by HA. */
 function createPendingStop(sid: string, row: ListedGuest, context: Context): PendingStop | undefined {
   const { before, faults, watchedMs, inventory, collector } = context
   const inventoryEntry = inventory.get(sid)
   if (!inventoryEntry || !isListedAsRunning(inventoryEntry) || isManagedByHa(sid, inventoryEntry, context))
     return undefined
 
-  // A guest that was taken from a failed node went down with that node.
+  // A guest that was moved off a failed node went down with that node, which needs no further explanation.
   if (!before.nodes[inventoryEntry.node]?.isOnline) return undefined
 
   return {
@@ -296,7 +323,10 @@ function createPendingStop(sid: string, row: ListedGuest, context: Context): Pen
   }
 }
 
-/** A guest that dies within seconds of its start is never listed as running, so it counts as stopped until a list shows otherwise. */
+/**
+ * Adds a pending stop for each guest that has just started but isn't listed as running yet. Otherwise we would miss a
+ * guest that dies within seconds of its start. A list that shows it running clears the stop.
+ */
 function expectStartedGuests(tasks: readonly Task[], context: Context): void {
   const { faults, watchedMs, guests, inventory, collector } = context
   const oldestEndMs = Math.max(faults.beganAtMs, collector.now - listLagMs)
@@ -312,7 +342,10 @@ function expectStartedGuests(tasks: readonly Task[], context: Context): void {
   }
 }
 
-/** A start shows that the guest is meant to run, so no earlier task explains that it is off. */
+/**
+ * Adds a pending stop for each failed start, or reports it right away if the guest is already reported as dead. The
+ * start shows that the guest is meant to run, so no earlier task can explain why it is off.
+ */
 function noteFailedStarts(starts: ReadonlyMap<number, Task>, errors: StartErrors | undefined, context: Context): void {
   const { before, faults, watchedMs, guests, inventory, collector } = context
   for (const task of starts.values()) {
@@ -320,7 +353,8 @@ function noteFailedStarts(starts: ReadonlyMap<number, Task>, errors: StartErrors
     const sid = `${type.startsWith('vz') ? 'ct' : 'vm'}:${id}`
     const endMs = endtime * 1000
     const isNew = endtime > findReadUntil(before, node)
-    // The list of guests may still show the process from before a reboot, which drops the pending stop.
+    // Also handle recent failures that we have seen before. The guest list may still have shown the process from before
+    // a reboot, which would have cleared the pending stop.
     const isRecent = endMs >= collector.now - listLagMs
     const known = inventory.get(sid)
     if (endMs < faults.beganAtMs || !(isNew || isRecent) || isManagedByHa(sid, known ?? {}, context)) continue
@@ -345,17 +379,20 @@ function noteFailedStarts(starts: ReadonlyMap<number, Task>, errors: StartErrors
 const isListedAsRunning = (inventoryEntry: KnownGuest | undefined): boolean =>
   inventoryEntry?.isRunning === true && inventoryEntry.stoppedSince === undefined
 
-/** The list of guests lags behind the HA manager's own status, so either of them counts. */
+/** Returns whether HA manages the guest. The guest list lags behind the HA manager's status, so we check both. */
 function isManagedByHa(sid: string, { haState }: { haState?: string | undefined }, { services }: Context): boolean {
   const states = [haState, services.get(sid)?.state]
   return states.some((state) => state !== undefined && state !== 'ignored')
 }
 
-/** Whether the list of guests itself explains the stop: the guest has moved or is locked. */
+/** Returns whether the guest list itself explains the stop: the guest has moved or has one of the `stoppingLocks`. */
 const isStopExpected = (row: ListedGuest, stop: PendingStop): boolean =>
   row.node !== stop.node || stoppingLocks.has(row.lock ?? '')
 
-/** Milliseconds on Proxmox's clock: a moment at which the node was down, if that was recent enough to explain the stop. */
+/**
+ * Returns a time at which the guest's node was down, if that is recent enough to explain the stop. The result is in
+ * milliseconds on Proxmox's clock.
+ */
 function findNodeDownTime(stop: PendingStop, { before, faults, uptimes, collector }: Context): number | undefined {
   const { lostAt, onlineAt, since } = before.nodes[stop.node]!
   const wasNodeDown = lostAt !== undefined || onlineAt !== undefined
@@ -367,7 +404,7 @@ function findNodeDownTime(stop: PendingStop, { before, faults, uptimes, collecto
   return Math.max(lostAt ?? faults.beganAtMs, bootedAtMs - 2 * uptimeLagMs)
 }
 
-/** A stop with a reason is no event, except that it ends the freeze or the halt of a VM. */
+/** Drops a stop that has an explanation. It is only reported if it ends a VM's frozen or halted state. */
 function dismissStop(
   sid: string,
   guest: { node: string; name?: string },
@@ -378,6 +415,7 @@ function dismissStop(
   return noFault
 }
 
+/** Checks each pending stop against the task list, and dismisses those that a task explains. */
 function judgeStops(reasons: StopReasons, context: Context): void {
   const watchedGuests = context.guests.value.pages.flatMap((page) => Object.entries(page))
   for (const [sid, watched] of watchedGuests) {
@@ -395,6 +433,7 @@ function judgeStops(reasons: StopReasons, context: Context): void {
       continue
     }
 
+    // If it's too early to tell, restart the stop's timer.
     const since = verdict === 'pending' ? context.watchedMs : stop.since
     storeGuest(sid, { ...watched, stop: { ...stop, since, isCovered: true } }, context)
   }
