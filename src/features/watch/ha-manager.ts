@@ -1,9 +1,9 @@
 /**
- * Follows Proxmox's high-availability (HA) manager from one poll to the next.
+ * Tracks Proxmox's HA manager from one poll to the next, and reports when it moves, dies or is disarmed.
  *
- * The manager is active on one node, the master, and writes its status with a timestamp every 10 seconds. If the master
- * fails, another node takes over after about two minutes, so a dead master is reported only when that has not happened
- * in time. An admin can also disarm HA, which suspends fencing and recovery until it is armed again.
+ * The manager is active on one node, the master, and writes a timestamped status every 10 seconds. If the master fails,
+ * another node takes over after about two minutes, so we only report a dead master if that hasn't happened in time. An
+ * admin can also disarm HA, which suspends fencing and recovery until it is armed again.
  */
 import { isManagerReporting, judgeManager } from '../../core/evidence/ha-protection.ts'
 import { measureSinceBoot } from './boots.ts'
@@ -11,15 +11,19 @@ import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { ManagerState, WatchState } from './state.ts'
 
-/** Answers that are older than a previous one are ignored for this long. After that, a clock must have been set back. */
+/**
+ * How long we ignore statuses that are older than one we have seen. After that, we assume that a clock was set back.
+ */
 const ignoreOutdatedMs = 15_000
-/** Another node takes over about two minutes after the last sign of a master. */
+/** How long we wait before reporting a dead master. Another node normally takes over after about two minutes. */
 const masterTakeoverMs = 150_000
 
-/** `outdated`: its status is missing, empty, or older than before. `dead`: the status is the newest, but no master works. */
+/**
+ * `outdated`: the status is missing, empty or older than one we have seen. `dead`: it is current, but no master works.
+ */
 export type ManagerCondition = 'working' | 'dead' | 'outdated'
 
-/** Reports a new master, a dead one, and HA that was disarmed or armed. */
+/** Reports a new, dead or revived master, and when HA is disarmed or armed. Returns the new state as `ha`. */
 export function compareManager(
   before: WatchState,
   snapshot: ClusterSnapshot,
@@ -34,7 +38,7 @@ export function compareManager(
   }
   checkMasterAlive(ha, before, snapshot, collector)
 
-  // The problem also ends without a successor: the same node becomes master again, or HA has no guests left.
+  // A dead master can also be resolved without a successor: the same node resumes, or HA has no guests left.
   const hasSuccessor = before.ha.master !== undefined && ha.master !== before.ha.master
   const isRevived = before.ha.isDeadReported && !ha.isDeadReported && !hasSuccessor
   if (isRevived) {
@@ -48,16 +52,16 @@ export function compareManager(
 }
 
 /**
- * Stores the timestamp of the manager's status in `ha` and returns true, unless the status is missing or outdated.
- * A node that has just rejoined may answer with the status from before it failed.
+ * Stores the status's timestamp in `ha` and returns `true`, unless the status is missing or outdated. A node that has
+ * just rejoined may respond with the status from before it failed.
  */
 function acceptTimestamp(ha: ManagerState, snapshot: ClusterSnapshot): boolean {
   const { manager } = snapshot
-  // Once there was a master, its status always has a timestamp. Without one the node could not read it.
+  // Once there has been a master, the status always has a timestamp. If not, the node couldn't read it.
   if (!manager || (ha.master !== undefined && manager.timestamp === undefined)) return false
 
   const master = snapshot.ha?.find(({ type }) => type === 'master')
-  // The timestamps of a master whose clock was ahead cannot be compared with those of its successor.
+  // Store 0 for a master whose clock was ahead, since its timestamps can't be compared with its successor's.
   const timestamp = master?.status.includes('time drift') ? 0 : (manager.timestamp ?? 0)
   if (timestamp > 0 && timestamp < ha.timestamp) {
     ha.outdatedSince ??= snapshot.watchedMs
@@ -76,7 +80,7 @@ function compareMaster(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
   if (ha.master !== undefined && master !== ha.master) {
     collector.report('master.changed', '', { node: master, from: ha.master, to: master }, collector.managerTime)
   }
-  // A master that is already dead in the first snapshot is not remembered, so its successor is no change.
+  // Don't remember a master that is already dead when we first see it, so its successor isn't reported as a change.
   if (ha.master !== undefined || isManagerReporting(snapshot.ha)) ha.master = master
 }
 
@@ -90,7 +94,7 @@ function compareArming(ha: ManagerState, snapshot: ClusterSnapshot, collector: E
   else collector.report('ha.armed', '', {}, collector.managerTime)
 }
 
-/** Without a working master HA recovers nothing, however many nodes are online. */
+/** Reports `master.dead` if no master has worked for too long. Without one, HA can't recover any guests. */
 function checkMasterAlive(
   ha: ManagerState,
   { nodes }: WatchState,
@@ -101,7 +105,7 @@ function checkMasterAlive(
 
   const master = snapshot.ha.find(({ type }) => type === 'master')
   const manager = judgeManager(snapshot.ha)
-  // If Proxmox says that the master's clock is wrong, that neither begins nor ends the problem.
+  // If Proxmox says that the master's clock is wrong, that neither starts nor ends the problem.
   const hasWrongClock = manager.verdict === 'unknown' && manager.reason.kind === 'error'
   if (hasWrongClock && ha.isDeadReported) return
   if (hasWrongClock || manager.verdict === 'active' || manager.verdict === 'idle') {
@@ -111,7 +115,7 @@ function checkMasterAlive(
   }
 
   ha.deadSince ??= snapshot.watchedMs
-  // When the master's node returns before another has taken over, the wait for the manager's lock begins again.
+  // If the master's node reboots before another takes over, the wait for the manager's lock starts again.
   const deadForMs = measureSinceBoot(ha.deadSince, master && nodes[master.node], snapshot.watchedMs)
   if (ha.isDeadReported || deadForMs < masterTakeoverMs) return
 

@@ -1,8 +1,8 @@
 /**
- * Remembers each guest's name, node and power state as they were while its node was online.
+ * Remembers each guest's name, node and power state from when its node was last online.
  *
- * An incident must say which guests a failure has hit, and by then Proxmox cannot tell: it shows the guests of a node
- * that was reset as stopped, and after five minutes those of an offline node without their names.
+ * When a node fails, we need to say which guests were affected, but by then Proxmox can't tell us. It shows the guests
+ * of a node that was reset as stopped, and after five minutes it lists an offline node's guests without their names.
  */
 
 import { isSwitchedOff } from '../../core/evidence/guest-condition.ts'
@@ -12,10 +12,15 @@ import { judgeListedGuest } from './open-starts.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
 
-/** A guest can be listed as stopped before the loss of its node is noticed, so a stop counts only after this time. */
+/**
+ * How long a guest must be listed as stopped before we believe it. It can be listed that way before we notice that its
+ * node has failed.
+ */
 const stoppedAfterMs = 30_000
 
-/** Returns the same table if the snapshot has no list of guests or nothing has changed. */
+/**
+ * Updates the inventory from a poll's guest list. Returns the same table if there is no list or nothing has changed.
+ */
 export function updateInventory(
   state: WatchState,
   { resources, watchedMs, at }: ClusterSnapshot,
@@ -25,7 +30,7 @@ export function updateInventory(
 
   const guests = TableDraft.indexed<KnownGuest>(inventory)
   let listedCount = 0
-  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  // Avoid `for…of`, which allocates an object per guest unless V8 has optimized this function.
   for (let i = 0; i < resources.guests.length; i++) {
     const row = resources.guests[i]!
     const sid = getCachedSid(row)
@@ -38,7 +43,7 @@ export function updateInventory(
     const isOutdated = row.status === 'unknown' || nodes[row.node]?.isOnline === false
     if (previous && isOutdated) continue
 
-    // A guest that its backup has stopped is meant to run, so a failure of its node hits it too.
+    // Keep treating a guest that its backup has stopped as running, since a node failure would affect it too.
     const isStopDelayed = previous?.stoppedSince !== undefined
     if (isStopDelayed && judgeListedGuest(row, state, at + clockSkewMs) === 'in-backup') continue
 
@@ -50,7 +55,7 @@ export function updateInventory(
     guests.set(sid, delayStop(guest, previous, watchedMs))
   }
 
-  // If the counts are equal, no guest was deleted, and the pass over all guests can be skipped.
+  // Remove deleted guests. If the counts match there are none, and we can skip the pass over all guests.
   if (guests.size > listedCount) {
     const listedSids = new Set(resources.guests.map(getCachedSid))
     guests.keepOnly((sid) => listedSids.has(sid))
@@ -58,14 +63,14 @@ export function updateInventory(
   return guests.value
 }
 
-/** True for nearly all guests, so it allocates nothing. It is much faster than the general comparison of the table. */
+/** The fast path for nearly all guests. It doesn't allocate, and is much faster than the table's generic comparison. */
 function isUnchanged(previous: KnownGuest, row: ListedGuest, sid: string): boolean {
   const isSameGuest = previous.name === (row.name ?? sid) && previous.node === row.node
   const isSameState = previous.haState === row.haState && previous.isRunning === !isSwitchedOff(row)
   return isSameGuest && isSameState && previous.stoppedSince === undefined
 }
 
-/** A guest that was running still counts as running until it has been listed as stopped for `stoppedAfterMs`. */
+/** Keeps a guest marked as running until it has been listed as stopped for `stoppedAfterMs`. */
 function delayStop(guest: KnownGuest, previous: KnownGuest | undefined, watchedMs: number): KnownGuest {
   if (guest.isRunning || !previous?.isRunning) return guest
 
@@ -74,11 +79,14 @@ function delayStop(guest: KnownGuest, previous: KnownGuest | undefined, watchedM
   return { ...guest, isRunning: true, stoppedSince }
 }
 
-/** All guests that the watcher has seen, by `vm:100`. */
+/** Returns all guests in the inventory, by service ID (`vm:100`). */
 export const listKnownGuests = ({ inventory = emptyTable }: Partial<WatchState>): Map<string, KnownGuest> =>
   new Map(inventory.pages.flatMap((page) => Object.entries(page)))
 
-/** Five minutes after a node has failed, Proxmox lists its templates like any guest in an unknown state. */
+/**
+ * Returns the VMIDs of all templates. Five minutes after a node fails, Proxmox lists its templates like any other guest
+ * with an unknown status, so we keep those from the `earlier` result.
+ */
 export function listTemplateVmids({ resources }: ClusterSnapshot, earlier: readonly number[]): readonly number[] {
   if (!resources) return earlier
   return resources.guests

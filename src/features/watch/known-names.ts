@@ -1,9 +1,9 @@
 /**
- * Gives the guests of a dead node their names back, for every reader of the cluster's list.
+ * Wraps a Proxmox client so that its resource list includes the names of guests on a dead node.
  *
- * Five minutes after a node has failed, Proxmox calls its guests `VM 101`. Then "start db1" would find no guest, and
- * `vm create db1` no namesake. The watcher's inventory has the names, and is stored. Its age does not matter, because
- * nobody can rename a guest while its node is down.
+ * Five minutes after a node fails, Proxmox lists its guests as just `VM 101`. "start db1" would then find no guest, and
+ * `vm create db1` wouldn't notice that the name is taken. We fill in the names from the inventory that the cluster
+ * watcher has stored. Its age doesn't matter, because a guest can't be renamed while its node is down.
  */
 import { isUnnamed } from '../../cluster/guests/guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
@@ -16,7 +16,7 @@ import type { WatchState } from './state.ts'
 type ReadState = () => Promise<WatchState | undefined>
 
 export function withKnownNames(proxmox: Proxmox, readState: ReadState): Proxmox {
-  // The state is large, so callers that share a list also share one read of it.
+  // The stored state is large, so read it only once for callers that share the same list.
   const namedLists = new WeakMap<Resources, Promise<Resources>>()
   return {
     ...proxmox,
@@ -30,7 +30,7 @@ export function withKnownNames(proxmox: Proxmox, readState: ReadState): Proxmox 
 }
 
 async function restoreNames(resources: Resources, readState: ReadState): Promise<Resources> {
-  // On a node that is up, a guest without a name is a new one, which may have got the VMID of a deleted guest.
+  // Skip nodes that are up. An unnamed guest there is a new one, which may have reused a deleted guest's VMID.
   const upNodes = listUpNodes(resources.nodes)
   const lacksName = (guest: Guest): boolean =>
     guest.status === 'unknown' && !upNodes.includes(guest.node) && isUnnamed(guest)

@@ -1,6 +1,6 @@
 /**
- * Reports an online node whose HA agent, the local resource manager (LRM), is dead or lost its lock, and its recovery.
- * compare.ts calls it for each snapshot with quorum and a working HA manager.
+ * Reports when an online node's HA service, the local resource manager (LRM), has died or lost its lock, and when it
+ * recovers. `compare.ts` calls this for every snapshot that has quorum and a working HA manager.
  */
 import { judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isBootAwaited } from './boots.ts'
@@ -9,7 +9,7 @@ import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchedNode } from './state.ts'
 
-/** An update restarts the LRM, so a silent one is reported only after this time. */
+/** How long an LRM may be silent before we report it, since a package update restarts it. */
 const lrmRestartMs = 60_000
 
 export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>, collector: EventCollector): void {
@@ -28,7 +28,7 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>
       delete node.isLrmReported
     } else {
       node.lrmDeadSince ??= snapshot.watchedMs
-      // A booting node starts its LRM late. If the boot stalls, boots.ts reports that first.
+      // Don't report a node that is still booting, since its LRM starts late. `boots.ts` reports a stalled boot.
       const isOverdue = !isBootAwaited(node) && snapshot.watchedMs - node.lrmDeadSince >= lrmRestartMs
       if (isOverdue && !node.isLrmReported) {
         node.isLrmReported = true
@@ -42,14 +42,14 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<WatchedNode>
 }
 
 function classifyLrm(node: WatchedNode, health: ReturnType<typeof judgeLrm>, lrm?: { state?: string | undefined }) {
-  // After a time drift or an unreadable status, Proxmox itself cannot tell. That neither begins nor ends an alert.
+  // After a time drift or an unreadable status, even Proxmox can't tell, so neither start nor end an alert.
   if (health.verdict === 'unknown' && health.reason.kind === 'error') return 'unknown'
-  // An offline node is reported as `node.lost`, and needs no second alert for its LRM.
+  // An offline node is already reported as `node.lost`, so its LRM needs no separate alert.
   if (!node.isOnline) return 'node-offline'
   if (lrm?.state === 'lost_agent_lock') return 'lost-lock'
-  // A status that Quorum does not know is reported too, because nothing shows that this LRM works.
+  // Also report a status that we don't recognize, because nothing shows that this LRM is working.
   if (health.verdict === 'unknown') return 'unfamiliar'
   if (health.verdict !== 'alive') return 'dead'
-  // Without the state of the LRM, nothing says that it has its lock again.
+  // Without the LRM's state, we can't confirm that it has its lock again.
   return lrm ? 'alive' : 'unknown'
 }

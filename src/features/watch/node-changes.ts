@@ -1,18 +1,18 @@
 /**
- * Infers why a guest under high availability (HA) is on another node. Proxmox shows where the guest is, but not how it
- * got there.
+ * Works out why an HA-managed guest is now on a different node. Proxmox shows where the guest is, but not how it got
+ * there.
  *
- * After a node failure, the HA manager takes a guest through the states `fence` and `recovery`; in a migration, through
- * `migrate` or `relocate`. These states can pass between two polls, so the old node's state is used as well. For
- * example, a guest that was `started` on pve1 and is `started` on pve2 was recovered if pve1 is offline, and migrated
- * if it is online.
+ * After a node failure, the HA manager moves a guest through the states `fence` and `recovery`. In a migration, it goes
+ * through `migrate` or `relocate`. These states can come and go between two polls, so we also look at the old node. For
+ * example, a guest that was `started` on pve1 and is now `started` on pve2 was recovered if pve1 is offline, and
+ * migrated if pve1 is online.
  */
 import type { ManagedService } from '../../proxmox/port.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { ServiceState, WatchedNode, WatchState } from './state.ts'
 
-/** A guest under HA before and after, with what explains the difference. */
+/** An HA guest's state in the previous and current poll, with the context needed to explain the difference. */
 export interface ServiceChange {
   sid: string
   old: ServiceState
@@ -22,11 +22,14 @@ export interface ServiceChange {
   nodes: Draft<WatchedNode>
 }
 
-/** HA waits at least a minute before it takes guests from a lost node; this leaves room for late rounds of the manager. */
+/**
+ * How long a node must be offline before we assume fencing. HA waits at least a minute before it takes over a lost
+ * node's guests, and we leave a margin for late rounds of the manager.
+ */
 const fencedAfterMs = 35_000
-/** After so long without a snapshot, the guest may have been recovered or migrated: nobody can tell which. */
+/** After a longer gap between snapshots, we can't tell whether a guest was recovered or migrated. */
 const maxExplainableGapMs = 55_000
-/** A guest that HA fails back at once may be listed on the other node for only one round of the manager. */
+/** In a longer gap, a guest could have migrated and been failed back by HA, which can take just one manager round. */
 const roundTripMs = 10_000
 
 const migrationStates = new Set(['migrate', 'relocate', 'request_start_balance'])
@@ -39,14 +42,16 @@ export const getSourceNode = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes
   old.node === undefined ? undefined : nodes.get(old.node)
 
 /**
+ * Why a guest did or didn't change nodes:
+ *
  * - `recovered`: HA restarted the guest after its node failed.
- * - `moved`: it migrated.
+ * - `moved`: the guest migrated.
  * - `failed`: a migration ended with the guest still on the old node.
- * - `unwatched`: it is on another node after a gap between snapshots, for an unknown reason.
+ * - `unwatched`: the guest is on another node after a gap between snapshots, and we don't know why.
  */
 type NodeChangeReason = 'recovered' | 'moved' | 'failed' | 'unwatched'
 
-/** Returns undefined if there is nothing to report. The first condition that applies decides. */
+/** Returns the reason for the change, or `undefined` if there is nothing to report. The first matching rule wins. */
 export function explainNodeChange(change: ServiceChange): NodeChangeReason | undefined {
   const { old, now: current, snapshot, before } = change
   if (current.state === 'error' || old.state === 'error') return undefined
@@ -59,7 +64,7 @@ export function explainNodeChange(change: ServiceChange): NodeChangeReason | und
 
   if (old.node === current.node) return hasMigrationFailed(change) ? 'failed' : undefined
 
-  // While HA is disarmed, people may migrate guests; HA learns of it when it is armed again.
+  // While HA is disarmed, users may migrate guests themselves. HA only notices once it is armed again.
   if (before.ha.isDisarmed || snapshot.manager?.disarm) return undefined
 
   if (wasSourceOffline(change)) return 'recovered'
@@ -67,12 +72,14 @@ export function explainNodeChange(change: ServiceChange): NodeChangeReason | und
   if (isMigrating(old.state)) return isSourceFenced(change) ? 'recovered' : 'moved'
   if (isSourceLost(change)) return 'recovered'
 
-  // HA only takes note of a stopped guest that a person migrated.
+  // For a stopped guest, HA is only taking note of a migration that a user made.
   return old.state === 'stopped' ? undefined : 'moved'
 }
 
+/** Returns whether a guest that is still on the same node has just finished an unsuccessful migration. */
 function hasMigrationFailed({ sid, old, now: current, before, snapshot }: ServiceChange): boolean {
   const vmid = sid.split(':')[1]!
+  // HA abandons a move that it began only because another task had locked the guest. That isn't a failure.
   if (before.tasks.busy?.includes(vmid)) return false
 
   const wasMigrating = isMigrating(old.state) && old.state !== 'request_start_balance'
@@ -85,14 +92,14 @@ function isSourceLost(change: ServiceChange): boolean {
   return source !== undefined && !source.isOnline && source.ha !== 'maintenance'
 }
 
-/** No migration can have started on a node that is offline in both snapshots. */
+/** Returns whether the old node was offline in both snapshots, in which case no migration can have started on it. */
 function wasSourceOffline(change: ServiceChange): boolean {
   const { old, before } = change
   const source = old.node === undefined ? undefined : before.nodes[old.node]
   return !isMigrating(old.state) && source?.isOnline === false && isSourceLost(change)
 }
 
-/** Whether the old node has been offline for so long that the migration cannot have succeeded. */
+/** Returns whether the old node has been offline for so long that the migration can't have succeeded. */
 function isSourceFenced(change: ServiceChange): boolean {
   const source = getSourceNode(change)
   return source !== undefined && !source.isOnline && change.snapshot.watchedMs - source.since >= fencedAfterMs

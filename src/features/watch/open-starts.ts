@@ -1,9 +1,9 @@
 /**
- * Tells whether a guest that Proxmox lists as running has really started.
+ * Determines whether a guest that Proxmox lists as running has really started.
  *
- * A VM whose start hangs is listed as `running`, and only its start task says otherwise. The lists of guests and of
- * tasks arrive in different polls, so the "open" starts, which still run or have failed, are remembered in between. A
- * failed one is also remembered after newer tasks have pushed it out of the list.
+ * A VM whose start hangs is listed as `running`, and only its start task reveals the problem. The guest list and the
+ * task list arrive in different polls, so we remember the "open" start tasks (those still running or failed) in
+ * between. We also keep a failed start after newer tasks have pushed it out of the list.
  */
 import {
   type ConditionFacts,
@@ -20,7 +20,7 @@ import { emptyTable, TableDraft } from './copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
 
-/** Returns the same object if nothing changed. */
+/** Returns the open starts after this snapshot, which is the same array as before if nothing changed. */
 export function rememberOpenStarts(state: WatchState, { tasks }: ClusterSnapshot): WatchState['openStarts'] {
   const { openStarts } = state
   if (!tasks) return openStarts
@@ -30,7 +30,7 @@ export function rememberOpenStarts(state: WatchState, { tasks }: ClusterSnapshot
   return JSON.stringify(current) === JSON.stringify(openStarts ?? []) ? openStarts : current
 }
 
-/** A failed start stands until another task works on its guest, or the guest leaves the node. */
+/** Keeps the failed starts that are no longer listed, until the guest gets a newer task or leaves the node. */
 function keepUnlistedFailures({ openStarts = [], inventory }: WatchState, tasks: readonly Task[]): Task[] {
   const guests = new TableDraft<KnownGuest>(inventory ?? emptyTable)
   return openStarts.filter(({ type, id, node, starttime, exit }) => {
@@ -41,7 +41,10 @@ function keepUnlistedFailures({ openStarts = [], inventory }: WatchState, tasks:
 
 const clockToleranceSeconds = 30
 
-/** @param nowMs on Proxmox's clock */
+/**
+ * Returns a guest's condition, taking into account its open start and any running backup.
+ * @param nowMs the current time on Proxmox's clock
+ */
 export function judgeListedGuest(
   row: ListedGuest & ConditionFacts,
   { openStarts, faults }: WatchState,
@@ -54,13 +57,14 @@ export function judgeListedGuest(
   const start = openStarts.find(({ id, node }) => id === vmid && node === row.node)
   if (!start) return condition
 
-  // Until its new node reports it, a recovered guest is listed with the counters of its process on the failed node.
+  // Ignore counters from an older process. Until its new node reports it, a recovered guest is listed with the counters
+  // that it had on the failed node.
   const isOlderProcess = nowMs / 1000 - row.uptime < start.starttime - clockToleranceSeconds
   const current = { ...row, counters: isOlderProcess ? undefined : row.counters }
   return judgeGuest(markOpenStarts([current], [start])[0]!)
 }
 
-/** The starts that have failed although their guest works by now, as it does when its storage returns in time. */
+/** Returns the open starts whose guest is working by now, as happens when its storage comes back in time. */
 export function findLateBoots(state: WatchState, rows: readonly ListedGuest[], nowMs: number): Task[] {
   return (state.openStarts ?? []).filter(({ id, node }) => {
     const vmid = Number(id)

@@ -1,17 +1,20 @@
 /**
- * Dates the watcher's polls, and measures the gap before each, also when another process made the previous one.
- * Gaps are measured on a monotonic clock: if NTP sets the wall clock an hour ahead, no hour has gone unwatched.
+ * Timestamps the cluster watcher's polls and measures the gap before each one, even if another process made the
+ * previous poll.
+ *
+ * Gaps are measured on a monotonic clock. If NTP sets the wall clock forward by an hour, that must not look like an
+ * hour in which nobody was watching.
  */
 import type { PollTime } from './snapshot.ts'
 
-/** Milliseconds: the wall clock, and a monotonic one. */
+/** The wall clock (`now`) and a monotonic clock (`steady`), both in milliseconds. */
 export type Clock = { now(): number; steady(): number }
 
 export class PollClock {
   readonly #clock: Clock
-  /** The newest poll that any process has stored, on both clocks. */
+  /** The time of the newest poll that any process has stored, on both clocks. */
   #lastPoll: { at: number; steadyAt: number } | undefined
-  /** `clock.steady()` when `#lastPoll` was last known to be the newest. */
+  /** The `clock.steady()` time at which we last knew `#lastPoll` to be the newest. */
   #checkedAt = Number.NEGATIVE_INFINITY
   #start = { steadyAt: 0, watchedMs: 0 }
   #minGapMs = 0
@@ -20,12 +23,15 @@ export class PollClock {
     this.#clock = clock
   }
 
-  /** After a takeover: continues the total `watchedMs`. The first gap counts as at least one polling interval. */
+  /**
+   * Continues counting from the stored `watchedMs` after taking over. The first gap is at least one polling interval.
+   */
   resume(watchedMs: number, pollMs: number): void {
     this.#start = { steadyAt: this.#clock.steady(), watchedMs }
     this.#minGapMs = pollMs
   }
 
+  /** Returns the timestamps for a poll at the monotonic time `steadyAt`. */
   measure(steadyAt: number): PollTime {
     const elapsedMs = steadyAt - (this.#lastPoll?.steadyAt ?? steadyAt)
     const watchedMs = Math.round(this.#start.watchedMs + steadyAt - this.#start.steadyAt)
@@ -39,8 +45,8 @@ export class PollClock {
   }
 
   /**
-   * Converts the time of the newest stored poll to the monotonic clock. A wall clock that jumps ahead would make that
-   * poll seem old, so each poll is converted only once, and never to a time before the previous check.
+   * Converts the time of the newest stored poll to the monotonic clock. A forward jump of the wall clock would make
+   * that poll look old, so we convert each poll only once, and never to a time before our previous check.
    */
   trackStoredPoll(at: number | undefined): void {
     const now = this.#clock.steady()

@@ -1,9 +1,9 @@
 /**
- * Reports the nodes that lack the vote of the QDevice, the outside voter of a small cluster.
+ * Reports nodes that are missing the vote of the QDevice, the external tie-breaker of a small cluster.
  *
- * Each node answers only for its own service, corosync-qdevice. The nodes are asked in turn, so the requests do not grow
- * with their number. A fault is reported when a node still shows it after 30 s, and is over only when each node that
- * had it has answered that it is connected.
+ * Each node can only report on its own `corosync-qdevice` service. We ask one node at a time, so the request rate
+ * doesn't grow with the cluster. A fault is reported once a node has shown it for 30 s, and only ends when every
+ * affected node has said that it is connected again.
  */
 import { type QdeviceSample, toView } from '../../cluster/hosts/voters.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
@@ -11,14 +11,17 @@ import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { QdeviceFault, VotesState, WatchState } from './state.ts'
 
-/** A QDevice that reconnects is usually back within this time. */
+/** How long a fault must last. A QDevice that is merely reconnecting is usually back by then. */
 const lostAfterMs = 30_000
-/** Stands for the node behind a load balancer. */
+/** The placeholder name for a node behind a load balancer, where we can't tell which one responded. */
 const unnamedNode = ''
 
 type Faults = Record<string, QdeviceFault>
 
-/** The online nodes in the order in which to try them: one whose fault is due, and then those after the last one asked. */
+/**
+ * Returns the online nodes in the order in which to query them: first those whose fault is due to be confirmed, and
+ * then the rest in rotation after `lastNode`.
+ */
 export function orderQdeviceNodes(
   state: WatchState | undefined,
   { status, watchedMs }: ClusterSnapshot,
@@ -33,7 +36,7 @@ export function orderQdeviceNodes(
 const isDue = (fault: QdeviceFault | undefined, watchedMs: number): boolean =>
   fault !== undefined && !fault.isReported && watchedMs - fault.since >= lostAfterMs
 
-/** Changes `next`. */
+/** Applies one node's response (`sample`) to the votes state, and reports any change. Mutates `next`. */
 export function compareQdevice(
   next: VotesState,
   { sample, state, watchedMs }: { sample: QdeviceSample; state: WatchState; watchedMs: number },
@@ -56,7 +59,7 @@ export function compareQdevice(
   if (view === 'connected') {
     delete faults[node]
     delete faults[unnamedNode]
-    // No node can be told apart any more, so nothing else would end their faults.
+    // If we can no longer tell the nodes apart, end all faults, because nothing else ever would.
     if (node === unnamedNode || Object.keys(faults).length === 0) endFaults(next, collector)
     return
   }
@@ -65,11 +68,14 @@ export function compareQdevice(
   if (faults[node]?.view !== view) faults[node] = { view, since: watchedMs }
   if (!isDue(faults[node], watchedMs)) return
 
-  report(faults, sample, collector)
+  reportFaults(faults, sample, collector)
   next.isQdeviceReported = true
 }
 
-/** A node that leaves takes along a suspicion and its part in the server's outage. A reported fault of its own stays. */
+/**
+ * Returns the faults that still apply. If a node is offline, booting or shutting down, we drop its fault, unless that
+ * has been reported and is specific to the node rather than part of a QDevice server outage.
+ */
 function listOpenFaults({ qdeviceFaults = {}, isQdeviceReported }: VotesState, state: WatchState): Faults {
   const isOpen = ([node, fault]: [string, QdeviceFault]): boolean => {
     if (node === unnamedNode) return true
@@ -86,21 +92,22 @@ function isStartingOrStopping(name: string, { nodes, votes }: WatchState): boole
   return !node.isOnline || node.boot !== undefined || node.mode === 'shutdown' || node.mode === 'reboot'
 }
 
-/** One event covers all nodes with the same fault. Several that are disconnected point to the server. */
-function report(faults: Faults, sample: QdeviceSample, collector: EventCollector): void {
+/** Reports one event for all nodes with the same fault. If several are disconnected, we blame the QDevice server. */
+function reportFaults(faults: Faults, sample: QdeviceSample, collector: EventCollector): void {
   const view = toView(sample)
-  const alike = Object.entries(faults).filter(([, fault]) => fault.view === view)
-  const isOfServer = view === 'disconnected' && alike.length > 1
-  for (const [node, fault] of alike) faults[node] = { ...fault, isReported: true, isOfServer }
-  if (alike.some(([, fault]) => fault.isOfServer)) return
+  const sameFaults = Object.entries(faults).filter(([, fault]) => fault.view === view)
+  const isOfServer = view === 'disconnected' && sameFaults.length > 1
+  for (const [node, fault] of sameFaults) faults[node] = { ...fault, isReported: true, isOfServer }
+  // Don't report the same server outage twice.
+  if (sameFaults.some(([, fault]) => fault.isOfServer)) return
 
-  const beganAt = collector.fromWatchedTime(Math.min(...alike.map(([, fault]) => fault.since)))
+  const beganAt = collector.fromWatchedTime(Math.min(...sameFaults.map(([, fault]) => fault.since)))
   if (isOfServer || sample.node === undefined) {
     collector.report('qdevice.lost', '', { raw: sample.state, beganAt })
     return
   }
 
-  const nodes = alike.map(([node]) => node).sort()
+  const nodes = sameFaults.map(([node]) => node).sort()
   collector.report('qdevice.lost', '', {
     raw: sample.state,
     beganAt,

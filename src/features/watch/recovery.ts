@@ -1,10 +1,10 @@
 /**
- * Measures the downtime of a guest that Proxmox's high availability (HA) has recovered from a failed node.
+ * Measures the downtime of a guest that HA has recovered from a failed node.
  *
- * "Recovered" only means that HA has assigned the guest to another node. The guest keeps a `recovery` record in the
- * watcher's state until a successful start task, or HA together with the list of guests, shows that it runs. For
- * example, if pve1 is lost at 12:00:00 and the start on pve2 ends at 12:02:56, `guest.running` reports 176 seconds.
- * Both ends are estimates, so the event also has their combined uncertainty.
+ * "Recovered" only means that HA has assigned the guest to another node. We keep a `recovery` record for the guest
+ * until we see it running, either from a successful start task or because HA and the guest list agree. For example, if
+ * pve1 is lost at 12:00:00 and the start on pve2 finishes at 12:02:56, the `guest.running` event reports 176 seconds.
+ * Both times are estimates, so the event also includes their combined uncertainty.
  */
 import { judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -17,26 +17,27 @@ import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { GuestRun, Recovery, WatchState } from './state.ts'
 import { isSuccessfulStart } from './stop-reasons.ts'
 
-/** The HA manager learns this late that a guest runs. */
+/** How long the HA manager may take to notice that a guest is running. */
 const managerRoundMs = 10_000
-/** How long to wait for the task that started the guest, which has the exact time. */
+/** How long we wait for the guest's start task to be listed, since it has the exact time. */
 const taskWaitMs = 15_000
-/** Tasks have their times in whole seconds. */
+/** Task timestamps are in whole seconds. */
 const taskPrecisionMs = 1000
+/** How long before a node goes offline a guest's stop can still be part of that node's shutdown. */
 const maxShutdownMs = 10 * 60_000
 
-/** A moment in milliseconds on Proxmox's clock, and how far off it may be. */
+/** A time in milliseconds on Proxmox's clock, and how far off it may be. */
 interface Estimate {
   at: number
   uncertaintyMs: number
 }
 
-/** HA states in which the guest will not start by itself, so its downtime is never known. */
+/** HA states in which the guest won't start automatically, so we stop measuring its downtime. */
 const givenUpStates = new Set(['error', 'stopped', 'request_stop', 'freeze'])
 
 /**
- * Reports once that a recovered guest runs again, and its downtime: from the loss of its node, or the task that stopped
- * it, until the end of the first task that started it.
+ * Reports `guest.running` once for each recovered guest that is running again. Its downtime lasts from the loss of its
+ * node, or from the task that stopped it, until the end of its first start task.
  */
 export function reportRecoveredGuests(
   state: WatchState,
@@ -61,7 +62,7 @@ export function reportRecoveredGuests(
     const isRunning = managed.state === 'started' && managed.running
     if (!startTask && !isRunning) continue
 
-    // HA calls every guest with a process running, so without a successful start the list of guests must agree.
+    // HA calls any guest with a process running, so without a successful start task the guest list has to agree.
     rowsBySid ??= new Map(snapshot.resources?.guests.map((row) => [getCachedSid(row), row]))
     const row = rowsBySid.get(sid)
     const isSeenWorking = row !== undefined && row.node === managed.node && isWorking(row, state, collector.now)
@@ -96,7 +97,7 @@ export function reportRecoveredGuests(
 const isWorking = (row: ListedGuest, state: WatchState, nowMs: number): boolean =>
   judgeListedGuest(row, state, nowMs) === 'works' && judgeTraffic(row) !== 'none'
 
-/** The first successful start since the guest went down. A later one may belong to its failback. */
+/** Returns the first successful start since the guest went down. A later one may belong to its failback. */
 function findFirstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[] = []): Task | undefined {
   const vmid = sid.split(':')[1]
   const starts = tasks.filter((task) => task.id === vmid && isSuccessfulStart(task))
@@ -104,7 +105,7 @@ function findFirstStart(sid: string, { downAt }: Recovery, tasks: readonly Task[
   return startsSinceDown.sort((a, b) => a.endtime! - b.endtime!)[0]
 }
 
-/** A planned shutdown stops the guest some time before its node goes offline. */
+/** Returns when the guest went down. In a planned shutdown, that is some time before its node goes offline. */
 function findDowntimeStart({ downAt, uncertaintyMs, planned }: Recovery, guest: GuestRun | undefined): Estimate {
   const nodeLoss = { at: downAt, uncertaintyMs }
   if (!planned || guest?.stoppedAt === undefined) return nodeLoss

@@ -1,12 +1,12 @@
 /**
- * Detects that a guest under high availability (HA) has stopped and that HA has started it again on the same node.
+ * Detects that an HA-managed guest has crashed and that HA has restarted it on the same node.
  *
  * The HA manager's status stays `started` throughout, so the only sign is the uptime. If a VM that was up for days is
- * listed with 40 seconds, it has a new process. That is reported as `guest.restarted` when later snapshots agree on the
- * new start time and no task, such as a reboot or a migration, explains it.
+ * now listed with 40 seconds, it has a new process. We report `guest.restarted` once later snapshots agree on the new
+ * start time and no task, such as a reboot or migration, explains it.
  *
- * Task types begin with `qm` for VMs and `vz` for containers. An "unasked" start is one by HA although no task had
- * ended the previous process, which indicates a crash even shortly after a reboot.
+ * We also track "unasked" starts, where HA started a guest although no task had ended its previous process. These
+ * indicate a crash even shortly after a reboot. Task types begin with `qm` for VMs and `vz` for containers.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -20,23 +20,23 @@ import type { GuestRun, ServiceState, WatchedNode, WatchState } from './state.ts
 import { isSuccessfulStart } from './stop-reasons.ts'
 import { isByHa } from './tasks.ts'
 
-/** `/cluster/resources` shows uptimes up to this late, so start times vary by as much. */
+/** How far the uptimes in `/cluster/resources` can lag, and thus how much computed start times vary. */
 const uptimeJitterMs = 15_000
-/** A later start time must stay the same for this long, which is longer than uptimes are late. */
+/** How long a new start time must stay the same before we believe it. This is longer than uptimes can lag. */
 const confirmAfterMs = 20_000
-/** A task explains a new process up to this long before its start and after its end. */
+/** A task can explain a new process that began up to this long before or after it. */
 const taskToleranceMs = 10 * 60_000
-/** HA starts a guest at most this long after it changed its state or node: until it has the node's lock. */
+/** How long HA may take to start a guest after changing its state or node, as it has to get the node's lock first. */
 const haStartTimeoutMs = 150_000
 
 const stopTasks = /^(qm|vz)(shutdown|stop)$/
-/** Tasks after which a guest runs in a new process although it did not crash. */
+/** Task types that give a guest a new process without a crash. `^hast` matches `hastart` and `hastop`. */
 const restartTasks =
   /^(qmigrate|vzmigrate)$|^(qm|vz)(reboot|reset|stop|shutdown|suspend|resume|rollback|restore|create|clone|template)|^hast|^vzdump$|^hamigrate$/
 
 /**
- * Updates the start time of each HA guest and reports unexplained restarts. A crash, a shutdown from inside, and a
- * container that HA finds in the middle of its reboot all look the same.
+ * Updates the start time of each HA guest, reports unexplained restarts and returns the updated records. We can't tell
+ * apart a crash, a shutdown from inside the guest, and a container that HA caught in the middle of a reboot.
  */
 export function compareStartTimes(
   before: WatchState,
@@ -52,7 +52,7 @@ export function compareStartTimes(
 
   const requestedAt = snapshot.resources?.watchedMs ?? snapshot.watchedMs
   const rows = snapshot.resources?.guests ?? []
-  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  // Avoid `for…of`, which allocates an object per guest unless V8 has optimized this function.
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!
     const sid = getCachedSid(row)
@@ -67,7 +67,7 @@ export function compareStartTimes(
     const isRunningForHa = service.state === 'started' && !service.recovery && snapshot.manager?.services[sid]?.running
     const isListedAsRunning =
       row.node === service.node && row.uptime > 0 && judgeListedGuest(row, before, collector.now) === 'works'
-    // Proxmox goes on listing the guests of an offline node with their last uptime.
+    // Skip offline nodes, whose guests Proxmox keeps listing with their last uptime.
     const node = nodes[row.node]
     if (!isRunningForHa || !isListedAsRunning || !node?.isOnline) continue
 
@@ -82,12 +82,23 @@ function hasSameStart(guest: GuestRun, service: ServiceState, startedAt: number)
   return guest.serviceSince === service.since && isSameStartTime(startedAt, guest.startedAt)
 }
 
-/** A guest that went down with its node has not crashed. After an outage HA first needs a master, then the node's lock. */
+/**
+ * Returns whether this is the guest's first start since its node failed, which isn't a crash of the guest. We allow
+ * twice the usual time, because after an outage HA first needs a master and then the node's lock.
+ */
 function isStartAfterNodeLoss(guest: GuestRun, startedAt: number, { lostAt, since }: WatchedNode): boolean {
   const isFirstStart = guest.startedAt < since && !isSameStartTime(startedAt, guest.startedAt)
   return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartTimeoutMs
 }
 
+/**
+ * Compares the listed start time with the recorded one and returns the new record. The cases, in order:
+ *
+ * 1. The guest is new, or HA has changed its state or node: take the start time as the new baseline.
+ * 2. The start time is unchanged: mark it as confirmed.
+ * 3. It is earlier, or the baseline was never confirmed: replace the baseline.
+ * 4. It is later: wait until it is stable, and then report a restart unless something explains it.
+ */
 function compareStart(
   sid: string,
   guest: GuestRun | undefined,
@@ -105,7 +116,7 @@ function compareStart(
   if (isSameStartTime(startedAt, guest.startedAt)) return { ...recorded, isConfirmed: true }
   if (startedAt < guest.startedAt || !guest.isConfirmed) return { ...recorded, startedAt, isConfirmed: false }
 
-  // An uptime that Proxmox no longer updates stands still. The start time is then later each time, and is never confirmed.
+  // If Proxmox has stopped updating the uptime, the computed start time keeps moving and is never confirmed.
   if (laterStart === undefined || !isSameStartTime(startedAt, laterStart.startedAt)) {
     return { ...recorded, laterStart: { startedAt, since: snapshot.watchedMs } }
   }
@@ -127,18 +138,19 @@ function isExplainedByTask({ restartTask }: GuestRun, restartedAt: number): bool
   return restartedAt > start * 1000 - taskToleranceMs && restartedAt < end * 1000 + taskToleranceMs
 }
 
+/** Returns whether the restart matches an unasked start that came after the last task that could explain it. */
 function isUnaskedStart({ unaskedStartAt, restartTask }: GuestRun, restartedAt: number): boolean {
   if (unaskedStartAt === undefined || unaskedStartAt <= (restartTask?.[1] ?? 0)) return false
   return Math.abs(restartedAt - unaskedStartAt * 1000) < 2 * uptimeJitterMs
 }
 
-/** A container that reboots itself gets a new process without a task. After a crash, HA starts it with one. */
+/** Returns whether HA started the container with a task, as after a crash. A reboot from inside creates no task. */
 const isStartedByHaTask = ({ haStartAt }: GuestRun, restartedAt: number): boolean =>
   haStartAt !== undefined && Math.abs(restartedAt - haStartAt * 1000) < haStartTimeoutMs
 
 const isSameStartTime = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitterMs
 
-/** Tasks are recorded when they are seen, because the task list of a node that fails is lost with it. */
+/** Records each guest's relevant tasks as soon as we see them, because a failed node takes its task list with it. */
 function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | undefined): void {
   for (const task of tasks ?? []) {
     const isRestart = restartTasks.test(task.type) || (!isByHa(task) && /^(qm|vz)start$/.test(task.type))
@@ -152,7 +164,7 @@ function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | unde
       const next = { ...guest }
       if (isFinishedStop && end > (guest.stoppedAt ?? 0)) next.stoppedAt = end
       if (isRestart && end > (guest.restartTask?.[1] ?? 0)) next.restartTask = [task.starttime, end]
-      // HA may find a container stopped in the middle of its reboot. Only if its own start wins does that look like a crash.
+      // HA may find a container stopped in the middle of a reboot. That only looks like a crash if HA's start succeeds.
       const isContainerStartByHa = isByHa(task) && task.type === 'vzstart' && hasSucceeded(task)
       if (isContainerStartByHa) next.haStartAt = Math.max(task.starttime, guest.haStartAt ?? 0)
       guests.set(sid, next)
@@ -161,12 +173,12 @@ function recordTasks(guests: TableDraft<GuestRun>, tasks: readonly Task[] | unde
 }
 
 /**
- * Records HA's starts that follow a crash. A task explains at most one new process, so once that has started, the next
- * start by HA is unexplained, however soon it comes.
+ * Records the starts by HA that follow a crash. A task explains at most one new process. Once that process has started,
+ * the next start by HA is unexplained, no matter how soon it comes.
  */
 function recordUnaskedStarts(guests: TableDraft<GuestRun>, tasks: readonly Task[], nodes: WatchState['nodes']): void {
   const lifecycleTasks = tasks.filter((task) => isSuccessfulStart(task) || mayEndProcess(task))
-  // A migration begins before the start on its target, at times within the same second.
+  // Within the same second, sort starts last, because a migration begins before the start on its target node.
   lifecycleTasks.sort(
     (a, b) => a.starttime - b.starttime || Number(isSuccessfulStart(a)) - Number(isSuccessfulStart(b)),
   )
@@ -187,13 +199,14 @@ function recordUnaskedStarts(guests: TableDraft<GuestRun>, tasks: readonly Task[
   }
 }
 
-/** A backup or a clone that has succeeded leaves its guest as it was. */
+/** Returns whether the task may have ended the guest's process. A successful backup or clone doesn't. */
 const mayEndProcess = (task: Task): boolean =>
   restartTasks.test(task.type) && (!hasSucceeded(task) || !/^vzdump$|clone$/.test(task.type))
 
 const leavesRunning = (task: Task): boolean =>
   /^(qm|vz)(start|resume|reset)$|^qmigrate$/.test(task.type) && hasSucceeded(task)
 
+/** Returns whether the guest's previous task can account for this start by HA. */
 function mayCauseStart(previous: Task, start: Task): boolean {
   if (!leavesRunning(previous)) return true
   return previous.type === 'qmigrate' ? start.starttime <= previous.endtime! : previous.node !== start.node

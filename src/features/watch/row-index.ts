@@ -1,14 +1,15 @@
 /**
- * A map for rows that are looked up in the same order again and again.
+ * A map that is optimized for looking up its keys in the same order over and over.
  *
- * Each poll lists the guests in the same order, and nearly all are unchanged, so finding a guest's stored row takes
- * longer than comparing it. Each entry therefore remembers which one was asked for after it. If `vm:101` followed
- * `vm:100` in the last poll, it is now found without a search. Any other order only costs a lookup in a `Map`.
+ * Every poll of the cluster lists the guests in the same order, and nearly all are unchanged, so finding a guest's
+ * stored row takes longer than comparing it. Each entry therefore remembers which entry was requested after it. If
+ * `vm:101` followed `vm:100` in the last poll, we now find it without a hash lookup. Any other order just falls back to
+ * the `Map`.
  */
 
 interface Entry<T> {
   readonly name: string
-  /** Undefined once it is deleted, because another entry may still point to this one. */
+  /** Set to `undefined` on deletion, because another entry may still point to this one. */
   row: T | undefined
   next: Entry<T> | undefined
 }
@@ -23,7 +24,7 @@ export class RowIndex<T> {
     const entry = isExpected ? expected : this.#entries.get(name)
     if (!entry) return undefined
 
-    // A row that has changed is read twice in a row, which says nothing about the order.
+    // Remember the new successor. A row that has changed is read twice in a row, which isn't part of the order.
     if (!isExpected && entry !== this.#lastFound) this.#lastFound.next = entry
     this.#lastFound = entry
     return entry.row

@@ -1,10 +1,11 @@
 /**
- * Reports what happens to the guests that Proxmox's high availability (HA) manages. HA calls them services, with ids
- * (`sid`) like `vm:100` or `ct:101`.
+ * Reports what happens to HA-managed guests, by comparing the HA manager's status between two polls. HA calls these
+ * guests services, and gives them IDs (`sid`) like `vm:100` or `ct:101`.
  *
- * The HA manager gives each service a node and a state. When a node fails, its services go from `started` through
+ * The manager assigns each service a node and a state. When a node fails, its services go from `started` through
  * `fence` and `recovery` to `started` on another node. A service that stays in `recovery` has no node that can take it.
- * `error` means that HA has given up, and `freeze` that HA leaves it alone while the node's HA agent (LRM) restarts.
+ * `error` means that HA has given up, and `freeze` means that HA leaves the guest alone while the node's HA service
+ * (LRM) restarts.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
@@ -19,15 +20,15 @@ import { canGetStuck } from './stuck.ts'
 
 export interface ComparedServices {
   services: TableDraft<ServiceState>
-  /** Guests that were removed from HA since the previous snapshot. */
+  /** The guests that have been removed from HA since the previous snapshot. */
   removed: readonly string[]
-  /** Guests in a state that must end, or not yet running after a recovery: few, however many guests there are. */
+  /** The guests that are in a temporary state or not yet running after a recovery. Small even in a large cluster. */
   unsettled: readonly string[]
 }
 
 type ReportGuestEvent = (kind: EventKind, details: object) => void
 
-/** For a snapshot without a current manager status. */
+/** Returns the services unchanged, for a snapshot without a current manager status. */
 export const keepServices = ({ services }: WatchState): ComparedServices => ({
   services: new TableDraft(services),
   removed: [],
@@ -35,9 +36,11 @@ export const keepServices = ({ services }: WatchState): ComparedServices => ({
 })
 
 /**
- * Reports what happened to guests under HA: recovered, moved, failed, frozen, without a target, removed while HA still
- * had to do something. Reads the manager's status, whose entries are all of the same moment, unlike the list of
- * `/cluster/ha/status/current`. A guest that is new under HA is reported only if HA has given it up.
+ * Reports HA guests that were recovered, moved or frozen, that failed or have no target node, or that were removed from
+ * HA with a problem still open. A guest that is new to HA is only reported if it is in the `error` state.
+ *
+ * We read the manager's status because all its entries are from the same moment, unlike those of
+ * `/cluster/ha/status/current`.
  */
 export function compareServices(
   before: WatchState,
@@ -50,7 +53,7 @@ export function compareServices(
   const unsettled: string[] = []
 
   const sids = Object.keys(managedServices)
-  // `for…of` would allocate an object for each guest, except while V8 has optimized this function.
+  // Avoid `for…of`, which allocates an object per guest unless V8 has optimized this function.
   for (let i = 0; i < sids.length; i++) {
     const sid = sids[i]!
     const current = managedServices[sid]!
@@ -68,7 +71,7 @@ export function compareServices(
     if (service.recovery || canGetStuck(service.state)) unsettled.push(sid)
   }
 
-  // If the counts are equal, no service was removed, and the pass over all services can be skipped.
+  // If the counts match, no service was removed and we can skip the pass over all services.
   const removed = services.size === sids.length ? [] : services.keepOnly((sid) => Object.hasOwn(managedServices, sid))
   const oldServices = new TableDraft(before.services)
   for (const sid of removed) reportRemoved(sid, oldServices.get(sid)!, collector)
@@ -82,7 +85,7 @@ function isUnchanged(old: ServiceState, current: ManagedService): boolean {
   return isSameStatus && old.recovery === undefined && !isCountingSnapshots
 }
 
-/** A missing target is reported after this many snapshots, because in the first HA may still be choosing a node. */
+/** How many snapshots must show `recovery` before we report a missing target. At first HA may still be choosing one. */
 const noTargetSnapshots = 2
 
 function createServiceState({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState {
@@ -119,9 +122,10 @@ function reportStateChange(change: ServiceChange, report: ReportGuestEvent): voi
   if (current.state === 'freeze' && !isDisarmed) report('guest.frozen', describeFreeze(change))
 }
 
-/** States of a guest that should be running. */
+/** The HA states in which a guest is supposed to be running. */
 const runningStates = new Set(['started', 'request_start', 'request_start_balance', 'migrate', 'relocate'])
 
+/** Reports a move, failed move or recovery. After a recovery, sets `next.recovery` to measure the downtime. */
 function reportNodeChange(
   change: ServiceChange,
   next: ServiceState,
@@ -157,13 +161,16 @@ function describeStartFailure({ failedNodes = [] }: ManagedService) {
   return { cause: 'start-failed', values: { tried: failedNodes.join(', ') } }
 }
 
-/** An LRM freezes its guests when it restarts for an update, and when its node reboots. Only the first has this mode. */
+/**
+ * Marks a freeze as planned if the node's LRM is restarting for an update. A node reboot also freezes guests, but
+ * doesn't use the mode `restart`.
+ */
 function describeFreeze({ now: current, snapshot }: ServiceChange) {
   const mode = current.node === undefined ? undefined : snapshot.manager?.lrms[current.node]?.mode
   return mode === 'restart' ? { planned: true, cause: 'lrm-restart' } : {}
 }
 
-/** Reported problems that end when HA no longer manages the guest, because HA will not solve them any more. */
+/** The problem that we report for each HA state. It ends if the guest is removed from HA, which then won't solve it. */
 const problemByState: Readonly<Record<string, EventKind>> = {
   error: 'guest.error',
   recovery: 'guest.no-target',

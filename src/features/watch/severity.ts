@@ -1,10 +1,11 @@
 /**
- * How severe each kind of cluster event is. The configuration can override a kind, and a planned event is one step less
- * severe: the loss of a node is `critical`, but only a `warning` if somebody shut the node down.
+ * Defines how severe each kind of cluster event is. The configuration can override the severity of a kind, and a
+ * planned event is one level less severe. For example, losing a node is `critical`, but only a `warning` if someone
+ * shut it down.
  */
 import { type ClusterEvent, type EventKind, type Severity, severities } from '../../core/cluster-events.ts'
 
-/** An event with the severity `info` opens no incident. */
+/** An event with the severity `info` doesn't open an incident. */
 const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'quorum.lost': 'critical',
   'quorum.back': 'info',
@@ -88,13 +89,16 @@ export type Severities = Readonly<Partial<Record<EventKind, Severity>>>
 
 export const isWorse = (a: Severity, b: Severity): boolean => severities.indexOf(a) > severities.indexOf(b)
 
-/** Events that somebody caused on purpose are one step less severe, so a planned shutdown pages nobody at night. */
+/** Returns an event's severity. Planned events are one level lower, so a planned shutdown pages nobody at night. */
 export function severityOf(event: Pick<ClusterEvent, 'kind' | 'planned'>, configured: Severities = {}): Severity {
   const severity = configured[event.kind] ?? defaultSeverities[event.kind]
   return event.planned ? severities[Math.max(0, severities.indexOf(severity) - 1)]! : severity
 }
 
-/** Applies the configured severity, except to good news of a kind that is mostly bad (`quorum.margin`). */
+/**
+ * Applies the configured severity to an event. Unknown kinds are left as they are, and so is good news of a kind that
+ * is usually bad, such as a `quorum.margin` event that says the margin is back.
+ */
 export function withSeverity(event: ClusterEvent, configured: Severities): ClusterEvent {
   const isKnown = event.kind in defaultSeverities
   const isGoodNews = isKnown && event.severity === 'info' && severityOf(event) !== 'info'

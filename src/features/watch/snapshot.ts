@@ -1,6 +1,7 @@
 /**
- * The watcher's input: the answers of Proxmox to one poll. Each node answers with its own view, so a snapshot also
- * shows which node answered and whether that node had quorum (a majority of the cluster's votes).
+ * Defines the snapshot, which holds Proxmox's responses to one poll and is the cluster watcher's input. Each node
+ * responds with its own view of the cluster, so a snapshot also tells us which node responded and whether it had
+ * quorum.
  */
 
 import type { QdeviceSample } from '../../cluster/hosts/voters.ts'
@@ -20,55 +21,55 @@ import type { CephSnapshot } from './ceph/poller.ts'
 import type { SignalReport } from './signals/compare.ts'
 import type { StartErrors } from './start-errors.ts'
 
-/** What Proxmox answered in one poll. A part that was not requested, or not answered, is absent: it means "unknown". */
+/** Proxmox's responses to one poll. A part that wasn't requested or got no response is omitted, meaning "unknown". */
 export interface ClusterSnapshot {
-  /** Milliseconds, wall clock. */
+  /** The wall clock time of the poll, in milliseconds. */
   at: number
-  /** Milliseconds that this cluster has been watched in total. Unlike the wall clock it never goes back. */
+  /** The total time for which this cluster has been watched. Unlike the wall clock, it never goes backwards. */
   watchedMs: number
-  /** Milliseconds since the previous snapshot; long after a time without a running watcher. */
+  /** The time since the previous snapshot. It is large if no watcher was running for a while. */
   gapMs: number
-  /** The same on the clock of a simulator, which may run much faster. */
+  /** The same gap on a simulator's clock, which may run much faster. */
   simulatedGapMs?: number | undefined
-  /** The gap was so long that people must be told. */
+  /** True if the gap was so long that we have to tell users about it. */
   followsUnwatchedTime?: boolean
-  /** `GET /cluster/ha/status/current`. `status` is parsed only where no field has the same information. */
+  /** `GET /cluster/ha/status/current`. We only parse the `status` text for information that no other field has. */
   ha?: readonly (Partial<HaEntry> & Pick<HaEntry, 'type' | 'node' | 'status'>)[]
   /** `GET /cluster/ha/status/manager_status`. The HA manager writes all of it at once, every 10 s. */
   manager?: ManagerStatus
-  /** `GET /cluster/status`: the nodes as corosync sees them. No `cluster`: the node that answered is in none. */
+  /** `GET /cluster/status`: the nodes as corosync sees them. `cluster` is missing if the node isn't in a cluster. */
   status?: {
     cluster?: { name: string; quorate: boolean; version?: number }
     members: readonly { name: string; online: boolean; local: boolean }[]
   }
   /** `GET /cluster/resources`. */
   resources?: {
-    /** `ClusterSnapshot.watchedMs` when the list was requested. Absent: it was requested with this snapshot. */
+    /** `ClusterSnapshot.watchedMs` when the list was requested. If omitted, it is the same as this snapshot's. */
     watchedMs?: number
     guests: readonly ListedGuest[]
     storages: readonly ListedStorage[]
     nodes?: readonly Pick<Node, 'name' | 'status' | 'uptime'>[]
   }
-  /** `GET /cluster/tasks`. Times are seconds on the node's clock. */
+  /** `GET /cluster/tasks`. Times are in seconds on each node's clock. */
   tasks?: readonly Task[]
-  /** By UPID: what the logs of new backups among `tasks` say. */
+  /** The per-guest results from the logs of new backups among `tasks`, by task ID (UPID). */
   backups?: Readonly<Record<string, readonly BackupResult[]>>
-  /** The UPIDs of those of `backups` that Quorum has stopped on request. */
+  /** The UPIDs in `backups` that Quorum stopped at a user's request. */
   stoppedBackups?: readonly string[]
   startErrors?: StartErrors
   votes?: readonly Votes[]
   qdevice?: QdeviceSample
   replication?: { node: string; jobs: readonly ReplicationJob[] }
   ceph?: CephSnapshot
-  /** Oldest first. */
+  /** Sorted oldest first. */
   storageVerdicts?: readonly StorageVerdict[]
-  /** Whether guests answer. It comes with `resources`, from the signal monitor. */
+  /** Whether guests are responding, according to the signal monitor. Comes together with `resources`. */
   signals?: SignalReport | undefined
-  /** Why Proxmox refused to answer. Absent when nodes answered, or none could be reached. */
+  /** Why Proxmox rejected our requests. Omitted if a node responded normally or none could be reached. */
   refusal?: 'token-refused' | 'token-forbidden' | 'certificate-refused'
-  /** The id of the token that asked. */
+  /** The ID of the API token that made the requests. */
   token?: string | undefined
-  /** The nodes that were asked because the first answer was bad news. */
+  /** The nodes that we queried because the first response was bad news and needed confirmation. */
   witnesses?: readonly string[]
 }
 
@@ -78,25 +79,25 @@ export type ListedGuest = Partial<Guest> & Pick<Guest, 'vmid' | 'kind' | 'node' 
 /** A storage on one node, as `/cluster/resources` lists it. */
 export type ListedStorage = Partial<StorageOnNode> & Pick<StorageOnNode, 'storage' | 'node' | 'status'>
 
-/** Whether a node that was asked can use a storage. A loss has been confirmed. */
+/** Whether a node can use a storage, according to the node itself. A loss has already been confirmed. */
 export interface StorageVerdict {
   storage: string
   node: string
   isActive: boolean
-  /** With a loss: when its first bad sign was seen, on the clock of `ClusterSnapshot.watchedMs`. */
+  /** For a lost storage, when we saw the first sign of trouble, as a `ClusterSnapshot.watchedMs` value. */
   suspectSince?: number | undefined
 }
 
-/** When a snapshot is taken. */
+/** The timing fields of a snapshot. */
 export type PollTime = Pick<ClusterSnapshot, 'at' | 'watchedMs' | 'gapMs' | 'followsUnwatchedTime'>
 
-/** The node that answered, if the answers name it. */
+/** Returns the node that responded, if the responses identify it. */
 export const answeredBy = (snapshot: ClusterSnapshot): string | undefined =>
   snapshot.manager?.answeredBy ??
   snapshot.ha?.find(({ type }) => type === 'quorum')?.node ??
   snapshot.status?.members.find(({ local }) => local)?.name
 
-/** Whether the node that answered has quorum: all of its answers must say so. Undefined: no answer says anything. */
+/** Returns whether the responding node has quorum according to all its responses, or `undefined` if none says. */
 export function isQuorate(snapshot: ClusterSnapshot): boolean | undefined {
   const answers = [
     snapshot.manager?.quorate,

@@ -1,7 +1,9 @@
 /**
- * Reads why starts have failed, for the watcher. The list of tasks often says only `QEMU exited with code 1`.
+ * Reads from the task logs why guest starts have failed, for the cluster watcher. The task list itself often says only
+ * `QEMU exited with code 1`.
  *
- * A task is listed in many polls, so its error is kept while it is. A new process reads the logs again.
+ * A task appears in many polls, so we cache its error for as long as it is listed. The cache is in memory, so a new
+ * process reads the logs again.
  */
 import { isFailedStart } from '../../core/evidence/failed-start.ts'
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
@@ -10,12 +12,13 @@ import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox, Task } from '../../proxmox/port.ts'
 import { readListedError } from '../../proxmox/tasks/task-error.ts'
 
-/** By UPID. */
+/** Error messages by task ID (UPID). */
 export type StartErrors = Readonly<Record<string, string>>
 
-/** Hundreds of starts can fail together. The others follow with the next lists. */
+/** How many logs we fetch per task list, since hundreds of starts can fail at once. The rest follow in later polls. */
 const maxLogsPerList = 5
 
+/** Returns the errors of the failed starts in `tasks`, reusing those that are already in `known`. */
 export async function readStartErrors(
   proxmox: Pick<Proxmox, 'taskLog'>,
   tasks: readonly Task[],

@@ -1,13 +1,14 @@
 /**
- * Everything that the watcher remembers between two polls of a cluster. It is stored in Redis as JSON together with the
- * events, so another process can continue from it. Flags like `isLossReported` keep that process from reporting a
+ * Everything that the cluster watcher remembers between two polls. It is stored in Redis as JSON together with the
+ * events, so that another process can continue from it. Flags like `isLossReported` stop that process from reporting a
  * problem twice, and tell it to report the problem's end.
  *
- * Two clocks appear here. Fields named `since` hold `watchedMs`, the total time for which the cluster has been watched,
- * so that neither a changed clock nor a time without a watcher makes a timeout expire. Times that are compared with
- * Proxmox's tasks or shown in events are on Proxmox's clock.
+ * Two clocks are used. Fields named `since` hold a `watchedMs` value, the total time for which the cluster has been
+ * watched, so that neither a clock change nor a period without a watcher makes a timeout expire. Times that are
+ * compared with Proxmox's tasks or shown in events are on Proxmox's clock.
  *
- * HA is Proxmox's high availability, an LRM its agent on a node, and pvestatd the daemon that reports a node's guests.
+ * Guests are keyed by their service ID, such as `vm:100`. An LRM is the HA service on a node, and pvestatd is the
+ * daemon that reports the status of a node's guests.
  */
 import type { Silence } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -15,123 +16,130 @@ import type { CephProblemState } from './ceph/compare.ts'
 import { emptyTable, type PagedTable } from './copy-on-write.ts'
 import type { UnwatchedPeriod } from './unwatched.ts'
 
-/** Raise it when a field changes its meaning: the watcher discards stored state of another version and starts again. */
+/** Increment this when a field changes its meaning. The watcher discards a stored state with a different version. */
 export const stateVersion = 4
 
-/** Never changed in place: a comparison returns a new object if anything differs. */
+/** The watcher's state. It is never mutated: a comparison returns a new object if anything has changed. */
 export interface WatchState {
   version: typeof stateVersion
-  /** Events in the log when this state was created. Part of every event key unless it is 0, so that keys stay unique. */
+  /**
+   * The event log's length when this state was created. Unless 0, it is part of every event key to keep keys unique.
+   */
   earlierEvents: number
   watchedMs: number
-  /** Milliseconds that Proxmox's clock is ahead of ours; 0 if they agree within seconds. */
+  /** How far Proxmox's clock is ahead of ours. 0 if they agree to within a few seconds. */
   clockSkewMs: number
-  /** When the first snapshot was taken, in seconds on Proxmox's clock. Tasks that ended before are not reported. */
+  /**
+   * The time of the first snapshot with quorum, in seconds on Proxmox's clock. Tasks that ended earlier are ignored.
+   */
   startedAt: number
   /** The cluster's name in corosync. */
   clusterName?: string | undefined
-  /** How many events there were, by kind and subject. */
+  /** The number of events so far, by kind and subject. */
   eventCounts: Readonly<Record<string, number>>
   freshness: Freshness
   ha: ManagerState
   nodes: Readonly<Record<string, WatchedNode>>
-  /** Guests under HA as the HA manager has them, by `vm:100`. */
+  /** The HA manager's view of each guest that it manages. */
   services: PagedTable<ServiceState>
-  /** When guests under HA were started, by `vm:100`. */
+  /** When each HA guest was started, for detecting restarts. */
   guests: PagedTable<GuestRun>
-  /** All guests, by `vm:100`. Absent until their list has been read. */
+  /** All guests. Undefined until we have read the guest list. */
   inventory?: PagedTable<KnownGuest>
-  /** Guests that have stopped or frozen. Absent until a list of guests has been read. */
+  /** The guests that have stopped or frozen. Undefined until we have read the guest list. */
   faults?: FaultsState | undefined
-  /** Guests that run and do not answer. Absent until one was reported. */
+  /** The guests that are running but not responding. Undefined until such a problem has been reported. */
   silence?: SilenceState | undefined
-  /** The start tasks that still run or have failed. */
+  /** The start tasks that are still running or have failed. */
   openStarts?: readonly Task[] | undefined
-  /** By `storage/node`. */
+  /** Keyed by `storage/node`. */
   storages: Readonly<Record<string, WatchedStorage>>
   tasks: WatchedTasks
   votes: VotesState
-  /** By job id. */
+  /** Keyed by replication job ID. */
   replication: Readonly<Record<string, ReplicationState>>
-  /** By kind and item. Absent until Ceph has been seen. */
+  /** Keyed by the problem's kind and item. Undefined until we have seen Ceph. */
   ceph?: Readonly<Record<string, CephProblemState>>
-  /** The last time in which nobody watched. */
+  /** The most recent period in which no watcher was running. */
   unwatched?: UnwatchedPeriod | undefined
 }
 
-/** Whether the data is current. The states are those of `ClusterView`. */
+/** Whether our data is current. See `ClusterView` for the meaning of the states. */
 export interface Freshness {
   state: 'fresh' | 'stale' | 'unseen'
   since: number
-  /** ISO 8601: the same moment. */
+  /** The same moment as `since`, in ISO 8601. */
   sinceAt: string
-  /** ISO 8601: the last snapshot with quorum; absent while the data is fresh. */
+  /** The time of the last snapshot with quorum, in ISO 8601. Undefined while the data is fresh. */
   lastSeen?: string
-  /** Milliseconds on Proxmox's clock: the first snapshot without quorum or without an answer; absent while the data is fresh. */
+  /**
+   * The time of the first snapshot without quorum or without a response, in milliseconds on Proxmox's clock. Undefined
+   * while the data is fresh.
+   */
   lostAt?: number
   hasBeenFresh: boolean
   isLossReported: boolean
   isUnseenReported: boolean
-  /** `cluster.seen` has been reported, but no node has had quorum since, so the outage lasts. */
+  /** Set if we have reported `cluster.seen` but no node has had quorum since, so the outage isn't over. */
   isSeenWithoutQuorum?: true
-  /** How often `cluster.unseen` was reported lately; each time doubles the silence that is needed for the next one. */
+  /** How often we recently reported `cluster.unseen`. Each report doubles the silence needed for the next one. */
   flaps: number
   flapSince: number
 }
 
 export interface ManagerState {
   master?: string
-  /** Timestamp of the newest manager status that was accepted, in seconds. */
+  /** The timestamp of the newest manager status that we accepted, in seconds. */
   timestamp: number
-  /** Since when the answers are older than `timestamp`. */
+  /** Since when we have been getting statuses that are older than `timestamp`. */
   outdatedSince?: number
-  /** Since when no HA manager works although guests are under HA. */
+  /** Since when there has been no working HA manager, although HA has guests to manage. */
   deadSince?: number
   isDeadReported?: true
-  /** Absent: not known yet. */
+  /** Undefined if we don't know yet. */
   isDisarmed?: boolean
 }
 
 export interface WatchedNode {
   isOnline: boolean
-  /** It was online before, so that its return is reported. False for a node that is only just joining. */
+  /** Whether the node has been online before, so that we report its return. False for a node that is just joining. */
   wasOnline: boolean
-  /** The HA manager's state of the node: `online`, `unknown`, `fence`, `gone`, `maintenance`. */
+  /** The node's state according to the HA manager: `online`, `unknown`, `fence`, `gone` or `maintenance`. */
   ha?: string
-  /** The last mode of its LRM: `active`, or what it was about to do, such as `shutdown`. */
+  /** The last known mode of the node's LRM: `active`, or what it was about to do, such as `shutdown`. */
   mode?: string
-  /** Since when `isOnline` has had its value. */
+  /** When `isOnline` last changed. */
   since: number
-  /** Milliseconds on Proxmox's clock: when it was seen to come online. */
+  /** When we saw the node come online, in milliseconds on Proxmox's clock. */
   onlineAt?: number
-  /** Milliseconds on Proxmox's clock: when it went offline last, and how much earlier that may have been. */
+  /** When the node last went offline, in milliseconds on Proxmox's clock. It may be `lostUncertaintyMs` earlier. */
   lostAt?: number
   lostUncertaintyMs?: number
-  /** `lostAt` is the beginning of an outage of the whole cluster, and the node has not been seen since. */
+  /** Set if `lostAt` is the start of a cluster-wide outage, and we haven't seen the node since. */
   isUnseenSinceOutage?: true
-  /** It was shut down or rebooted on request. */
+  /** Set if the node was shut down or rebooted on purpose. */
   planned?: true
-  /** Fencing was reported since it went offline. */
+  /** Set if we have reported fencing since the node went offline. */
   isFencingReported?: true
-  /** It was offline when watching began, and that is not reported yet. */
+  /** Set if the node was already offline when we began watching, and we haven't reported that yet. */
   isFoundOffline?: true
   lrmDeadSince?: number
   isLrmReported?: true
-  /** Set from its loss until its boot has ended, or it turns out not to have booted. */
+  /** Set from the node's loss until it has finished booting, or turns out not to have rebooted. */
   boot?: FollowedBoot
   bootedSince?: number
-  /** Seconds on its clock: when its newest `startall` began, apart from that of `boot`. */
+  /** When the node's newest `startall` task began, in seconds on its clock, not counting that of the current boot. */
   bulkStartAt?: number
 }
 
 export interface FollowedBoot {
-  /** Milliseconds on Proxmox's clock: about when the node went out of sight. */
+  /** Roughly when we lost sight of the node, in milliseconds on Proxmox's clock. */
   missedAtMs: number
-  /** Absent while it is away. */
+  /** When the node rejoined the cluster. Undefined while it is offline. */
   votedSince?: number
-  /** Its uptime has shown that it has booted. */
+  /** Set once the node's uptime has confirmed that it rebooted. */
   isConfirmed?: true
-  /** Seconds: the first uptime that was listed after its vote, if that showed no boot. */
+  /** The first uptime listed after the node rejoined, in seconds, if that didn't indicate a reboot. */
   firstUptime?: number
   isStallReported?: true
 }
@@ -142,38 +150,39 @@ export interface ServiceState {
   target?: string | undefined
   since: number
   isStuckReported?: true
-  /** Snapshots in a row in which no node could take it; 2 or more: reported. */
+  /** The number of consecutive snapshots in which no node could take the guest. We report it at 2. */
   noTargetCount?: number
-  /** HA has recovered it, and it has not been seen running yet. */
+  /** Set if HA has recovered the guest but we haven't seen it running yet. */
   recovery?: Recovery
 }
 
 export interface Recovery {
-  /** Milliseconds on Proxmox's clock: when it stopped running, and how much earlier that may have been. */
+  /** When the guest went down, in milliseconds on Proxmox's clock. It may be `uncertaintyMs` earlier. */
   downAt: number
   uncertaintyMs: number
   planned?: true
-  /** Since when the HA manager says that it runs; `runningAt` is the same on Proxmox's clock. */
+  /** Since when the HA manager has said that the guest is running. `runningAt` is the same on Proxmox's clock. */
   runningSince?: number
   runningAt?: number
 }
 
+/** What we know about an HA guest's current process. Task times are in seconds. */
 export interface GuestRun {
-  /** `ServiceState.since` when this was recorded. If that changes, HA may have started the guest, and this is void. */
+  /** `ServiceState.since` at the time of this record. If that changes, HA may have started the guest anew. */
   serviceSince: number
-  /** When it was started according to its uptime, in `watchedMs`. */
+  /** When the guest started according to its uptime, as a `watchedMs` value. */
   startedAt: number
-  /** Two snapshots agree on `startedAt`. */
+  /** Whether two snapshots agree on `startedAt`. */
   isConfirmed: boolean
-  /** A later start that is not confirmed yet. */
+  /** A later start time that we haven't confirmed yet. */
   laterStart?: { startedAt: number; since: number }
-  /** Seconds: when the newest task that stops it ended. */
+  /** When the guest's newest stop or shutdown task ended. */
   stoppedAt?: number
-  /** Seconds: start and end of the newest task that explains a new process. */
+  /** The start and end of the newest task that would explain a new process. */
   restartTask?: readonly [start: number, end: number]
-  /** Seconds: when the newest task with which HA started this container began. */
+  /** When HA's newest start task for this container began. */
   haStartAt?: number
-  /** Seconds: when HA last started it although no task had ended the process before. */
+  /** When HA last started the guest although no task had ended its previous process. */
   unaskedStartAt?: number
 }
 
@@ -181,63 +190,63 @@ export interface GuestRun {
 export interface KnownGuest {
   name: string
   node: string
-  /** Absent: not managed by HA. */
+  /** Undefined if the guest isn't managed by HA. */
   haState?: string | undefined
   isRunning: boolean
-  /** Since when it is listed as stopped although it still counts as running. */
+  /** Since when the guest has been listed as stopped, while we still count it as running. */
   stoppedSince?: number
-  /** Milliseconds on Proxmox's clock: when its process began. Absent unless it was seen stopped before. */
+  /** When the guest's process began, in milliseconds on Proxmox's clock. Only known if we saw it stopped before. */
   startedAtMs?: number | undefined
 }
 
 export interface FaultsState {
-  /** Milliseconds on Proxmox's clock: when the first list of guests was read. */
+  /** When we read the first guest list, in milliseconds on Proxmox's clock. */
   beganAtMs: number
-  /** Only the guests that are frozen, have died, or have just stopped, by `vm:100`. */
+  /** Only the guests that are frozen, have died or have just stopped. */
   guests: PagedTable<WatchedGuest>
-  /** By node, milliseconds on Proxmox's clock: since when no list has shown the state of its guests. */
+  /** For each node, since when no list has shown the state of its guests, in milliseconds on Proxmox's clock. */
   unseenSince: Readonly<Record<string, number>>
-  /** By UPID: tasks that can stop guests and still run, or that left the list before it showed their end. */
+  /** Tasks that can stop guests and are still running, or that left the list before we saw them end. Keyed by UPID. */
   longTasks?: Readonly<Record<string, Task>> | undefined
 }
 
 export interface WatchedGuest {
-  /** The fault whose end is still to be reported. */
+  /** The fault that we have reported, and whose end we still have to report. */
   reported?: 'died' | 'frozen' | 'halted' | undefined
-  /** Since when it is listed in a state that is no fault as long as it passes. */
+  /** Since when the guest has been in a state that is only a fault if it persists. */
   heldSince?: number
-  /** How it was last listed. It has been deleted, or the token may no longer see it. */
+  /** How a guest that is now missing was last listed. It was either deleted, or our token can no longer see it. */
   unlisted?: { node: string; name: string } | undefined
-  /** Since when a guest with a fault is listed as running. */
+  /** Since when a guest with a fault has been listed as running again. */
   runningSince?: number
   stop?: PendingStop
 }
 
-/** A guest is listed as stopped, and nothing has explained that yet. Fields in `Ms` are on Proxmox's clock. */
+/** A stop for which we have no explanation yet. Fields ending in `Ms` are on Proxmox's clock. */
 export interface PendingStop {
   node: string
-  /** Set if the list before showed it running on another node. */
+  /** Set if the previous list showed the guest running on another node. */
   formerNode?: string | undefined
   since: number
-  /** It stopped between these two times. */
+  /** The guest stopped between `notBeforeMs` and `listedAtMs`. */
   notBeforeMs: number
   listedAtMs: number
-  /** When the process that has ended began, at the latest. */
+  /** The latest time at which the stopped process can have started. */
   startedAtMs: number
-  /** Seconds: the first few uptimes of its node in the lists that showed the stop, one for each round of pvestatd. */
+  /** The first few distinct node uptimes (seconds) in the lists that showed the stop, one per pvestatd round. */
   nodeUptimes: readonly number[]
-  /** Its node was down after this time. That explains the stop, unless the guest has been started since. */
+  /** The node was down after this time, which explains the stop unless the guest has been started since. */
   nodeDownAtMs?: number | undefined
-  /** A list of tasks that reaches back to `notBeforeMs` has been read. */
+  /** Set once we have read a task list that reaches back to `notBeforeMs`. */
   isCovered?: true
-  /** The start that has left it off, and its error. */
+  /** The failed start task that left the guest off, and its error. */
   failedStart?: { upid: string; raw: string }
 }
 
 export interface SilenceState {
-  /** The guests whose silence was reported and has not ended, by `vm:100`. */
+  /** The guests that we have reported as not responding, until that ends. */
   guests: Readonly<Record<string, SilentGuest>>
-  /** It was reported that all probes fail together. */
+  /** Set if we have reported that all probes are failing at once. */
   areProbesSilent?: true | undefined
 }
 
@@ -249,25 +258,28 @@ export interface SilentGuest {
 
 export interface WatchedStorage {
   isAvailable: boolean
-  /** Snapshots in a row that show a loss which is not reported yet. */
+  /** The number of consecutive snapshots that show a loss which we haven't reported yet. */
   contradictions?: number
-  /** Milliseconds on our clock: the first of those snapshots. */
+  /** The time of the first of those snapshots, in milliseconds on our clock. */
   beganAt?: number
   isLossReported?: true
-  /** Its node has lost it, and the cluster's list has not caught up, so `available` there means nothing. */
+  /** Set if the node has lost the storage but the cluster-wide list hasn't caught up, so we ignore its `available`. */
   isListStale?: true
 }
 
 export interface WatchedTasks {
-  /** Failed tasks and backup jobs that were handled and may still be listed: UPID → node. */
+  /** The failed tasks and backup jobs that we have handled and that may still be listed. Maps UPID to node. */
   handled: Readonly<Record<string, string>>
-  /** Guest and task type → error and end (seconds) of the last failure. Removed by a later success. */
+  /** The error and end time (seconds) of the last failure, keyed like `vm:100 qmstart`. A later success clears it. */
   failing: Readonly<Record<string, { error: string; at: number }>>
-  /** Guests that a task is migrating now. */
+  /** The guests that have a running migration task. */
   migrating: readonly string[]
-  /** VMIDs that HA could not start lately because a rollback, restore, reboot or backup had locked them. */
+  /** The VMIDs that HA recently couldn't start because a rollback, restore, reboot or backup had locked them. */
   busy?: readonly string[]
-  /** By node, seconds on its clock: every task that ended before has been seen. Absent until a list has been read. */
+  /**
+   * For each node, the time (seconds on its clock) up to which we have seen all finished tasks. Undefined until we have
+   * read a task list.
+   */
   readUntil?: Readonly<Record<string, number>>
 }
 
@@ -277,27 +289,27 @@ export interface ReplicationState {
 }
 
 export interface VotesState {
-  /** Votes of each node in corosync.conf. */
+  /** Each node's votes in `corosync.conf`. */
   votes?: readonly { name: string; votes: number }[]
-  /** How many more nodes may fail. */
+  /** How many more nodes can fail without losing quorum. */
   margin?: number
   zeroMarginSince?: number
   isZeroMarginReported?: true
-  /** The first state in which the QDevice was seen. Absent: the cluster has none. */
+  /** The state in which we first saw the QDevice (an external tie-breaker). Undefined if the cluster has none. */
   qdevice?: string
-  /** By node. */
+  /** Keyed by node. */
   qdeviceFaults?: Readonly<Record<string, QdeviceFault>>
   isQdeviceReported?: true
-  /** With a QDevice: the nodes that stop all their guests, which is the first sign of a shutdown. */
+  /** The nodes that are stopping all their guests, the first sign of a shutdown. Only tracked with a QDevice. */
   stoppingNodes?: readonly string[]
 }
 
-/** A node lacks the vote of the QDevice. */
+/** Records that a node is missing the QDevice's vote. */
 export interface QdeviceFault {
   view: 'ended' | 'disconnected'
   since: number
   isReported?: true
-  /** Other nodes were disconnected at the same time. */
+  /** True if other nodes were disconnected at the same time, which points to the QDevice server. */
   isOfServer?: boolean
 }
 
