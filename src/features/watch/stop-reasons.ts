@@ -1,12 +1,13 @@
 /**
- * Decides from a cluster's task list whether somebody asked for the stop of a guest, or whether it died.
+ * When a guest is suddenly listed as stopped, this file uses the cluster's task list to decide whether someone asked
+ * for that or the guest died.
  *
- * Proxmox records each requested operation as a task: `qmshutdown` for a VM, `vzstop` for a container, `stopall` for a
- * whole node, `vzdump` for a backup. A stop that no task explains is a death.
+ * Proxmox records every requested operation as a task, such as `qmshutdown` for a VM, `vzstop` for a container,
+ * `stopall` for a whole node or `vzdump` for a backup. If no task explains a stop, the guest has died.
  *
- * But the list has only about 25 tasks of each node, not counting consoles. If it is full and does not reach back to the
- * stop, the explaining task may have dropped out. The stop then counts as explained, to avoid a false alarm. If the
- * node's history could not be read, the verdict waits for it.
+ * However, the list only holds about 25 tasks per node, not counting consoles. If it is full and doesn't reach back to
+ * the stop, the relevant task may have dropped out. We then treat the stop as explained, to avoid a false alarm. If the
+ * node's task history couldn't be read, we postpone the decision until it can.
  */
 
 import { findFailedStarts, isFailedStart } from '../../core/evidence/failed-start.ts'
@@ -18,9 +19,12 @@ import { Draft } from './copy-on-write.ts'
 import type { PendingStop } from './state.ts'
 
 /**
+ * The result of checking a stop:
+ *
  * - `explained`: a task stopped the guest, or may have.
- * - `pending`: it is too early to tell. A backup has stopped it and will start it again, or tasks are still unread.
- * - `unexplained`: the list covers the time of the stop, and has no such task.
+ * - `pending`: it's too early to tell. Either a backup stopped the guest and will start it again, or we haven't read
+ *   all tasks yet.
+ * - `unexplained`: the list covers the time of the stop, and no task accounts for it.
  */
 type StopVerdict = 'explained' | 'pending' | 'unexplained'
 
@@ -28,15 +32,15 @@ const stoppingTasks =
   /^(qm|vz)(stop|shutdown|reboot|suspend|rollback|destroy|restore)$|^(qmigrate|vzmigrate|ha(stop|migrate))$/
 const migrations = /^(qmigrate|vzmigrate)$/
 const startingTasks = /^(qm|vz)start$/
-/** These name no guest. A node that shuts down runs `stopall`. */
+/** Tasks that act on many guests and have no guest ID. A node runs `stopall` when it shuts down. */
 const nodeWideTasks = /^(stop|migrate|suspend)all$/
 const clusterWideTasks = /^bulk-(shutdown|suspend|migrate)$/
 
-/** While pvestatd hangs, Proxmox lists the last status of a guest for five more minutes. */
+/** How stale a guest's listed status can be. If a node's status daemon hangs, Proxmox repeats it for five minutes. */
 export const staleListMs = 6 * 60_000
-/** A guest that installs updates goes on shutting down long after the task has timed out. */
+/** How long after its task has timed out a shutdown may still complete, for example while a guest installs updates. */
 const slowShutdownMs = 30 * 60_000
-/** The start time of a guest follows from an uptime, which is listed late. */
+/** The tolerance for a guest's start time, which we compute from an uptime that lags. */
 const startToleranceMs = 30_000
 
 type TasksByUpid = Readonly<Record<string, Task>>
@@ -44,7 +48,10 @@ type TasksByUpid = Readonly<Record<string, Task>>
 export const isSuccessfulStart = (task: Task): boolean =>
   startingTasks.test(task.type) && task.endtime !== undefined && hasSucceeded(task)
 
-/** A guest that the token may not see is missing from the list too, so only a task proves a deletion. Returns `vm:100`. */
+/**
+ * Returns the IDs (such as `vm:100`) of the guests that a task has deleted. Being missing from the guest list proves
+ * nothing, because our token may just not be allowed to see the guest.
+ */
 export function findDeletedGuests(tasks: readonly Task[]): string[] {
   const changes = tasks.filter(
     (task) => /^(qm|vz)(destroy|create|restore|start)$/.test(task.type) && hasSucceeded(task),
@@ -54,7 +61,7 @@ export function findDeletedGuests(tasks: readonly Task[]): string[] {
   return deletions.map(({ type, id }) => `${type === 'vzdestroy' ? 'ct' : 'vm'}:${id}`)
 }
 
-/** After a migration that succeeded, a guest runs if it ran before. */
+/** Returns whether the task can leave its guest stopped. A successful migration can't, as it keeps the power state. */
 function mayLeaveGuestStopped(task: Task): boolean {
   const isCompletedMigration = migrations.test(task.type) && task.endtime !== undefined && hasSucceeded(task)
   return stoppingTasks.test(task.type) && !isCompletedMigration
@@ -64,8 +71,10 @@ const canStopGuests = ({ type }: Task): boolean =>
   type === 'vzdump' || [stoppingTasks, nodeWideTasks, clusterWideTasks].some((pattern) => pattern.test(type))
 
 /**
- * A long task leaves the list at its end if enough others have begun after it. So those that run are remembered, and one that
- * is no longer listed counts as having ended just now. Returns the same object if nothing changed.
+ * Updates our memory of long-running tasks that can stop guests. Returns the same object if nothing changed.
+ *
+ * A long task drops out of the list as soon as it ends if enough others began after it. So we remember running tasks,
+ * and assume that one which is no longer listed has just ended.
  */
 export function rememberLongTasks(previous: TasksByUpid, listedTasks: readonly Task[], nowMs: number): TasksByUpid {
   const remembered = new Draft(previous)
@@ -82,7 +91,9 @@ export function rememberLongTasks(previous: TasksByUpid, listedTasks: readonly T
   return remembered.value
 }
 
-/** The tasks of one list, indexed so that judging many stops does not search all of them each time. */
+/**
+ * Checks stops against one task list, which it indexes so that checking many stops doesn't scan all tasks each time.
+ */
 export class StopReasons {
   readonly #byVmid: ReadonlyMap<string, readonly Task[]>
   readonly #byNode: ReadonlyMap<string, readonly Task[]>
@@ -98,11 +109,12 @@ export class StopReasons {
     this.#clusterWide = tasks.filter(({ type }) => clusterWideTasks.test(type))
   }
 
-  /** @param sid `vm:100` */
+  /** Decides whether the stop has an explanation. `sid` identifies the guest, as in `vm:100`. */
   judge(sid: string, stop: PendingStop): StopVerdict {
     const { nodeDownAtMs } = stop
     if (nodeDownAtMs === undefined) return this.#judgeByTasks(sid, stop)
 
+    // The node was down recently. That explains the stop, unless the guest has been started since.
     const starts = this.#byVmid.get(sid.split(':')[1]!)?.filter(isSuccessfulStart) ?? []
     const startedAtMs = Math.max(
       stop.startedAtMs - startToleranceMs,
@@ -110,16 +122,20 @@ export class StopReasons {
     )
     if (startedAtMs <= nodeDownAtMs) return 'explained'
 
-    // The tasks with which the node went down do not explain the end of this new process.
+    // The guest has had a new process since the outage, so ignore the tasks from when the node went down.
     return this.#judgeByTasks(sid, { ...stop, notBeforeMs: Math.max(stop.notBeforeMs, startedAtMs) })
   }
 
-  /** Whether a later task has started or stopped a guest whose start had failed. */
+  /** Returns whether a later task has started or stopped a guest whose start had failed. */
   isSuperseded(sid: string): boolean {
     const tasks = this.#byVmid.get(sid.split(':')[1]!) ?? []
     return tasks.some(isFailedStart) && findFailedStarts(tasks).size === 0
   }
 
+  /**
+   * Looks for an explanation among the guest's own tasks, then bulk tasks, then backups. If there is none, checks
+   * whether the list is complete enough for us to be sure.
+   */
   #judgeByTasks(sid: string, stop: PendingStop): StopVerdict {
     const [guestType, vmid = ''] = sid.split(':')
     const guestTasks = this.#byVmid.get(vmid) ?? []
@@ -129,7 +145,7 @@ export class StopReasons {
     const bulkTasks = [...this.#clusterWide, ...nodeTasks.filter(({ type }) => nodeWideTasks.test(type))]
     if (bulkTasks.some((task) => getEndMs(task) >= stop.notBeforeMs)) return 'explained'
 
-    // A guest that was moved right after its backup is first listed as stopped on the other node.
+    // Check both nodes, since a guest that was moved right after its backup first shows as stopped on the new one.
     const nodes = [stop.node, stop.formerNode ?? stop.node]
     const backups = nodes
       .flatMap((node) => this.#byNode.get(node) ?? [])
@@ -137,31 +153,31 @@ export class StopReasons {
     const isStartedByTask = guestTasks.some((task) => hasStartedGuest(task, guestTasks, stop))
     const mayBeBackupProcess = guestType === 'vm' && !isStartedByTask
     if (mayBeBackupProcess && backups.some((backup) => hasStartedProcess(backup, stop))) return 'explained'
-    // A backup releases its lock before it cleans up and starts the guest again.
+    // Wait for a running backup of this guest. It releases its lock before it cleans up and restarts the guest.
     if (backups.some(({ id, endtime }) => id === vmid && endtime === undefined)) return 'pending'
 
     const lists = nodes.map((node) => this.#listedByNode.get(node) ?? [])
-    const shortLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
-    if (shortLists.flat().some(({ followsGap }) => followsGap)) return 'pending'
+    const truncatedLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
+    if (truncatedLists.flat().some(({ followsGap }) => followsGap)) return 'pending'
 
-    // Once a list has covered the time of the stop, it does not matter that later ones no longer do.
+    // If an earlier list covered the time of the stop, it doesn't matter that this one no longer does.
     if (stop.isCovered) return 'unexplained'
 
-    // A list that still has the start of the guest has all later tasks too.
+    // A list that still has the guest's start task also has all later tasks.
     if (isStartedByTask) return 'unexplained'
 
-    // Somebody has moved the guest, so a list without its migration does not show all that they did.
+    // If the guest has moved but the migration isn't listed, the list may be missing the stop too.
     const hasMovedUnseen = stop.formerNode !== undefined && !guestTasks.some(({ type }) => migrations.test(type))
     if (hasMovedUnseen) return 'explained'
 
-    return shortLists.length > 0 ? 'explained' : 'unexplained'
+    return truncatedLists.length > 0 ? 'explained' : 'unexplained'
   }
 }
 
-/** Milliseconds. A task that still runs ends later than anything that has happened. */
+/** Returns the end time in milliseconds, or infinity for a task that is still running. */
 const getEndMs = ({ endtime }: Task): number => (endtime === undefined ? Number.POSITIVE_INFINITY : endtime * 1000)
 
-/** A guest that was started again after the task has had a new process since, whose end the task does not explain. */
+/** Returns whether the task explains the stop. It doesn't if the guest was started again afterwards. */
 function hasStoppedGuest(task: Task, guestTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
   if (!mayLeaveGuestStopped(task)) return false
   if (task.endtime === undefined) return true
@@ -172,26 +188,29 @@ function hasStoppedGuest(task: Task, guestTasks: readonly Task[], { notBeforeMs 
   return getEndMs(task) >= notBeforeMs - (isTimedOutShutdown ? slowShutdownMs : staleListMs)
 }
 
-/** Times are whole seconds. Within one, the start came last if it ended last. */
+/** Returns whether `start` came after `stop`. If they began in the same second, the end times decide. */
 function isStartAfter(start: Task, stop: Task): boolean {
   if (start.starttime !== stop.starttime) return start.starttime > stop.starttime
   return getEndMs(start) > getEndMs(stop)
 }
 
-/** Whether this task began the process that has ended. */
+/** Returns whether this task started the process that has now stopped. */
 function hasStartedGuest(task: Task, guestTasks: readonly Task[], { node, startedAtMs }: PendingStop): boolean {
   if (!isSuccessfulStart(task) || task.node !== node || getEndMs(task) < startedAtMs - startToleranceMs) return false
   return guestTasks.every((other) => !mayLeaveGuestStopped(other) || isStartAfter(task, other))
 }
 
-/** To back up a VM that is off, vzdump starts a paused process and ends it afterwards. Neither has a task of its own. */
+/**
+ * Returns whether the stopped process may have been the backup's own. To back up a VM that is off, vzdump starts a
+ * paused process and ends it afterwards, and neither step has its own task.
+ */
 function hasStartedProcess(backup: Task, { startedAtMs, notBeforeMs }: PendingStop): boolean {
   const isStartDuringBackup = startedAtMs >= backup.starttime * 1000 - startToleranceMs
   return isStartDuringBackup && getEndMs(backup) >= notBeforeMs
 }
 
 function mayHaveDroppedTasks(nodeTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
-  // The start proves nothing, because a long task is in the list for its late end.
+  // Look at end times. An early start time proves nothing, because a long task stays listed due to its late end.
   const reachesBack = nodeTasks.some((task) => getEndMs(task) <= notBeforeMs)
   return nodeTasks.length >= listedTasksPerNode && !reachesBack
 }

@@ -1,13 +1,16 @@
 /**
- * Asks each node about its network storages, because the cluster's list calls a dead one available for five minutes.
+ * Detects lost network storages by asking each node directly, because the cluster-wide list keeps showing a dead
+ * storage as available for five minutes. Checking all storages of one node is called a round.
  *
- * One request normally tells the state of all. But the node tries its storages one after another, so a few dead ones
- * leave that request without an answer. Then each storage is tried by itself. A storage is lost after two bad signs in a
- * row. An answer that is only slow is no such sign, and neither is the silence of a node that answers nothing else.
+ * Normally a single request returns the state of all of a node's storages. But the node tests them one after another,
+ * so a few dead ones make that request time out, and we then test each storage separately. A storage counts as lost
+ * after two failed checks in a row. A slow response isn't a failure, and neither is a timeout from a node that doesn't
+ * respond to anything else.
  *
- * A request without an answer may hold one of the node's three API workers for as long as the storage hangs. So it is not
- * repeated until the list shows that the node's status daemon, pvestatd, gets through again. Arrays are
- * asked first, and no volume group while one of them is lost: see storage-probes.ts.
+ * A request that times out may tie up one of the node's three API workers for as long as the storage hangs. So we hold
+ * off on repeating it until the list shows that the node's status daemon (pvestatd) is getting through again, or five
+ * minutes have passed. For the same reason we test iSCSI storages (arrays) first, and skip LVM volume groups while an
+ * array is lost. See `storage-probes.ts`.
  */
 
 import { getStorageKey, isUsable, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
@@ -22,25 +25,25 @@ import { hasNodeSettled } from './storages.ts'
 
 export type StorageRequests = StorageProber & Pick<Proxmox, 'chronyState'>
 
-/** From the end of a node's round to the start of its next. */
+/** The time from the end of a node's round to the start of its next. */
 const intervalMs = 25_000
-/** The same after a bad sign. A server that only restarts is back by then. */
+/** The same after a failed check. A storage server that is merely restarting is back by then. */
 const recheckMs = 10_000
-/** In a large cluster the rounds begin this far apart, on average. */
+/** The average time between the starts of two rounds in a large cluster. */
 const spacingMs = 1_000
 
-/** Times are on the clock of `ClusterSnapshot.watchedMs`. */
+/** The polling state of one node. Times are `ClusterSnapshot.watchedMs` values. */
 interface NodeSchedule {
   dueMs: number
-  /** The storages whose last sign was bad, each with the time of its first bad sign. */
+  /** The storages whose last check failed, each with the time of its first failure. */
   suspects: Map<string, number>
-  /** Until then, the storages are tried one by one. */
+  /** Until this time, we test the storages one by one. */
   singlyUntilMs: number
-  /** The storage that last left its request without an answer, as it was listed then. */
+  /** The storage whose request last timed out, as it was listed at the time. */
   hanging?: ListedStorage
 }
 
-/** Keeps its schedule in memory. A new process starts with all nodes due. */
+/** Runs the rounds in the background. The schedule is only in memory, so a new process starts with all nodes due. */
 export class StoragePoller {
   readonly #proxmox: StorageRequests
   readonly #onError: (error: unknown) => void
@@ -55,13 +58,14 @@ export class StoragePoller {
     this.#onError = onError
   }
 
-  /** Returns what the nodes have answered since the last call. */
+  /** Returns and clears the results that have arrived since the last call. */
   takeVerdicts(): StorageVerdict[] {
     return this.#verdicts.splice(0)
   }
 
-  /** Call it with every snapshot that has quorum. It does not wait for any answer. */
+  /** Starts the rounds that are due, without waiting for them. Call this with every snapshot that has quorum. */
   startDueRounds(snapshot: ClusterSnapshot, state: WatchState): void {
+    // Allow one round per `spacingMs` that has passed. Nodes with a suspect storage are exempt from this limit.
     const maxRounds = Math.floor(snapshot.watchedMs / spacingMs) - Math.floor(this.#nowMs / spacingMs)
     this.#nowMs = snapshot.watchedMs
     this.#rows = snapshot.resources?.storages ?? this.#rows
@@ -93,7 +97,9 @@ export class StoragePoller {
     }
   }
 
-  /** When a hanging storage has new figures, it is back. */
+  /**
+   * Returns whether a round is due. It is due early if a hanging storage has new usage figures, which means it's back.
+   */
   #isDue({ dueMs, hanging }: NodeSchedule): boolean {
     if (this.#nowMs >= dueMs) return true
     if (!hanging) return false
@@ -103,7 +109,8 @@ export class StoragePoller {
   }
 
   async #runRound(node: string, schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
-    // A dead storage slows the request for all, but only that request tells whether a volume group is there.
+    // A dead storage slows down the request for all storages, so avoid that request unless the node has a volume group.
+    // No other request tells us whether a volume group is there.
     const avoidsDeadStorage = !rows.some(isVolumeGroup) && this.#rows.some((row) => row.node === node && !isUsable(row))
     this.#busyNodes.add(node)
     if (schedule.hanging) schedule.singlyUntilMs = 0
@@ -135,11 +142,14 @@ export class StoragePoller {
 
     for (const row of rows.filter((other) => !isArray(other))) {
       const state = states.find(({ storage }) => storage === row.storage)
-      if (state) this.#noteSign(schedule, row, state)
+      if (state) this.#recordCheck(schedule, row, state)
     }
   }
 
-  /** Judges the arrays and what is on a lost one. Returns the other storages that can be asked without a risk. */
+  /**
+   * Tests the iSCSI arrays, and records a failure for every storage on a lost one. Returns the remaining storages that
+   * are safe to test.
+   */
   async #tryArrays(
     schedule: NodeSchedule,
     rows: readonly ListedStorage[],
@@ -152,22 +162,22 @@ export class StoragePoller {
         continue
       }
 
-      const isSecondSign = schedule.suspects.has(array.storage)
+      const isSecondFailure = schedule.suspects.has(array.storage)
       const lostRows = rows.filter(({ storage }) => lostNames.includes(storage))
-      for (const row of lostRows) this.#noteSign(schedule, row, { active: false })
+      for (const row of lostRows) this.#recordCheck(schedule, row, { active: false })
 
-      if (isSecondSign) await this.#noteHang(schedule, array, rows)
+      if (isSecondFailure) await this.#noteHang(schedule, array, rows)
       else await this.#suspectAll(array.node, schedule, rows)
       return { others: [], areArraysActive: false }
     }
 
     const judgedRows = rows.filter((row) => isArray(row) || lostNames.includes(row.storage))
-    for (const row of judgedRows) this.#noteSign(schedule, row, { active: !lostNames.includes(row.storage) })
+    for (const row of judgedRows) this.#recordCheck(schedule, row, { active: !lostNames.includes(row.storage) })
 
     const others = rows.filter((row) => !judgedRows.includes(row))
     if (lostNames.length === 0) return { others, areArraysActive: true }
 
-    // The lost array explains an earlier silence, so all storages can be asked at once when it is back.
+    // The lost array explains any earlier timeout, so go back to the combined request once the array has recovered.
     schedule.singlyUntilMs = 0
     return { others: others.filter((row) => !isVolumeGroup(row)), areArraysActive: false }
   }
@@ -177,18 +187,22 @@ export class StoragePoller {
       const state = await catchTimeout(this.#proxmox.tryStorage(row.node, row.storage))
       if (state === 'timed-out') return this.#noteHang(schedule, row, rows)
 
+      // Don't report a volume group as active from this test, since LVM lists a missing one as merely empty.
       if (isVolumeGroup(row) && state.active) schedule.suspects.delete(row.storage)
-      else this.#noteSign(schedule, row, state)
+      else this.#recordCheck(schedule, row, state)
     }
   }
 
-  /** The first request without an answer is one bad sign for each storage that it may have waited for. */
+  /** Counts a first timeout as one failed check for every storage that the request may have been waiting for. */
   async #suspectAll(node: string, schedule: NodeSchedule, rows: readonly ListedStorage[]): Promise<void> {
     await this.#requireFreeWorker(node)
     schedule.suspects = new Map(rows.map(({ storage }) => [storage, schedule.suspects.get(storage) ?? this.#nowMs]))
   }
 
-  /** A second sign, or the next storage of the same server, could cost another worker. */
+  /**
+   * Reports a hanging storage as lost right away, along with any suspect storages on the same server. Checking again,
+   * or testing those, could tie up another API worker.
+   */
   async #noteHang(schedule: NodeSchedule, hanging: ListedStorage, rows: readonly ListedStorage[]): Promise<void> {
     schedule.hanging = hanging
     await this.#requireFreeWorker(hanging.node)
@@ -201,12 +215,18 @@ export class StoragePoller {
     }
   }
 
-  /** The same workers answer for a service, and touch no storage for it. @throws if the node itself is silent */
+  /**
+   * Throws if the node itself isn't responding, in which case its storages aren't to blame. We query a service's state,
+   * because that uses the same API workers but doesn't touch any storage.
+   */
   async #requireFreeWorker(node: string): Promise<void> {
     await this.#proxmox.chronyState(node)
   }
 
-  #noteSign({ suspects }: NodeSchedule, { node, storage }: ListedStorage, { active }: { active: boolean }): void {
+  /**
+   * Records the result of a check. The first failure makes the storage a suspect, and the second reports it as lost.
+   */
+  #recordCheck({ suspects }: NodeSchedule, { node, storage }: ListedStorage, { active }: { active: boolean }): void {
     if (active) {
       this.#verdicts.push({ node, storage, isActive: true })
       suspects.delete(storage)
@@ -218,7 +238,10 @@ export class StoragePoller {
   }
 }
 
-/** What the list calls unknown needs no further proof, and the cluster's own Ceph has a poller of its own. */
+/**
+ * Returns whether to poll this storage. We skip those that the list already shows as unusable, and the cluster's own
+ * Ceph, which has a separate poller.
+ */
 function needsAsking(row: ListedStorage, { ceph, storages }: WatchState): boolean {
   if (!isUsable(row)) return false
   if (storages[getStorageKey(row)]?.isListStale) return true
@@ -232,7 +255,7 @@ function choosePauseMs({ hanging, suspects }: NodeSchedule): number {
   return suspects.size > 0 ? recheckMs : intervalMs
 }
 
-/** Either pveproxy or this client may be the first to stop waiting. */
+/** Turns a timeout into `timed-out`, whether it came from Proxmox's proxy (pveproxy) or from our own client. */
 async function catchTimeout<T>(request: Promise<T>): Promise<T | 'timed-out'> {
   try {
     return await request

@@ -1,12 +1,12 @@
 /**
- * Reports storages that a node cannot use, also at first sight, and their return.
+ * Reports when a node can't use a storage, even if that was already so when we began watching, and when it can again.
  *
- * Proxmox lists each storage once for each node, so an NFS share can be lost on pve1 and available on pve2. A loss is
- * reported only after several lists in a row. It is not reported while something else explains it: the node is offline
- * or has just started, its status daemon (pvestatd) hangs, or the storage is on a Ceph that is unavailable.
+ * Proxmox lists each storage once per node, so an NFS share can be lost on pve1 and available on pve2. We only report a
+ * loss after several lists in a row have shown it. We also don't report it while something else explains it: the node
+ * is offline or has just booted, its status daemon (pvestatd) hangs, or the storage is on a Ceph that is unavailable.
  *
- * The list needs five minutes to show a loss, so the verdicts of storage-poller.ts usually come first. After such a verdict
- * the list counts again only once it has shown the loss too, or the node has the storage back.
+ * The list takes five minutes to show a loss, so `storage-poller.ts`, which asks the nodes directly, usually finds it
+ * first. After such a verdict we ignore the list until it has shown the loss too, or the node has the storage back.
  */
 
 import { getStorageKey, judgeStorage } from '../../cluster/storage/lost-storages.ts'
@@ -18,14 +18,17 @@ import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot, ListedStorage, StorageVerdict } from './snapshot.ts'
 import type { WatchedStorage, WatchState } from './state.ts'
 
-/** Nodes report their storages about every ten seconds, and one report may be late. */
+/** How many lists must show a loss. Nodes report their storages about every ten seconds, and one report may be late. */
 const lostAfterSnapshots = 3
-/** Ceph is read less often, and needs 5 s to say that its monitors are silent. A new storage must first be mounted. */
+/**
+ * The same for Ceph and for new storages. We read Ceph less often, and it takes 5 s to say that its monitors aren't
+ * responding. A new storage has to be mounted first.
+ */
 const slowLostAfterSnapshots = 6
-/** A node that is back, and has booted, gets this long to connect to its storages. */
+/** How long a node gets to connect to its storages after it has come back and booted. */
 const reconnectMs = 60_000
 
-/** Reports storages that an online node can no longer use, and those that it can use again. */
+/** Reports the storages that an online node has lost or regained, and returns the new state of all storages. */
 export function compareStorages(
   before: WatchState,
   snapshot: ClusterSnapshot,
@@ -41,7 +44,7 @@ export function compareStorages(
   const rows = snapshot.resources?.storages
   if (!rows) return storages.value
 
-  // A storage that was lost is kept, because a list without it may be incomplete.
+  // Forget storages that are no longer listed, but keep lost ones, since a list without them may be incomplete.
   const listedNames = new Set(rows.map(getStorageKey))
   storages.keepOnly((name) => listedNames.has(name) || storages.get(name)?.isLossReported === true)
 
@@ -53,7 +56,7 @@ export function compareStorages(
     const isAvailable = verdict === 'usable'
     const old = storages.get(name)
     const isNodeReady = hasNodeSettled(before, row.node, snapshot)
-    // Ceph's own event names the cause and the remedy.
+    // If Ceph is unavailable, its own event already gives the cause and the remedy.
     const isExplainedByCeph = isOnCeph(row) && isCephUnavailable(before)
 
     if (!old) storages.set(name, { isAvailable })
@@ -66,18 +69,18 @@ export function compareStorages(
 
 const isOnCeph = ({ type = '' }: ListedStorage): boolean => isCephType({ type })
 
-/** Whether the node has been online for long enough to have connected its storages. */
+/** Returns whether the node has been online for long enough to have connected to its storages. */
 export function hasNodeSettled({ nodes }: WatchState, name: string, { watchedMs }: ClusterSnapshot): boolean {
   const node = nodes[name]
   return node?.isOnline === true && measureSinceBoot(node.since, node, watchedMs) >= reconnectMs
 }
 
-/** The keys of the lost storages that Proxmox may still list as available. */
+/** Returns the keys of the lost storages that Proxmox may still list as available. */
 export const listStaleStorages = ({ storages }: WatchState): string[] =>
   Object.keys(storages).filter((key) => storages[key]!.isListStale)
 
 function applyVerdict(old: WatchedStorage, verdict: StorageVerdict, collector: EventCollector): WatchedStorage {
-  // The next list reports the return, so that one which still says `unknown` cannot report the loss again.
+  // Leave it to the list to report the return. Otherwise a list that still says `unknown` could report the loss again.
   if (verdict.isActive) return trustList(old)
   if (old.isLossReported) return old
 
@@ -87,6 +90,7 @@ function applyVerdict(old: WatchedStorage, verdict: StorageVerdict, collector: E
   return { isAvailable: false, isLossReported: true, isListStale: true }
 }
 
+/** Clears `isListStale`, so that the cluster-wide list decides again when the storage is back. */
 const trustList = (old: WatchedStorage): WatchedStorage =>
   old.isListStale ? { isAvailable: false, isLossReported: true } : old
 

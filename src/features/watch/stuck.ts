@@ -1,8 +1,8 @@
 /**
- * Reports guests that Proxmox's high availability (HA) leaves in a temporary state for too long.
+ * Reports guests that Proxmox's HA leaves in a temporary state for too long.
  *
- * States like `migrate` or `fence` should end by themselves. The limit is 10 minutes, 2 hours while a migration task is
- * still running, and 1 minute for a state that Quorum does not know.
+ * States like `migrate` or `fence` should end on their own. The limit is 10 minutes, or 2 hours while a migration task
+ * is still running, or 1 minute for a state that we don't recognize.
  */
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import { quote } from '../../core/observed.ts'
@@ -14,10 +14,10 @@ import type { WatchState } from './state.ts'
 
 const minuteMs = 60_000
 const stuckAfterMs = 10 * minuteMs
-/** A migration that a task is still working on may take this long: it copies memory and disks. */
+/** The limit while a migration task is running, which may have to copy memory and disks. */
 const maxMigrationMs = 120 * minuteMs
 
-/** The temporary HA states, each with the cause that `guest.stuck` names when it lasts too long. */
+/** The temporary HA states, each with the `cause` that we put in its `guest.stuck` event. */
 const causeByState: Readonly<Record<string, string>> = {
   migrate: 'moving',
   relocate: 'moving',
@@ -30,7 +30,7 @@ const findCause = (state: string): string | undefined => (isFamiliarHaState(stat
 
 export const canGetStuck = (state: string): boolean => findCause(state) !== undefined
 
-/** Reports guests that have been in a temporary or unfamiliar HA state for too long, once per state. */
+/** Reports guests that have been in a temporary or unrecognized HA state for too long, once per state. */
 export function reportStuckServices(
   { ha, tasks, nodes }: WatchState,
   { watchedMs }: ClusterSnapshot,
@@ -48,7 +48,7 @@ export function reportStuckServices(
     if (cause === 'unfamiliar') limitMs = minuteMs
     if (measureSinceBoot(service.since, nodes[service.node ?? ''], watchedMs) < limitMs) continue
 
-    // Guests are meant to stay frozen for as long as HA is disarmed.
+    // Guests are supposed to stay frozen for as long as HA is disarmed.
     if (ha.isDisarmed && service.state === 'freeze') continue
 
     services.set(sid, { ...service, isStuckReported: true })

@@ -1,13 +1,13 @@
 /**
- * Reports failures that nobody is waiting for: tasks of the high-availability (HA) manager, backups and replication
- * jobs. The first success after a failure is reported too, so that its incident can end.
+ * Reports failures that would otherwise go unnoticed, because no user is waiting for the result: HA tasks, backups and
+ * replication jobs. We also report the first success after a failure, so that the resulting incident can be resolved.
  *
- * Proxmox lists an ended task in many polls, so the ids (UPIDs) of handled failures are stored with the watcher's
- * state. HA also retries: three starts of VM 100 that fail with the same error are three tasks, but one `task.failed`.
- * Tasks that ended before watching began are ignored, and so are backups that Quorum has stopped on request.
+ * A finished task appears in many polls, so we store the IDs (UPIDs) of the failures that we have handled. HA also
+ * retries, so three starts of VM 100 that fail with the same error are three tasks but only one `task.failed` event. We
+ * ignore tasks that ended before we began watching, and backups that Quorum stopped at a user's request.
  *
- * A node lists only 25 tasks. So the state also has the time up to which each node's tasks were seen, and the poller
- * asks for all that have ended since (proxmox/calls/recent-tasks.ts).
+ * A node only lists 25 tasks. So we also store the time up to which we have seen each node's tasks, and the poller
+ * requests all that have ended since (see `proxmox/calls/recent-tasks.ts`).
  */
 import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { RecentTask } from '../../proxmox/calls/recent-tasks.ts'
@@ -24,11 +24,11 @@ import type { KnownGuest, ReplicationState, ServiceState, WatchedTasks, WatchSta
 
 type ServiceLookup = Pick<TableDraft<ServiceState>, 'get'>
 
-/** What the HA manager does with guests, as root and without a token. */
+/** The task types that HA runs for guests. It runs them as `root@pam` without an API token. */
 const haTasks = /^((qm|vz)(start|shutdown|stop)|qmigrate|vzmigrate)$/
 const migrations = /^(qmigrate|vzmigrate)$/
 
-/** What an error of Proxmox most likely means: a name that has a text in both languages. The first match wins. */
+/** Maps Proxmox's error messages to their likely cause, which is the key of a translated text. The first match wins. */
 const causePatterns: readonly [cause: string, error: RegExp][] = [
   [
     'storage-missing',
@@ -54,8 +54,8 @@ const causePatterns: readonly [cause: string, error: RegExp][] = [
 const findCause = (error = ''): string | undefined => causePatterns.find(([, pattern]) => pattern.test(error))?.[0]
 
 /**
- * Reports failed tasks of the HA manager, failed backups, and the first success after either. HA retries a task until it
- * succeeds, so the same error of the same guest is reported only once in between.
+ * Reports failed HA tasks, failed backups, and the first success after either. Returns the new task state, which is the
+ * same object if nothing changed. HA retries a task until it succeeds, so we only report a repeated error once.
  */
 export function compareTasks(
   before: WatchState,
@@ -69,6 +69,7 @@ export function compareTasks(
   const inventory = new TableDraft<KnownGuest>(before.inventory ?? emptyTable)
   const context = { failing, inventory, services, collector, startErrors, isCephUnavailable: isCephUnavailable(before) }
 
+  // Treat a VM that is working despite its failed start task as a success.
   for (const start of findLateBoots(before, resources?.guests ?? [], collector.now)) {
     reportSuccess({ ...start, endtime: Math.floor(collector.now / 1000) }, `vm:${start.id}`, context)
   }
@@ -80,7 +81,8 @@ export function compareTasks(
     const guest = findHaGuest(task, services)
     const isBackup = task.type === 'vzdump'
     if (!isBackup && guest === undefined) {
-      // Root's own start looks like one by HA, and must not count as that once the guest is added to HA.
+      // A manual start by root looks just like one by HA. Mark it as handled, so that it isn't reported if the guest is
+      // added to HA later.
       if (isByHa(task) && !hasSucceeded(task)) handled.set(task.upid, task.node)
       continue
     }
@@ -104,16 +106,19 @@ export function compareTasks(
     : { handled: handled.value, failing: failing.value, migrating, busy, readUntil }
 }
 
-/** Seconds on the node's clock. A state of an earlier release does not say what it has seen, so it begins with the list. */
+/**
+ * Returns the time up to which we have seen a node's finished tasks, in seconds on its clock. A state from an earlier
+ * release doesn't record that, so we return infinity and only use the current list.
+ */
 export function findReadUntil({ tasks: { readUntil }, startedAt }: WatchState, node: string): number {
   return readUntil ? (readUntil[node] ?? startedAt) : Number.POSITIVE_INFINITY
 }
 
-/** A node's history can bring back a failure that was reported and has left `handled` since. */
+/** Returns whether a task from the node's history was seen earlier. It may have been dropped from `handled` since. */
 const wasSeenBefore = ({ isUnlisted, endtime = 0, node }: RecentTask, state: WatchState): boolean =>
   isUnlisted === true && endtime < findReadUntil(state, node)
 
-/** A gap keeps the time of its node back until it is read. Returns the same object if nothing changed. */
+/** Advances each node's `readUntil`, except past a gap of unread tasks. Returns the same object if nothing changed. */
 function advanceReadUntil({ readUntil }: WatchedTasks, tasks: readonly RecentTask[]): Readonly<Record<string, number>> {
   const next = new Draft(readUntil ?? {})
   for (const { node, endtime = 0, followsGap } of tasks) {
@@ -150,7 +155,11 @@ function reportHaFailure(task: Task, guest: string, context: Context): void {
   collector.report('task.failed', guest, details, endtime * 1000)
 }
 
-/** @param loggedResults what the task's log says; empty if it was not read, or if the task ended before its first guest */
+/**
+ * Reports a backup's result for each guest, or for the whole node if it failed without a failure for any guest.
+ * @param loggedResults the results from the task's log. Empty if we didn't read it, or if the task ended before it
+ *   reached a guest.
+ */
 function compareBackup(task: Task, loggedResults: readonly BackupResult[], context: Context): void {
   const { type, node, upid, exit: raw = '', endtime = 0 } = task
   const results = loggedResults.length > 0 ? loggedResults : inferResultsFromTask(task)
@@ -182,7 +191,7 @@ function reportBackupFailure(task: Task, { vmid, error }: { vmid: string; error:
   collector.report('backup.failed', guest, details, endtime * 1000)
 }
 
-/** Only the first success after a failure is reported. */
+/** Reports a success, but only if it is the first after a failure of the same task type for this guest. */
 function reportSuccess(task: Task, guest: string, context: Context): void {
   const { type, node, upid, endtime = 0 } = task
   const lastFailure = context.failing.get(`${guest} ${type}`)
@@ -203,15 +212,15 @@ function describeTask({ type }: Task, guest: string, { inventory }: Context): Re
   return inventoryEntry ? { type, name: inventoryEntry.name } : { type }
 }
 
-/** A task names only the number, which may be that of a VM or of a container. */
+/** Returns both possible IDs for a VMID, since a task only has the number, which could be a VM's or a container's. */
 const listPossibleSids = (vmid: string): string[] => [`vm:${vmid}`, `ct:${vmid}`]
 
 const findHaGuest = ({ id }: Task, services: ServiceLookup): string | undefined =>
   listPossibleSids(id).find((sid) => services.get(sid) !== undefined)
 
 /**
- * A node lists only its newest 25 or so tasks. A failure is forgotten when its node lists others but not this one; while
- * the node is offline or has a gap it is kept, since the node's list or history brings it again.
+ * Forgets a handled task once its node lists other tasks but not this one, as a node only lists its newest 25 or so. We
+ * keep it while the node is offline or has unread tasks, because its list or history may still return it.
  */
 function forgetUnlisted(handled: Draft<string>, tasks: readonly RecentTask[]): void {
   const listed = new Set(tasks.map(({ upid }) => upid))
@@ -226,7 +235,10 @@ const listMigratingGuests = (tasks: readonly Task[], services: ServiceLookup): s
     .flatMap((task) => findHaGuest(task, services) ?? [])
     .sort()
 
-/** Reports replication jobs that fail, also at first sight, and that work again. Retries are not reported. */
+/**
+ * Reports replication jobs that are failing, even if they already were when we first saw them, and those that work
+ * again. Repeated failures aren't reported.
+ */
 export function compareReplication(
   before: WatchState,
   { replication }: ClusterSnapshot,
@@ -239,7 +251,7 @@ export function compareReplication(
     const old = jobs.get(id)
     const details = { node: replication.node, guest: `vm:${guest}`, values: { job: id } }
     const hasRecovered = failCount === 0 && old?.isReported
-    // A disabled job keeps the count of its last runs, and no run would end its incident.
+    // Skip disabled jobs. They keep their old failure count, and no run would ever resolve the incident.
     const hasBegunToFail = failCount !== 0 && !old?.isReported && !isDisabled
     if (hasRecovered) collector.report('replication.done', id, details)
     if (hasBegunToFail) collector.report('replication.failed', id, { ...details, raw: error, cause: findCause(error) })

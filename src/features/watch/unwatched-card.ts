@@ -1,8 +1,9 @@
 /**
- * Words a period in which Quorum was not watching a cluster, for its own chat message and for the `recap` command.
+ * Describes a period in which Quorum wasn't watching a cluster, for example because it was down. Used for a chat
+ * message about that period and by the `recap` command.
  *
- * Events of that period were missed, so the text says what the uptimes reveal: which nodes and guests have restarted
- * since. It says that nothing has restarted only about what could be read.
+ * We missed any events during that time, so the text says what the uptimes reveal: which nodes and guests have
+ * restarted since. It only claims that nothing has restarted for the nodes that we could read.
  */
 
 import { andMore } from '../../core/cards/name-list.ts'
@@ -45,7 +46,7 @@ const texts = defineTexts({
   },
 })
 
-/** One sentence for the period, and one for each kind of restart. */
+/** Returns one sentence for the period, followed by one for each kind of restart. */
 export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod, locale: Locale): string[] {
   const strings = texts[locale.language]
   const sentences = [
@@ -75,7 +76,7 @@ export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod
   return sentences
 }
 
-/** @param about `shutdownAtMs` is set if a shutdown by Quorum explains the period or its restarts */
+/** Builds the chat message. `shutdownAtMs` is set if a shutdown by Quorum explains the period or its restarts. */
 export function unwatchedCard(
   period: UnwatchedPeriod,
   { cluster, shutdownAtMs }: { cluster: string; shutdownAtMs?: number | undefined },

@@ -1,12 +1,12 @@
 /**
- * Follows up a time in which no watcher ran, or none could store what it saw.
+ * Works out what happened during a period in which no watcher was polling the cluster, or none could store its results.
  *
- * A node that lost power and came back in that time looks as it did before, so no comparison reports it. Only its
- * uptime shows it: after three unwatched hours, a node that has been up for two has restarted. The uptimes are in the
- * list that is polled anyway.
+ * A node that lost power and came back during that time looks the same as before, so comparing snapshots finds nothing.
+ * Only its uptime gives it away: after three unwatched hours, a node that has been up for two must have restarted. The
+ * uptimes are in a list that we poll anyway.
  *
- * An uptime shows only the last start, and does not tell a guest's restart from its migration. No gap is noticed after
- * Quorum's machine was suspended, because the steady clock stops with it.
+ * There are limits. An uptime only shows the last start, and can't distinguish a guest's restart from a migration. We
+ * also don't notice a gap after Quorum's machine was suspended, because the monotonic clock stops with it.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -15,43 +15,44 @@ import { listKnownGuests } from './inventory.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
-/** Times in `Ms` are on Proxmox's clock. */
+/** A period without polling. Fields ending in `Ms` are on Proxmox's clock. */
 export interface UnwatchedPeriod {
   fromMs: number
   untilMs: number
-  /** `ClusterSnapshot.watchedMs` at its end. */
+  /** `ClusterSnapshot.watchedMs` at the end of the period. */
   since: number
-  /** `pending`: the first list of guests is still awaited. `unknown`: it is overdue, so people are told without it. */
+  /** `pending`: we are waiting for the first guest list. `unknown`: it is overdue, so we notify users without it. */
   restarts: Restarts | 'pending' | 'unknown'
 }
 
 export interface Restarts {
-  /** When the first list was read. */
+  /** When we read the first list after the period. */
   listedAtMs: number
+  /** The nodes whose uptime we have been able to read so far. */
   readNodes: string[]
   unreadNodes: string[]
   bootedNodes: { name: string; atMs: number }[]
   runningCount: number
-  /** A start, a restart and a migration all begin a new uptime. */
+  /** The guests whose uptime began after the period did. That may be due to a start, a restart or a migration. */
   startedGuests: NameSample
-  /** They ran before the period. */
+  /** The guests that were running before the period and are now stopped. */
   stoppedGuests: NameSample
 }
 
-/** The first few of `count` names. */
+/** The first few names out of `count`. */
 export interface NameSample {
   names: string[]
   count: number
 }
 
 const listOverdueAfterMs = 30_000
-/** After a power cut the nodes return one by one, so the report takes those that follow the first within this time. */
+/** How long after the first list we keep adding nodes. After a power cut, they come back one by one. */
 const lateNodesTimeoutMs = 15 * 60_000
-/** Events of HA have the time of the manager's last round, which is up to this long before the snapshot. */
+/** HA events are timestamped with the manager's last round, which can be up to this long before the snapshot. */
 const managerLagMs = 60_000
 const maxNames = 12
 
-/** The newest period, which is a new one if this snapshot is the first after it. */
+/** Returns the latest period, which is a new one if this snapshot is the first after a gap. */
 export function noteUnwatched(
   previous: UnwatchedPeriod | undefined,
   { gapMs, watchedMs, followsUnwatchedTime }: ClusterSnapshot,
@@ -59,14 +60,14 @@ export function noteUnwatched(
 ): UnwatchedPeriod | undefined {
   if (!followsUnwatchedTime) return previous
 
-  // If the previous period has not been announced yet, one message covers both.
+  // If the previous period hasn't been announced yet, merge the two so that one message covers both.
   const fromMs = previous?.restarts === 'pending' ? previous.fromMs : nowMs - gapMs
   return { fromMs, untilMs: nowMs, since: watchedMs, restarts: 'pending' }
 }
 
 export const awaitsFirstList = ({ restarts }: UnwatchedPeriod): boolean => typeof restarts === 'string'
 
-/** Adds what the snapshot shows of restarts, once for each node. Returns the same object if that is nothing. */
+/** Adds the restarts that the snapshot reveals, reading each node once. Returns the same object if nothing is new. */
 export function findRestarts(
   period: UnwatchedPeriod,
   before: WatchState,
@@ -126,8 +127,8 @@ function addNames({ names, count }: NameSample, guests: readonly { name?: string
 }
 
 /**
- * Marks an event from the first polls after the period, because it may have happened at any time in it. An event of a
- * task is left alone, since it has the task's time.
+ * Marks an event from the first polls after the period, because it may have happened at any time during the period.
+ * Events from tasks aren't marked, since they have the task's exact time.
  */
 export function markIfUnwatched(event: ClusterEvent, period: UnwatchedPeriod | undefined): ClusterEvent {
   if (!period || event.upid !== undefined) return event

@@ -1,10 +1,9 @@
 /**
- * Warns when a cluster is one failure away from losing quorum, the majority of votes without which Proxmox allows no
- * changes.
+ * Warns when a cluster is one node failure away from losing quorum.
  *
- * Three nodes with one vote each need two votes, so their margin is one node. When one has been offline for a minute,
- * `quorum.margin` reports that the margin is zero. A QDevice is an external voter that breaks ties; for a cluster with
- * one, qdevice.ts watches who has its vote.
+ * For example, three nodes with one vote each need two votes, so their margin is one node. Once a node has been offline
+ * for a minute, a `quorum.margin` event reports that the margin is zero. If the cluster has a QDevice (an external
+ * tie-breaker), `qdevice.ts` watches which nodes have its vote instead.
  */
 import { computeQuorum } from '../../cluster/hosts/quorum.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -12,10 +11,10 @@ import { compareQdevice } from './qdevice.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { VotesState, WatchState } from './state.ts'
 
-/** A node that reboots is usually back within this time. */
+/** How long the margin must be zero before we report it. A node that is rebooting is usually back by then. */
 const marginLostAfterMs = 60_000
 
-/** Reports that no more node may fail without loss of quorum, that the QDevice is disconnected, and the end of either. */
+/** Reports when the margin drops to zero or the QDevice disconnects, and when either recovers. */
 export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, collector: EventCollector): VotesState {
   const next = { ...before.votes }
   if (snapshot.votes) next.votes = snapshot.votes
@@ -30,12 +29,12 @@ export function compareVotes(before: WatchState, snapshot: ClusterSnapshot, coll
   return JSON.stringify(next) === JSON.stringify(before.votes) ? before.votes : next
 }
 
-/** The margin is the number of nodes that may still fail before the cluster loses quorum. */
+/** Reports changes in the margin, which is how many more nodes can fail before the cluster loses quorum. */
 function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: EventCollector): void {
   const members = snapshot.status?.members ?? []
   const { margin, present, needed, expected } = computeQuorum({ quorate: true, members, votes: next.votes ?? [] })
 
-  // The votes of a QDevice are in no reply, so with one the margin is not known.
+  // No response includes a QDevice's votes, so we can't compute the margin if there is one.
   if (margin === undefined || next.qdevice !== undefined) return
 
   const oldMargin = next.margin
@@ -49,7 +48,7 @@ function compareMargin(next: VotesState, snapshot: ClusterSnapshot, collector: E
     return
   }
 
-  // A cluster of two nodes never had a margin, so nothing is reported for it.
+  // Only report a margin that was lost. A two-node cluster never had one.
   const hasLostMargin = oldMargin === undefined ? present < expected : oldMargin > 0
   if (hasLostMargin) next.zeroMarginSince = snapshot.watchedMs
 

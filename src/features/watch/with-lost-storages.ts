@@ -1,7 +1,9 @@
 /**
- * Passes on what the watcher has learned about dead storages and templates to every reader of the cluster's list, in any process.
+ * Wraps a Proxmox client so that its resource list includes what the cluster watcher has found out, in any process:
+ * which storages are dead, and which guests on a failed node are templates.
  *
- * Asking the nodes again would cost each command 10 seconds or more, just when a storage is dead.
+ * Proxmox's own list keeps showing a dead storage as available for minutes. Asking the nodes again would cost every
+ * command 10 seconds or more, precisely when a storage is dead.
  */
 
 import { markLostStorages, staleStorageMs } from '../../cluster/storage/lost-storages.ts'
@@ -11,7 +13,11 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import type { Poll } from './event-log.ts'
 
-/** The watcher itself must not use this client: it has to see when Proxmox's own list has caught up. */
+/**
+ * Returns the wrapped client. The watcher itself must not use it, because it needs to see when Proxmox's own list has
+ * caught up.
+ * @param readPoll returns the watcher's last stored poll
+ */
 export function withLostStorages(
   proxmox: Proxmox,
   readPoll: () => Promise<Poll | undefined>,
@@ -19,6 +25,7 @@ export function withLostStorages(
 ): Proxmox {
   let listedStorages: readonly StorageOnNode[] = []
   return {
+    // Also make disk queries fail fast on nodes where a lost storage could make LVM hang.
     ...withLvmGuard(proxmox, () => listedStorages),
     async resources(options) {
       const [resources, poll] = await Promise.all([
@@ -36,7 +43,10 @@ export function withLostStorages(
   }
 }
 
-/** On a node that is up, an unknown guest is a new one, which may have got the VMID of a deleted template. */
+/**
+ * Marks the known templates on offline nodes. On a node that is up, a guest with an unknown status is a new one, which
+ * may have reused a deleted template's VMID.
+ */
 function markTemplates(resources: Resources, vmids: readonly number[] = []): Resources {
   const upNodes = listUpNodes(resources.nodes)
   const isUnmarked = ({ status, node, vmid }: Resources['guests'][number]): boolean =>

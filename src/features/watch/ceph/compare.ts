@@ -1,9 +1,9 @@
 /**
- * Turns the problems that Ceph, the cluster's distributed storage, shows in each snapshot into events.
+ * Turns the Ceph problems in each of the cluster watcher's snapshots into events.
  *
- * Ceph heals many problems by itself, so each has a grace time. A disk daemon (OSD) that restarts within it causes no
- * event; one that stays down causes `ceph.osd-down`, and later `ceph.osd-up`. The time at which a problem was first
- * seen is stored, so the grace time continues when another process takes over.
+ * Ceph heals many problems on its own, so each kind has a grace period. An OSD (disk daemon) that restarts within that
+ * period causes no event. One that stays down causes `ceph.osd-down`, and later `ceph.osd-up`. We store when a problem
+ * was first seen, so the grace period continues when another process takes over.
  */
 import { Draft } from '../copy-on-write.ts'
 import type { EventCollector } from '../event-collector.ts'
@@ -15,14 +15,14 @@ export interface CephProblemState {
   kind: CephProblemKind
   item: string
   node: string | undefined
-  /** On Proxmox's clock, like the timers of Ceph. */
+  /** On Proxmox's clock, which Ceph's own timers also use. */
   firstSeenAtMs: number
-  /** The same moment on our clock. A state of an earlier release lacks it. */
+  /** The same moment on our clock. Missing in a state from an earlier release. */
   beganAt?: number
   isReported: boolean
 }
 
-/** Reports the problems of Ceph that have outlasted their grace time, and the end of those that were reported. */
+/** Reports the Ceph problems that have outlasted their grace period, and the end of those that we reported earlier. */
 export function compareCeph(
   { ceph = {}, nodes }: WatchState,
   snapshot: CephSnapshot,
@@ -48,6 +48,7 @@ export function compareCeph(
       const key = `${kind} ${item}`
       const previous = problems.get(key)
       if (previous?.isReported) continue
+      // A minor finding keeps a reported problem open, but doesn't start a new one.
       if (isMinor) {
         problems.delete(key)
         continue
@@ -55,9 +56,10 @@ export function compareCeph(
 
       const firstSeenAtMs = previous?.firstSeenAtMs ?? collector.now
       const beganAt = previous?.beganAt ?? collector.fromClusterTime(firstSeenAtMs)
-      // What remains of a reported problem gets no grace time of its own, in which its incident would be resolved.
+      // If a reported problem has turned into a milder one, skip the grace period, or the incident would be resolved in
+      // between.
       const isRemainder = ended.some((worse) => milderKinds[worse.kind] === kind)
-      // A node that has just returned heals most problems, so the grace time begins again.
+      // Restart the grace period when a node comes back, because that heals most problems.
       const graceFromMs = isRemainder ? lastReturnAtMs : Math.max(firstSeenAtMs, lastReturnAtMs)
       const isDue = collector.now - graceFromMs >= graceMs
       problems.set(key, { kind, item, node, firstSeenAtMs, beganAt, isReported: isDue })
@@ -68,11 +70,13 @@ export function compareCeph(
     }
   }
 
-  // Ends come last, so that an incident whose problem has changed is never without one.
+  // Report the ends last, so that an incident whose problem has changed is never left without one.
   for (const { kind, item, node } of ended) collector.report(endKinds[kind], item, { node, values: { item } })
   return problems.value
 }
 
-/** Whether Ceph served no data when it was last read, even if that is too new to be reported. */
+/**
+ * Returns whether Ceph's data was unavailable at the last reading, even if that is too recent to have been reported.
+ */
 export const isCephUnavailable = ({ ceph = {} }: WatchState): boolean =>
   Object.values(ceph).some(({ kind }) => kind === 'ceph.unavailable')

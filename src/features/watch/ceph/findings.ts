@@ -1,16 +1,18 @@
 /**
- * Decides which problems one reading of Ceph shows, and how long each must last before it is reported.
+ * Decides which problems a reading of Ceph's status shows, and how long each must last before we report it.
  *
- * Ceph keeps several copies of the data on OSDs (one daemon for each disk), coordinated by monitors, of which a
- * majority must agree. It names its problems with health checks such as `OSD_FULL`. A reading that says nothing about a
- * kind of problem gives `unknown` instead of an empty list: silent monitors do not prove that a failed OSD is back.
+ * Ceph keeps several copies of the data on OSDs (one daemon per disk), coordinated by monitors, of which a majority
+ * must agree. It describes its problems with health checks such as `OSD_FULL`, which we map to our own event kinds.
+ *
+ * If a reading says nothing about a kind of problem, we return `unknown` rather than an empty list. For example,
+ * monitors that don't respond are no proof that a failed OSD is back.
  */
 import { isPaused, listCountedChecks } from '../../../cluster/ceph/problems.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import type { CephCheck, CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 import type { CephSnapshot } from './poller.ts'
 
-/** Each kind of problem with the event that ends it, the worst first. */
+/** Maps each kind of problem to the event that ends it, from worst to mildest. */
 export const endKinds = {
   'ceph.unavailable': 'ceph.available',
   'ceph.full': 'ceph.full-cleared',
@@ -23,7 +25,7 @@ export const endKinds = {
 
 export type CephProblemKind = keyof typeof endKinds
 
-/** What often remains of a problem when it ends. */
+/** The milder problem that often remains when a worse one ends. */
 export const milderKinds: Readonly<Record<string, CephProblemKind>> = {
   'ceph.unavailable': 'ceph.degraded',
   'ceph.full': 'ceph.full-soon',
@@ -31,37 +33,37 @@ export const milderKinds: Readonly<Record<string, CephProblemKind>> = {
 
 /** A problem that one snapshot shows. */
 export interface CephFinding {
-  /** The OSD, monitor or health check; empty for Ceph as a whole. */
+  /** The affected OSD, monitor or health check. Empty for Ceph as a whole. */
   item: string
-  /** It is reported when it has lasted this long. */
+  /** How long the problem must last before we report it. */
   graceMs: number
   node?: string
   values?: Record<string, string | number>
-  /** A minor finding is not reported, but keeps an already reported problem open. */
+  /** A minor finding isn't reported, but keeps an already reported problem open. */
   isMinor?: boolean
 }
 
-/** `unknown` neither begins nor ends a problem. */
+/** `unknown` neither starts nor ends a problem. */
 type Findings = CephFinding[] | 'unknown'
 
-/** Longer than an election of the monitors, or the peering after an OSD has stopped. */
+/** Longer than a monitor election, or than the peering that follows when an OSD stops. */
 const urgentGraceMs = 60_000
-/** Longer than the restart of a service, and shorter than the 10 minutes after which Ceph gives an OSD up. */
+/** Longer than a service restart, but shorter than the 10 minutes after which Ceph gives up on an OSD. */
 export const cephGraceMs = 5 * 60_000
-/** People set flags for maintenance. After a day they have probably forgotten them. */
+/** Admins set flags for maintenance. After a day, they have probably forgotten them. */
 const flagGraceMs = 24 * 3600_000
 /**
- * Two weeks leave time to buy disks. The warning ends at the larger figure, so that a forecast near the limit does not
- * flap.
+ * We warn if Ceph is forecast to fill up within 14 days, which leaves time to buy disks. The warning only ends above 21
+ * days, so that a forecast near the limit doesn't flap.
  */
 const fullSoonDays = { begins: 14, ends: 21 }
 
 const fullCodes = ['OSD_FULL', 'POOL_FULL']
 const nearlyFullCodes = ['OSD_NEARFULL', 'OSD_BACKFILLFULL', 'POOL_NEARFULL']
-/** Warnings that need a person. The others are advice, which `ceph status` shows. */
+/** The warnings that need an admin's attention. The others are only advice, which `ceph status` shows. */
 const seriousCodes = ['MGR_DOWN', 'SLOW_OPS', 'MON_DISK_LOW', 'MON_CLOCK_SKEW', 'FS_WITH_FAILED_MDS', 'OSDMAP_FLAGS']
 
-/** The problems that stand for the other health checks that are reported. */
+/** The kind of problem that covers each of the other health checks that we report. */
 const kindsByCode: Readonly<Record<string, CephProblemKind>> = {
   NO_QUORUM: 'ceph.unavailable',
   PG_AVAILABILITY: 'ceph.unavailable',
@@ -73,8 +75,8 @@ const kindsByCode: Readonly<Record<string, CephProblemKind>> = {
 }
 
 /**
- * Returns the key of the problem that the watcher reports within minutes for a health check of Ceph, if there is one.
- * The key of an OSD or a monitor lacks the name of the daemon.
+ * Returns the key of the problem that the watcher reports within minutes for this Ceph health check, if any. For an OSD
+ * or monitor, the key doesn't include the daemon's name.
  */
 export function findProblemKey(code: string): string | undefined {
   if (fullCodes.includes(code)) return 'ceph.full'
@@ -90,8 +92,8 @@ const hasCheck = (status: CephStatus, codes: readonly string[]): boolean =>
 const stopsAccess = (check: CephCheck): boolean => check.code === 'MDS_ALL_DOWN' || isPaused(check)
 
 /**
- * The problems of one kind that a snapshot shows.
- * @param isOffline the incident of an offline node covers its OSDs and its monitor
+ * Returns the problems of one kind that a snapshot shows.
+ * @param isOffline whether a node is offline. Its OSDs and monitor are then minor, as the node's incident covers them.
  */
 export function findProblems(
   kind: CephProblemKind,
@@ -139,13 +141,15 @@ export function findProblems(
   }
 }
 
+/** Returns whether a health check should be reported as the catch-all `ceph.unhealthy`. */
 function needsAttention(check: CephCheck): boolean {
   const hasOwnKind = fullCodes.includes(check.code) || stopsAccess(check)
   return !hasOwnKind && (check.severity === 'HEALTH_ERR' || seriousCodes.includes(check.code))
 }
 
 function findLackOfSpace(status: CephStatus, storages: CephSnapshot['storages']): Findings {
-  // A forecast would only repeat what is reported as full, or what somebody has muted.
+  // Prefer Ceph's own checks to our forecast, which would only repeat that Ceph is full, or repeat a warning that
+  // someone has muted.
   if (status.checks.some(({ code }) => fullCodes.includes(code)))
     return [{ item: '', graceMs: cephGraceMs, isMinor: true }]
   if (hasCheck(status, nearlyFullCodes)) return [{ item: '', graceMs: cephGraceMs }]

@@ -1,8 +1,8 @@
 /**
- * Reads Ceph, the cluster's distributed storage, for the watcher, with as few requests as possible.
+ * Polls Ceph for the cluster watcher, with as few requests as possible.
  *
- * The status is read every 10 seconds, the list of OSDs (disk daemons) only while one is down, and the usage history
- * for the forecast of free space every 30 minutes. A cluster without Ceph is asked again every 10 minutes.
+ * We read the status every 10 seconds, the list of OSDs (disk daemons) only while one is down, and the usage history
+ * for the free space forecast every 30 minutes. A cluster without Ceph is checked again every 10 minutes.
  */
 import { type CephReader, type CephReading, chooseCephNode, readCeph } from '../../../cluster/ceph/read.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
@@ -26,16 +26,16 @@ type StorageRows = NonNullable<ClusterSnapshot['resources']>['storages']
 
 const statusIntervalMs = 10_000
 const forecastIntervalMs = 30 * 60_000
-/** How often a cluster without Ceph is asked whether it has one by now. A new Ceph storage ends the wait. */
+/** How often we check whether a cluster without Ceph has it by now. A new Ceph storage triggers a check right away. */
 const probeIntervalMs = 10 * 60_000
 
-/** Keeps its due times in memory, so each process has its own schedule. */
+/** The due times are only kept in memory, so each process has its own schedule. */
 export class CephPoller {
   readonly #proxmox: CephRequests
   #storageRows: StorageRows = []
   #hasSeenStorages = false
   #storages: CephSnapshot['storages'] = 'unknown'
-  /** Both due times are on the clock of `ClusterSnapshot.watchedMs`. */
+  /** Both due times are `ClusterSnapshot.watchedMs` values. */
   #statusDueMs = probeIntervalMs
   #forecastDueMs = 0
 
@@ -43,7 +43,7 @@ export class CephPoller {
     this.#proxmox = proxmox
   }
 
-  /** Call it with every snapshot. The result is empty if no request is due. It never throws. */
+  /** Call this with every snapshot. Returns an empty object if nothing is due or there is no Ceph, and never throws. */
   async poll(
     { watchedMs, resources, status }: ClusterSnapshot,
     options: CallOptions,
@@ -51,13 +51,13 @@ export class CephPoller {
     if (resources) this.#updateStorageRows(resources.storages)
     if (watchedMs < this.#statusDueMs || !status || !this.#hasSeenStorages) return {}
 
-    // No second round begins while this one waits for its answers.
+    // Push the due time back first, so that no second round starts while this one is waiting for responses.
     this.#statusDueMs = watchedMs + probeIntervalMs
     const reading = await readCeph(this.#proxmox, options)
     if (reading.state === 'absent') return {}
 
     const downOsds = await this.#readDownOsds(reading, status.members, options)
-    // Ceph overstates the usage of a pool while copies are missing.
+    // Only forecast while Ceph has all its copies, because it overstates a pool's usage while some are missing.
     const hasAllCopies = reading.state === 'running' && judgeRedundancy(reading.status) === 'whole'
     if (hasAllCopies) await this.#refreshForecasts(watchedMs, options)
 

@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts for Ceph incidents. `lines` describes each event, and `advice` says for each problem
+ * what will happen next and what the user should do.
+ */
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {

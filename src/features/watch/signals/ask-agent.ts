@@ -1,8 +1,9 @@
 /**
- * Asks QEMU guest agents whether they run, with at most one open request for each node.
+ * Pings QEMU guest agents to see whether their VMs are responding. It tracks which nodes have a request in flight, so
+ * that the caller can keep to one per node.
  *
- * An agent that is silent blocks one of its node's three API workers for 3 s. Before Proxmox VE 9 the question needs
- * `VM.Monitor`, which Quorum does without, so the VMs of such a node are not asked.
+ * That limit matters because an unresponsive agent blocks one of its node's three API workers for 3 s. Before Proxmox
+ * VE 9, a ping needs the `VM.Monitor` privilege, which Quorum doesn't have, so we don't ping the VMs on such nodes.
  */
 import { guestAgentPermission } from '../../../cluster/guests/network.ts'
 import { observe } from '../../../core/observed.ts'
@@ -10,7 +11,7 @@ import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef, Proxmox } from '../../../proxmox/port.ts'
 import type { SignalOutcome } from './signals.ts'
 
-/** A node that is upgraded is noticed within this time. */
+/** How long we cache a node's version, and thus how long it can take us to notice an upgrade. */
 const versionMaxAgeMs = 3600_000
 const versionRetryMs = 60_000
 
@@ -30,14 +31,14 @@ export class AgentAsker {
 
   isBusy = (node: string): boolean => this.#busyNodes.has(node)
 
-  /** It is `unread` until `readVersion` has been called, and again when that is too long ago. */
+  /** Returns whether the node supports pings, or `unread` if `readVersion` wasn't called for it recently enough. */
   getSupport(node: string, nowMs: number): NodeSupport['verdict'] | 'unread' {
     const support = this.#supportByNode.get(node)
     return support && nowMs < support.validUntilMs ? support.verdict : 'unread'
   }
 
   async readVersion(node: string, nowMs: number): Promise<void> {
-    const version = await this.#occupy(node, () => observe(this.#proxmox.nodeVersion(node, { wait: 'routine' })))
+    const version = await this.#runAsBusy(node, () => observe(this.#proxmox.nodeVersion(node, { wait: 'routine' })))
     if (!version.isKnown) {
       this.#supportByNode.set(node, { verdict: 'api-error', validUntilMs: nowMs + versionRetryMs })
       return
@@ -48,17 +49,17 @@ export class AgentAsker {
   }
 
   async ask(vm: GuestRef): Promise<SignalOutcome> {
-    // The node that takes a request checks the privilege too, by the rules of its own version.
+    // Don't send the request through an old node, which would check the privilege by the rules of its own version.
     const avoid = [...this.#supportByNode].flatMap(([node, { verdict }]) => (verdict === 'old-proxmox' ? node : []))
     try {
-      await this.#occupy(vm.node, () => this.#proxmox.pingAgent(vm, { wait: 'routine', avoid }))
+      await this.#runAsBusy(vm.node, () => this.#proxmox.pingAgent(vm, { wait: 'routine', avoid }))
       return 'answer'
     } catch (error) {
       return classifyFailure(error)
     }
   }
 
-  async #occupy<T>(node: string, request: () => Promise<T>): Promise<T> {
+  async #runAsBusy<T>(node: string, request: () => Promise<T>): Promise<T> {
     this.#busyNodes.add(node)
     try {
       return await request()
@@ -68,7 +69,10 @@ export class AgentAsker {
   }
 }
 
-/** Only Proxmox's own word for a silent agent is a miss. A timeout may as well be the node's or the network's. */
+/**
+ * Classifies a failed ping. It only counts as a `miss` if Proxmox says that the agent isn't running, because a timeout
+ * could just as well be caused by the node or the network.
+ */
 function classifyFailure(error: unknown): SignalOutcome {
   if (!(error instanceof PveError)) return 'api-error'
   if (error.status === 403) return error.text.includes('VM.Monitor') ? 'old-proxmox' : 'privilege'

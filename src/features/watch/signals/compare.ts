@@ -1,8 +1,10 @@
 /**
- * Turns the verdicts of the signal monitor into events, as a step of the watcher's comparison.
+ * Reports guests that are running but have stopped responding ("silent"). The signal monitor (`monitor.ts`) checks each
+ * guest's agent or probe (a TCP port or URL), and this step of the cluster watcher turns its verdicts into events.
  *
- * What has been reported is part of the watcher's state, so a crash neither repeats nor loses an event. A silence ends with
- * an answer, or when somebody stops or deletes the guest. It never ends because nothing is known any more.
+ * What we have reported is part of the watcher's stored state, so a crash neither repeats nor loses an event. A silence
+ * ends when the guest responds, or when someone stops or deletes it. It never ends just because we no longer have a
+ * verdict.
  */
 import { judgeGuest, type Silence } from '../../../core/evidence/guest-condition.ts'
 import { getCachedSid } from '../cached-sid.ts'
@@ -14,8 +16,9 @@ import { findDeletedGuests } from '../stop-reasons.ts'
 import type { ProbeOutage, SignalVerdict } from './signals.ts'
 
 export interface SignalReport {
-  /** By `vm:100`, for the guests that are silent or were reported as such. */
+  /** The verdicts for the guests that are silent or were reported as silent, by ID (`vm:100`). */
   verdicts: Record<string, SignalVerdict>
+  /** An outage means that all probes fail at once, which points to Quorum's own network. */
   probes: ProbeOutage | 'answer' | 'unknown'
 }
 
@@ -27,7 +30,7 @@ interface Context {
 
 const noSilence: SilenceState = { guests: {} }
 
-/** @param state has the faults of this snapshot */
+/** Reports new and ended silences, and returns the new silence state. `state.faults` must already be up to date. */
 export function compareSilence(
   state: WatchState,
   { signals, resources, tasks = [] }: ClusterSnapshot,
@@ -49,7 +52,7 @@ export function compareSilence(
   }
 
   for (const sid of sids.size > 0 ? findDeletedGuests(tasks) : []) {
-    // The list of tasks may still have the deletion of an earlier guest with this VMID.
+    // Skip guests that still exist. The task list may have the deletion of an earlier guest with this VMID.
     const isListed = new TableDraft<KnownGuest>(state.inventory ?? emptyTable).get(sid) !== undefined
     if (!isListed) reportEnd('guest.deleted', sid, context)
   }
@@ -62,7 +65,7 @@ export function compareSilence(
 function compareGuest(row: ListedGuest, verdict: SignalVerdict | undefined, context: Context): void {
   const sid = getCachedSid(row)
   const fault = context.faults.get(sid)
-  // The event of a guest that died, froze or halted has ended its silence.
+  // If the guest was reported as dead, frozen or halted, that event has already ended its silence.
   if (fault?.reported) {
     context.reported.delete(sid)
     return
@@ -76,12 +79,14 @@ function compareGuest(row: ListedGuest, verdict: SignalVerdict | undefined, cont
   if (isStoppedOnPurpose) reportEnd('guest.off', sid, context, row.node)
 }
 
+/** Returns whether HA is supposed to keep the guest running. */
 const isWantedByHa = ({ haState }: ListedGuest): boolean =>
   haState !== undefined && !['stopped', 'request_stop', 'disabled', 'ignored'].includes(haState)
 
 function reportSilence(row: ListedGuest, silence: Silence, { atMs, agent }: SignalVerdict, context: Context): void {
   const sid = getCachedSid(row)
   const earlier = context.reported.get(sid)?.silence
+  // Only report a new silence, or one that has escalated from `agent-silent` to `silent`.
   if (earlier === silence || earlier === 'silent') return
 
   const { node, name = sid } = row
@@ -105,6 +110,7 @@ function reportEnd(
   reported.delete(sid)
 }
 
+/** Reports when all probes start or stop failing, and returns the new value of `areProbesSilent`. */
 function compareProbes(
   { areProbesSilent }: SilenceState,
   probes: SignalReport['probes'],
