@@ -1,9 +1,11 @@
 /**
- * Finds out what kind of sentence a line is, so that only a request can lead to a change.
+ * Parses a free-text chat message into a `Sentence`, and works out which parts of it make a request, so that only a
+ * request can lead to a change.
  *
  * "Restart web" and "web needs restarting" are requests, while "web is restarting" is a statement and "did web restart"
- * a question. A small state machine follows each clause word by word (its `Stance`), and collects the words that stand
- * where a request can be. There is no full grammar.
+ * is a question. There is no full grammar. First, the `label…` functions refine each word's meaning (`term`) and value
+ * (`thing`) in place, based on its neighbors. Then a small state machine (`Stance`) walks through each clause and
+ * collects the words that are part of a request.
  */
 
 import type { Inventory } from '../../core/conversation.ts'
@@ -18,13 +20,13 @@ import { isName, isTooLong, isUnknown, readWords, type Word } from './words.ts'
 export interface Sentence {
   text: string
   words: readonly Word[]
-  /** It asks how something is done. */
+  /** Whether the sentence asks how to do something. */
   isHowTo: boolean
-  /** A part of it asks for an answer, as a polite request does not. */
+  /** Whether any part of the sentence is a question. A polite request such as "can you restart web?" doesn't count. */
   isQuestion: boolean
-  /** The words that begin a negation, a condition or an exception. */
+  /** The words that start a negation, a condition or an exception. */
   doubts: readonly Word[]
-  /** The words that stand where a request can be: in no statement, and in no question. */
+  /** The words that may be part of a request, because they aren't in a statement or a question. */
   requested: ReadonlySet<Word>
 }
 
@@ -32,6 +34,7 @@ export const questionTerms: Term[] = ['what', 'whatis', 'howmany', 'where', 'whe
 
 const nouns: Term[] = ['vm', 'container', 'server', 'cluster', 'node', 'disk', 'storage']
 
+/** Parses a message. A message that is too long has no words. */
 export function readSentence(
   text: string,
   lexicon: Lexicon,
@@ -50,10 +53,11 @@ export function readSentence(
 
   const opening = words.find((word) => !hasTerm(word, 'filler', 'hello', 'please', 'and', 'need', 'subject'))
   for (const word of words) {
-    // Inside a sentence, the Spanish "como" means "as".
+    // The Spanish "como" only means "how" at the start of a sentence. Elsewhere it means "as".
     if (word.term === 'howto' && word !== opening && !word.text.includes(' ')) word.term = 'called'
   }
 
+  // "Help" with a topic is a how-to question, and a how-to question without a topic is just "help".
   const isTopic = (word: Word): boolean => word !== opening && !isGrammar(word.term)
   const asksForHelpWith = opening?.term === 'help' && words.some(isTopic)
   if (asksForHelpWith) opening.term = 'howto'
@@ -61,7 +65,8 @@ export function readSentence(
 
   const { requested, isQuestion } = findRequested(words, text)
   labelStates(words, requested)
-  // The condition in "so it restarts if pve1 dies" is none of the request's.
+  // Ignore a condition inside a statement of purpose, as in "so it restarts if pve1 dies". It doesn't restrict the
+  // request.
   const isInPurpose = (clause: number): boolean =>
     clause > 0 &&
     isWordOf(
@@ -73,7 +78,7 @@ export function readSentence(
   return { text, words, isHowTo: words.some(({ term }) => term === 'howto'), doubts, requested, isQuestion }
 }
 
-/** "node 2" is the only node whose name ends with that number. */
+/** Resolves "node 2" to the node whose name ends in that number, if there is exactly one. */
 function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
   const names = [...inventory.nodes.map(({ name }) => name), ...(inventory.listed?.host ?? [])]
   for (const [index, word] of words.entries()) {
@@ -85,7 +90,12 @@ function labelNodeNumbers(words: readonly Word[], inventory: Inventory): void {
   }
 }
 
-/** The word next to a name tells its kind: "the group web", "pool lab". "Prod" describes a name that follows, and is one otherwise. */
+/**
+ * Uses neighboring words to determine what a word refers to:
+ * - A label gives a name's kind, as in "the group web" or "pool lab".
+ * - "The empty group" is the HA group without guests, if there is exactly one.
+ * - An adjective such as "prod" is ignored if it describes the next word, and is treated as a name otherwise.
+ */
 function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inventory): void {
   const [empty, otherEmpty] = groups.filter(({ sids }) => sids.length === 0)
   for (const [index, word] of words.entries()) {
@@ -109,7 +119,10 @@ function labelByNeighbors(words: readonly Word[], { listed, groups = [] }: Inven
   }
 }
 
-/** A colleague's name is no typo. It stays an unknown word, so that "restart web for ana" may leave it out. */
+/**
+ * Marks team members' names as people, undoing any typo correction. They keep the term `unknown`, so that "restart web
+ * for ana" can ignore the name.
+ */
 function labelColleagues(words: Word[], teamNames: readonly string[]): void {
   const names = new Set(teamNames.map(normalizeWord))
 
@@ -121,7 +134,7 @@ function labelColleagues(words: Word[], teamNames: readonly string[]): void {
   }
 }
 
-/** In "all but web" and "todas menos web", the guest is the one that is not meant. */
+/** Marks "but" in "all but web", or "menos" in "todas menos web", as a negation. */
 function labelExceptions(words: readonly Word[]): void {
   for (const [index, word] of words.entries()) {
     const next = words.slice(index + 1).find((word) => !hasTerm(word, 'filler', 'to', 'vm', 'node'))
@@ -131,15 +144,15 @@ function labelExceptions(words: readonly Word[]): void {
   }
 }
 
-/** Between two orders, the Spanish "y luego" and "y después" mean "and then", and put nothing off until later. */
+/** Ignores "luego" and "después" in "y luego <verb>". There they mean "and then", not "later". */
 function labelSequence(words: readonly Word[]): void {
   for (const [index, word] of words.entries()) {
-    const joinsOrders = words[index - 1]?.term === 'and' && words[index + 1]?.form === 'imperative'
-    if (joinsOrders && ['luego', 'despues'].includes(word.key)) word.term = 'filler'
+    const joinsInstructions = words[index - 1]?.term === 'and' && words[index + 1]?.form === 'imperative'
+    if (joinsInstructions && ['luego', 'despues'].includes(word.key)) word.term = 'filler'
   }
 }
 
-/** "On saturdays" and "los viernes" say "every" without that word. */
+/** Inserts the term `regular` ("every") before "saturdays" or "los viernes", which imply it. */
 function markRepetition(words: Word[]): void {
   const isWeekdays = (word: Word, index: number): boolean =>
     word.thing?.kind === 'time' && (isWordOf('weekdays', word) || words[index - 1]?.key === 'los')
@@ -156,20 +169,27 @@ const statesByVerb = new Map<Term, Term>([
   ['snapshot', 'snapshots'],
 ])
 
-/** In "is web off?" and "does web have a snapshot?", these words order nothing. */
+/**
+ * Turns verbs into states in questions such as "is web off?" or "does web have a snapshot?", so that they request
+ * nothing.
+ */
 function labelStates(words: readonly Word[], requested: ReadonlySet<Word>): void {
   if (words[0]?.term !== 'be' && words[1]?.term !== 'be') return
   if (!words.some(({ thing }) => thing?.guest)) return
 
-  for (const word of words.filter((one) => statesByVerb.has(one.term) && !requested.has(one))) {
+  for (const word of words.filter((candidate) => statesByVerb.has(candidate.term) && !requested.has(candidate))) {
     word.term = statesByVerb.get(word.term)!
     delete word.form
   }
 }
 
+/**
+ * What the current clause is so far. Every clause starts as `opening`, which means undecided. `order` is an imperative
+ * ("stop web"), and `request` is phrased with "please" or "need".
+ */
 type Stance = 'opening' | 'order' | 'request' | 'statement' | 'question'
 
-/** A question plans no change, so none of its words is requested. */
+/** Runs the state machine over the words, and returns those that aren't in a statement or question. */
 function findRequested(words: readonly Word[], text: string): Pick<Sentence, 'requested' | 'isQuestion'> {
   const requested = new Set<Word>()
   let stance: Stance = 'opening'
@@ -177,37 +197,44 @@ function findRequested(words: readonly Word[], text: string): Pick<Sentence, 're
 
   for (const [index, word] of words.entries()) {
     const continuesQuestion: boolean = stance === 'question' && word.term === 'because'
-    const isOrderAfterIf = words[0]?.term === 'if' && word.form === 'imperative'
-    if ((word.clause !== words[index - 1]?.clause && !continuesQuestion) || isOrderAfterIf) stance = 'opening'
-    const isWish = beginsWish(word, words[index + 1]) || isPoliteOrder(word, words[index - 1])
+    const isInstructionAfterIf = words[0]?.term === 'if' && word.form === 'imperative'
+    if ((word.clause !== words[index - 1]?.clause && !continuesQuestion) || isInstructionAfterIf) stance = 'opening'
+    const isWish = beginsWish(word, words[index + 1]) || isFormalImperative(word, words[index - 1])
     stance = stance === 'opening' && isWish ? 'request' : nextStance(stance, word)
-    if (isAsked(word, words, text)) stance = 'question'
+    if (isInQuestion(word, words, text)) stance = 'question'
     isQuestion ||= stance === 'question' && (index === 0 || text.includes('?'))
 
-    // "web needs restarting" and "quiero que reinicie web" are requests, although their verbs are no imperatives.
-    const hasFormOfOrder = word.form !== 'past' && (word.form !== 'present' || stance === 'request')
-    if (hasFormOfOrder && stance !== 'statement' && stance !== 'question') requested.add(word)
+    // Allow present-tense verbs in a request, as in "web needs restarting" or "quiero que reinicie web".
+    const hasRequestForm = word.form !== 'past' && (word.form !== 'present' || stance === 'request')
+    if (hasRequestForm && stance !== 'statement' && stance !== 'question') requested.add(word)
   }
 
   return { requested, isQuestion }
 }
 
-/** Whether the next punctuation is a question mark, other than that of "can you restart web?" or "¿me reinicias web?". */
-function isAsked({ endIndex, clause }: Word, words: readonly Word[], text: string): boolean {
+/**
+ * Returns whether the next punctuation after a word is a question mark, except in a polite request such as "can you
+ * restart web?" or "¿me reinicias web?".
+ */
+function isInQuestion({ endIndex, clause }: Word, words: readonly Word[], text: string): boolean {
   const isPolite = (word: Word, index: number): boolean =>
     hasTerm(word, 'please', 'need') ? !isWordOf('duty', word) : word.key === 'me' && !!words[index + 1]?.form
+  // Start two characters early, because `endIndex` may lie after the word's own punctuation.
   const [punctuation = ''] = /[,.;:!?]{1,3}(?= |$)/.exec(text.slice(Math.max(0, endIndex - '?!'.length))) ?? []
-  const said = words.filter((word) => word.clause <= clause)
-  const asksToBeTold = said.some((word) => hasTerm(word, 'what', 'check', 'show') && word.key !== 'que')
-  return punctuation.includes('?') && (asksToBeTold || !said.some(isPolite))
+  const wordsSoFar = words.filter((word) => word.clause <= clause)
+  const asksToBeTold = wordsSoFar.some((word) => hasTerm(word, 'what', 'check', 'show') && word.key !== 'que')
+  return punctuation.includes('?') && (asksToBeTold || !wordsSoFar.some(isPolite))
 }
 
-/** "Que web arranque sola" is a wish, and no question. */
+/** Returns whether an unaccented "que" starts a wish rather than a question, as in "que web arranque sola". */
 const beginsWish = ({ text }: Word, next: Word | undefined): boolean =>
   text.toLowerCase() === 'que' && (next?.term === 'value' || isWordOf('definite', next))
 
-/** "Agregue db" is an order to usted. With its accent, or after "ya", it tells what somebody has done. */
-const isPoliteOrder = ({ form, language, text }: Word, before: Word | undefined): boolean =>
+/**
+ * Returns whether a Spanish verb is a formal imperative, as in "agregue db". With an accent, or after a word such as
+ * "ya", the same spelling reports what someone did.
+ */
+const isFormalImperative = ({ form, language, text }: Word, before: Word | undefined): boolean =>
   form === 'present' &&
   language === 'es' &&
   /[ea]$/i.test(text) &&
@@ -224,12 +251,15 @@ function nextStance(stance: Stance, { term, form, text }: Word): Stance {
   return form === 'imperative' && stance === 'opening' ? 'order' : stance
 }
 
-/** The language with more words in the sentence. Undefined if no word belongs to only one, as in `restart web`. */
+/**
+ * Returns the language that more of the words belong to. Typo-corrected words only break a tie. Returns `undefined` if
+ * the words reveal no language, as in `restart web`.
+ */
 export function detectSentenceLanguage({ words }: Sentence): Language | undefined {
   const countWords = (language: Language): number =>
     words.filter((word) => word.language === language && !word.thing && !word.isCorrected).length
 
-  const lead = countWords('es') - countWords('en')
-  if (lead === 0) return words.find(({ isCorrected }) => isCorrected)?.language
-  return lead > 0 ? 'es' : 'en'
+  const spanishLead = countWords('es') - countWords('en')
+  if (spanishLead === 0) return words.find(({ isCorrected }) => isCorrected)?.language
+  return spanishLead > 0 ? 'es' : 'en'
 }

@@ -1,8 +1,9 @@
 /**
- * Recognizes a request to run the guests of a dead node somewhere else, as in "pve1 is dead, get db running again".
+ * Recognizes a free-text request to run a dead node's guests somewhere else, as in "pve1 is dead, get db running
+ * again".
  *
- * Proxmox can neither start nor migrate a guest whose node is offline, so no phrase of those commands serves this
- * request. `node recover` lists the steps that do.
+ * Proxmox can't start or migrate a guest while its node is offline, so `vm start` and `vm migrate` would both fail.
+ * When we detect such a request, interpret.ts answers with `node recover` instead, which lists the steps that do work.
  */
 
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
@@ -12,13 +13,15 @@ import type { Word } from './words.ts'
 
 interface DeadNode {
   name: string
-  /** The cluster reports it as offline. Otherwise only the sentence says that it is down. */
+  /** Whether the cluster reports the node as offline. If `false`, only the user says that it is down. */
   isOffline: boolean
-  /** The sentence names the node, and not only one of its guests. */
+  /** Whether the sentence mentions the node itself, rather than just one of its guests. */
   isNamed: boolean
 }
 
-/** Returns the dead node whose guests the sentence wants to have running, if it asks for that. */
+/**
+ * Returns the dead node whose guests the user wants running again, or `undefined` if the sentence doesn't ask for that.
+ */
 export function findNodeToRecover({ sentence, inventory }: MatchContext): DeadNode | undefined {
   const { words, requested, doubts, isHowTo } = sentence
   const listClause = ({ clause }: Word): Word[] => words.filter((word) => word.clause === clause)
@@ -28,7 +31,7 @@ export function findNodeToRecover({ sentence, inventory }: MatchContext): DeadNo
     if (!(requested.has(word) || isHowTo) || isNegated || word.isCorrected) return false
     if (hasTerm(word, 'start', 'migrate', 'recover', 'failover')) return true
 
-    // "Get" and "need" ask for many things, so the rest of the clause must say that the guest should run.
+    // Verbs such as "get" and "need" are too general, so the rest of the clause must say that the guest should run.
     const following = listClause(word).filter(({ endIndex }) => endIndex > word.endIndex)
     return hasTerm(word, 'get', 'need', 'put', 'run', 'make', 'please') && following.some(saysRunning)
   }
@@ -43,6 +46,7 @@ export function findNodeToRecover({ sentence, inventory }: MatchContext): DeadNo
 
   if (!words.some(asksToRun)) return undefined
 
+  // Look for a dead node among those that host the mentioned guests or, without any guests, among the mentioned nodes.
   const guests = words.flatMap(({ thing, term }) => (term === 'value' && thing?.guest ? [thing.guest] : []))
   const speaksOfGuests = guests.length > 0 || words.some((word) => hasTerm(word, 'vm', 'container', 'all'))
   const nodes = words.flatMap(({ thing }) => (thing?.kind === 'node' ? [thing.value] : []))

@@ -1,8 +1,9 @@
 /**
- * Finds the words of a sentence that fill one place of a command's phrase, such as the person in `wake {person} up`.
+ * Finds the words in a free-text sentence that fill one slot ("place") of a command's phrase. For the phrase
+ * `wake {person} up`, the sentence "wake ana up" fills `{person}` with "ana".
  *
- * Most places take a value of their own kind. New names, people and free text cannot be looked up in the cluster, so
- * they are found by their position.
+ * Most slots take a value of the same kind, such as a known guest for `{guest}`. New names, people and free text can't
+ * be looked up in the cluster, so we find those by their position.
  */
 import { hasTerm, isGrammar } from './lexicon.ts'
 import type { Pattern } from './phrase-index.ts'
@@ -10,6 +11,7 @@ import type { Sentence } from './sentence.ts'
 import type { WordPool } from './word-pool.ts'
 import { isUnknown, type Word } from './words.ts'
 
+/** Returns the value for a slot and marks its words as used in `pool`. Returns `undefined` if the sentence has none. */
 export function takePlace(place: string, pattern: Pattern, sentence: Sentence, pool: WordPool): string | undefined {
   if (place === 'text') return takeRest(sentence, pool)
   if (place === 'name') {
@@ -24,21 +26,24 @@ export function takePlace(place: string, pattern: Pattern, sentence: Sentence, p
     return word && pool.takeText(word, place)
   }
 
-  // A sentence with a grantee is clear about its command, whose form asks for a path that is missing or mistyped.
+  // Don't penalize a missing scope. A grantee already identifies the command, and its form will ask for the path.
   if (place === 'scope') pool.emptyPlaces.delete(place)
 
   const [word] = pool.listEntities([place])
   return word && pool.take(word)
 }
 
-/** Any unknown word may be a person. A name in the team comes first, unless the phrase takes several people in their order. */
+/**
+ * Finds a person, which may be any unknown word. Team members are preferred, unless the phrase takes several people in
+ * order.
+ */
 function findPerson({ places }: Pattern, pool: WordPool): Word | undefined {
   const [first] = pool.listUnused((word) => isUnknown(word) || word.thing?.kind === 'person')
   const takesSeveral = places.filter((place) => place === 'person').length > 1
   return takesSeveral ? first : (pool.listEntities(['person'])[0] ?? first)
 }
 
-/** A name in the team or a mention, as the object of the phrase: "alert ana", but not "alerts for ana". */
+/** Finds a team member or @-mention that is the phrase's object, as in "alert ana" but not "alerts for ana". */
 function findColleague(pool: WordPool): Word | undefined {
   return pool.listEntities(['person']).find((word) => {
     const before = pool.wordBefore(word)
@@ -46,13 +51,13 @@ function findColleague(pool: WordPool): Word | undefined {
   })
 }
 
-/** In "rename files to backup", the last word is a name, whatever it means elsewhere. */
+/** Returns whether a sentence's last word is a name despite having another meaning, as in "rename files to backup". */
 function endsAsName(word: Word, pool: WordPool): boolean {
   if (word !== pool.words.at(-1) || word.thing) return false
   return !isGrammar(word.term) && isGrammar(pool.wordBefore(word)?.term ?? 'unknown')
 }
 
-/** Free text is everything after the words of the phrase, as it was typed. */
+/** Takes everything after the phrase's last word as free text, exactly as it was typed. */
 function takeRest({ words, text }: Sentence, pool: WordPool): string | undefined {
   const last = words.findLast((word) => pool.used.has(word))
   const rest = words.slice(last ? words.indexOf(last) + 1 : 0)
@@ -64,10 +69,13 @@ function takeRest({ words, text }: Sentence, pool: WordPool): string | undefined
   return followsPerson ? typed.replace(/^(?:that|que)\s+/i, '') : typed
 }
 
-/** After a person's name, "please" is no message, and neither is a condition or a time: "notify ana when it is done". */
+/**
+ * Returns whether the words after a person's name are a message for them. A lone "please" isn't, and neither is a
+ * condition or a time, as in "notify ana when it is done".
+ */
 function isMessage(words: readonly Word[]): boolean {
   const beginsCondition = hasTerm(words[0], 'if', 'when', 'later', 'because')
-  // "Pon a ana de guardia" changes the shift, and sends her nothing.
+  // "Pon a ana de guardia" (put ana on call) changes the shift rather than sending her a message.
   const namesShift = words.every((word) => hasTerm(word, 'filler', 'please', 'oncall'))
   return !beginsCondition && !namesShift && words.some(({ term }) => term !== 'please')
 }

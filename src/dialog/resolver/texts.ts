@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts with which Quorum replies to free-text messages, such as when it proposes a command or
+ * asks what the user meant. Placeholders such as `{title}` are filled in by `interpolate`.
+ */
 import { defineTexts } from '../../core/language.ts'
 
 const en = {

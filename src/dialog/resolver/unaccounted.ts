@@ -1,8 +1,9 @@
 /**
- * Finds the words of a sentence that a command does not use. They are always named, and never dropped.
+ * Finds the words in a free-text request that the matched command doesn't use, so that we never ignore them silently.
  *
- * "Move web to pve4" fits the phrase `move {guest}`, but a move to any other node is not what was asked. So a change is planned
- * only if its unused words are a reason or small talk. Any other is "unaccounted", and gets the command's form instead.
+ * "Move web to pve4" matches the phrase `move {guest}` even if there is no pve4, but moving web to another node isn't
+ * what the user asked for. So we only plan a change if its unused words are a reason or small talk. Any other unused
+ * word is "unaccounted" for, and we ask the user about it, usually with the command's form.
  */
 
 import { normalizeWord } from '../../core/normalize-word.ts'
@@ -18,39 +19,50 @@ import { isDottedNumber, isName, isUnknown, looksLikeName, type Word } from './w
 
 export const isPlural = ({ text }: Word): boolean => /s$/i.test(text)
 
-/** Such a phrase is a question itself, and its command answers it: "any updates?" */
+/** Returns whether the matched phrase is itself a question that its command answers, such as "any updates?". */
 export const isQuestion = ({ pattern }: Match): boolean => pattern.text.endsWith('?')
 
-/** The words that the card of an answer or an offer names. A clause of which nothing is used is named whole. */
+/**
+ * Returns the unused words that the reply should quote. If no word of their clause was used, the whole clause is
+ * included.
+ */
 export function listUnusedWords(match: Match, { sentence, index }: MatchContext): Word[] {
-  const isOwn = (word: Word): boolean =>
+  const belongsToCommand = (word: Word): boolean =>
     index.isFillerOf(match.entry, word) || (index.termsOf(match.pattern.entry).has(word.term) && !word.isCorrected)
-  const isIdle = (word: Word): boolean =>
-    !hasTerm(word, 'not', 'later') && !isPastDay(word) && (isGrammar(word.term) || isVague(word.term) || isOwn(word))
-  const unused = listUnmatchedWords(match, sentence).filter((word) => !isIdle(word))
+  const isInsignificant = (word: Word): boolean =>
+    !hasTerm(word, 'not', 'later') &&
+    !isPastDay(word) &&
+    (isGrammar(word.term) || isVague(word.term) || belongsToCommand(word))
+  const unused = listUnmatchedWords(match, sentence).filter((word) => !isInsignificant(word))
 
-  const reaches = (words: Word[], { clause }: Word): boolean => words.some((word) => word.clause === clause)
+  const sharesClause = (words: Word[], { clause }: Word): boolean => words.some((word) => word.clause === clause)
   const used = [...match.used]
-  return sentence.words.filter((word) => (reaches(used, word) ? unused.includes(word) : reaches(unused, word)))
+  return sentence.words.filter((word) =>
+    sharesClause(used, word) ? unused.includes(word) : sharesClause(unused, word),
+  )
 }
 
+/**
+ * Returns the words that prevent us from planning a change. These are unmatched words that can't safely be ignored, and
+ * matched words that the command would misuse.
+ */
 export function listUnaccountedWords(match: Match, context: MatchContext): Word[] {
   const reason = new Set(listReasonWords(match, context))
 
   const dropped = listUnmatchedWords(match, context.sentence).filter((word) => {
     if (!reason.has(word)) return !canBeLeftOut(word, match, context)
 
-    // In "roll back web, it worked yesterday" the day may be what matters most.
+    // Even a reason may matter. In "roll back web, it worked yesterday", the day may be the most important part.
     const isWantedDay = isPastDay(word) && 'day' in match.entry.command.args.shape
     return isWantedDay || postpones(word, context.sentence)
   })
 
-  // In "create test1" the name may be a slip, or a guest that was meant in another way. Proxmox would make a second one.
+  // If a guest called test1 exists, "create test1" is probably a mistake, and Proxmox would create a second one.
   const isTakenName = ({ text, thing }: Word): boolean =>
     'vmid' in match.entry.command.args.shape && thing?.guest !== undefined && text === match.values.name
   const isUnnamedGroup = ({ term }: Word): boolean =>
     term === 'group' && match.emptyPlaces.includes('group') && 'guest' in match.values
-  // All words of the past are one term, so a phrase with "someone" would take "yesterday" for it.
+  // All words about the past share one term, so a phrase containing "someone" would also consume "yesterday".
   const swallowed = match.keywords.filter(
     (word) => isPastDay(word) && !match.pattern.text.includes(word.text.toLowerCase()),
   )
@@ -61,10 +73,11 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   return [...dropped, ...swallowed, ...misused]
 }
 
-/** The command allows only some durations, and would take another one than this. */
+/** Returns whether we had to round the requested duration to one that the command allows. */
 const isRounded = ({ thing }: Word, { values }: Match): boolean =>
   thing?.kind === 'duration' && values.for !== undefined && parseDurationMs(values.for) !== parseDurationMs(thing.value)
 
+/** Returns whether an unmatched word can be ignored without changing the meaning of the request. */
 function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContext): boolean {
   const { term, thing, form } = word
   const { command } = match.entry
@@ -72,20 +85,20 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   const isRelated = index.termsOf(match.pattern.entry, match.pattern.args).has(term)
   const before = normalizeWord(sentence.words[sentence.words.indexOf(word) - 1]?.text ?? '')
 
-  const hasTarget = used.some((one) => one.thing?.guest || one.thing?.kind === 'node')
+  const hasTarget = used.some((usedWord) => usedWord.thing?.guest || usedWord.thing?.kind === 'node')
   const isBeneficiary = !hasTarget || /^(?:for|para|por)$/.test(before)
 
   if (index.isFillerOf(match.entry, word) && !isPastDay(word)) return true
-  // "Accounting needs a vm called erp" and "a vm for dns" only say what it is for.
+  // "Accounting needs a vm called erp" and "a vm for dns" only say what the new VM is for.
   const isPurpose = before === 'for' || (word === sentence.words[0] && sentence.words[1]?.term === 'need')
   if (isPurpose && match.entry.path.endsWith(' create') && !thing && !isPastDay(word) && term !== 'later') return true
-  // A VM "from that" must not be created from nothing.
+  // If the user wants a VM "from that", we must have found a source for it.
   const source = match.values.template ?? match.values.iso ?? match.values.source
   const pointsAtSource = /^(?:from|with|using|use|con|de) (?:it|that|this|es[aeo]|ella)$/.test(`${before} ${word.key}`)
   if (match.entry.path === 'vm create' && pointsAtSource) return source !== undefined || 'image' in match.values
   if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
   const takesSource = 'template' in command.args.shape || 'source' in command.args.shape
-  // A system is named together with a version that has no effect, so that the card quotes them once.
+  // If an OS name is followed by an unused version, report both, so that the reply quotes them together.
   const next = sentence.words[sentence.words.indexOf(word) + 1]
   if (thing?.kind === 'system' && next && isDottedNumber(next) && !match.used.has(next)) return false
   if (thing?.kind === 'system') return !takesSource || !!source?.toLowerCase().includes(word.key.slice(0, 3))
@@ -98,28 +111,32 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   if (viewingTerms.includes(term)) return isQuestion(match)
 
   if (term === 'vm' && !isPlural(word)) return true
-  // "node start web" only has the wrong group, but "reboot the node of web" is about another thing.
-  if (term === 'node') return isRelated || word === sentence.words[0] || used.some((one) => one.thing?.kind === 'node')
-  if (term === 'cluster') return isRelated || used.some((one) => one.thing)
+  // "node start web" just uses the wrong command group, but "reboot the node of web" is about something else.
+  if (term === 'node')
+    return isRelated || word === sentence.words[0] || used.some((usedWord) => usedWord.thing?.kind === 'node')
+  if (term === 'cluster') return isRelated || used.some((usedWord) => usedWord.thing)
   if (term === 'another') return isRelated || command.risk === 'changes'
 
-  // "From the template" names an argument, and gives it no value.
+  // "From the template" mentions an argument without giving it a value.
   if (form === undefined && term in command.args.shape && !(term in match.values)) return false
 
-  // Any other known word asks for something else: "stop the backup of web" does not stop web.
+  // Any other known word changes the meaning. For example, "stop the backup of web" must not stop web.
   return isGrammar(term) || isVague(term) || symptomTerms.includes(term) || isRelated
 }
 
-/** Whether a word may well be small talk. A name or the verb's object is none: "restart nginx on web", "reset db password". */
+/**
+ * Returns whether an unknown word is probably small talk. It isn't if it is in the position of a name or of the verb's
+ * object, as in "restart nginx on web" or "reset db password".
+ */
 export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {
   const earlier = words.slice(0, words.indexOf(word)).filter(({ clause }) => clause === word.clause)
-  const before = earlier.findLast((one) => !isWordOf('definite', one))
+  const before = earlier.findLast((candidate) => !isWordOf('definite', candidate))
   const isCompound = before && before === earlier.find(isName) && earlier.every(({ language }) => language !== 'es')
   const isNamePlace = before?.form === 'imperative' || isWordOf('beforeName', before) || isCompound
   const next = words[words.indexOf(word) + 1]
   const describes = /(?:ly|mente)$/.test(word.key) || (before !== earlier.at(-1) && next && isName(next))
-  // Before a name it may be a preposition that reverses the wish: "the vms barring mail".
-  const object = words.slice(words.indexOf(word) + 1).find((one) => one.term !== 'filler')
+  // An unknown word before a name may be a preposition that reverses the meaning, as in "the vms barring mail".
+  const object = words.slice(words.indexOf(word) + 1).find((candidate) => candidate.term !== 'filler')
   const mayGovernName = earlier.length > 0 && object?.clause === word.clause && isName(object)
   return isUnknown(word) && !word.thing && !looksLikeName(word) && (describes || !(isNamePlace || mayGovernName))
 }

@@ -1,12 +1,19 @@
+/**
+ * The English vocabulary of the natural-language resolver, which lexicon.ts loads.
+ *
+ * Each key is a term (one meaning), and its value lists the words and expressions that have that meaning. For example,
+ * "restart" and "bounce" both map to `reboot`, so a command's phrase only needs one of them. Entries are separated by
+ * commas and written in lower case without apostrophes. vocabulary.ts describes the sections.
+ */
 import type { VerbForms, Vocabulary } from './vocabulary.ts'
 
+/** Generates a verb's regular forms. Some of the spellings, such as "stoping", don't exist, but they do no harm. */
 function conjugate(verb: string): VerbForms {
   const stem = verb.replace(/e$/, '')
   const doubled = verb + verb.slice(-1)
   return {
     imperative: [verb],
     present: [`${verb}s`, `${verb}es`, `${stem}ing`, `${doubled}ing`],
-    /** A time in the past, or an auxiliary verb of the past. */
     past: [`${stem}ed`, `${doubled}ed`],
   }
 }
@@ -39,25 +46,25 @@ export const english = {
     /** A time in the past, or an auxiliary verb of the past. */
     past: `did, was, were, had, yesterday, yesterdays, ago, already, earlier, last night, last nights, last week, last month,
       overnight, this morning, recently, recent, lately, last time, anyone, anybody, someone, somebody, said, told, ive, weve`,
-    /** Asks how to do what follows. */
+    /** Introduces a how-to question. */
     howto: `how do i, how do we, how do you, how can i, how can we, how to, how would i, how should i, how does one, help me,
       help with, help on, help for, whats the command, what is the command, which command, what command, command to,
       command for, syntax, is there a way, whats the way to, best way to, is it possible, where do i, where can i, show me how, teach me how, usage of`,
-    /** What follows is a request, also in the form of a question. */
+    /** Marks what follows as a request, even if it is phrased as a question. */
     please: `please, pls, plz, kindly, can you, could you, would you, will you, can u, could u, can we, could we, can someone,
       can somebody, lets, let me, go ahead, time to, should, must, have to, has to, gotta, try, try to, let, make sure, ensure, sudo, can i get,
       can i have, can i see, could i get, if you can, if possible,
       would you mind, do you mind, when you can, when you get a chance, do me a favor, if you dont mind`,
-    /** Like `please`, and it may ask for a new thing. */
+    /** Like `please`, but may also ask for something new. */
     need: 'need, needs, can i get a, can i get an, can i have a, could i get a, time for, want, wants, wanna, id like, would like, could use, give me, gimme, get me',
-    /** Begins a question at the start of a clause. Elsewhere, what follows is a statement. */
+    /** Starts a question at the beginning of a clause, and marks a statement anywhere else. */
     be: 'is, are, am, does, do, has, have, got, seems, looks, keeps, any, anything, hows, how is, how are, how, can, isit',
-    /** What follows is a statement. */
+    /** Marks what follows as a statement. */
     subject: 'i, we, he, she, they, you, u, im, youre, theyre',
-    /** Begins a clause that gives a reason. */
+    /** Starts a clause that gives a reason. */
     because: `because, cause, cuz, since, before, after, but, so that, so i, so we, so it, for my, for our, for the, while,
       until, in order to, so they, for class, for testing, to check, to make sure, to verify, to confirm`,
-    /** A new name may follow. */
+    /** Introduces a new name. */
     called:
       'called, named, as, call it, name it, with the name, under the name, with name, name is, names, name should be, hostname, name the vm, call the vm, call the copy, call the clone, call the new one, call that, call this one, call the group',
     to: 'to, into, over to',
@@ -72,40 +79,40 @@ export const english = {
     why: 'why, whys, how come, root cause, cause of, reason for, what caused',
   },
   classes: {
-    /** In a question, these ask whether a change is needed, and not for the change. */
+    /** In a question, these ask whether a change is needed rather than requesting it. */
     duty: 'should, must, have to, has to, gotta, time to, time for, need, needs, want, wants, try, try to',
     sequence: 'then, next, over, before, finally, last',
     indefinite: 'a, an, one, another, can i get a, can i get an, can i have a, could i get a',
     definite: 'the, my, our',
-    /** These may stand before an order. */
+    /** Words that may precede an instruction. */
     opening: 'ok',
-    /** What follows says where something is, and not where it goes. */
+    /** These introduce where something is now, rather than its destination. */
     origin: 'from, off, of',
-    /** After these stands the name of something: "to zeus", "and mail". */
+    /** Words that a name usually follows, as in "to zeus" or "and mail". */
     beforeName: 'to, into, onto, on, in, from, of, and, &, as, with',
-    /** What follows says when the change is wanted. */
+    /** These introduce a condition for when the change should happen. */
     condition: 'after, until, while',
     premise: 'if, unless, once, in case',
     revival: 'back, back up, again, launch',
     objection: 'but',
     exception: 'but, besides, minus',
     goal: 'so that, so i, so we, so it, so they, to check, to make sure, to verify, to confirm',
-    /** What follows may be a purpose as well as a value: "para el proveedor", "para pve4". */
+    /** These may introduce either a purpose or a value, as in "for the vendor" or "for the pve4 node". */
     purpose: 'for my, for our, for the, for class, for testing, before',
-    /** What follows goes on with the request: ", also the mail server". */
+    /** These continue the request in a new clause, as in ", also the mail server". */
     continuation: 'to, on, in, at, from, with, using, also, only, just, then',
-    /** "Drain pve3, hay que cambiar la fuente" tells of work that people will do. */
+    /** These describe work that people will do, as in "drain pve3, we have to swap the power supply". */
     work: 'gotta, have to, were, swapping, replacing, patching, fixing',
     only: 'only, just',
     also: 'too, also, as well',
     less: 'less',
-    /** The labels of an address that is not the guest's own. */
+    /** Labels for an address that isn't the guest's own. */
     gateway: 'gateway, gw, default gateway, default route, router',
     dns: 'dns, nameserver, name server',
-    /** Before a person and a verb, these give a right: "let ana restart web". */
+    /** Before a user and a verb, these grant a permission, as in "let ana restart web". */
     permitting: 'let, able',
     ability: 'can, may, able',
-    /** These ask for access without saying which: "let ana use web". */
+    /** These ask for access without specifying the right, as in "let ana use web". */
     using: 'use, open, manage, log, login, connect, administer',
     viewing: 'see, view, look at, watch, monitor, read, read-only, readonly, viewer',
     roleName: 'admin, administrator, operator, viewer, owner, control',

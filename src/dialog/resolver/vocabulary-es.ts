@@ -1,17 +1,28 @@
+/**
+ * The Spanish vocabulary of the natural-language resolver, which lexicon.ts loads.
+ *
+ * Each key is a term (one meaning) shared with vocabulary-en.ts, and its value lists the Spanish words and expressions
+ * that have that meaning. For example, "apagar" maps to `shutdown`. Entries are separated by commas and written in
+ * lower case without accents. vocabulary.ts describes the sections.
+ */
 import type { VerbForms, Vocabulary } from './vocabulary.ts'
 
-/** Pronouns that are written onto an order: "apágalo", "agrégale". */
+/** The pronouns that can be attached to an imperative, as in "apágalo" or "agrégale". */
 const pronouns = ['', 'lo', 'la', 'le', 'me', 'los', 'las', 'les', 'nos', 'melo', 'mela', 'selo', 'sela']
 
-/** Without a pronoun, the polite order "pase" is also a past tense. */
+/**
+ * Attaches object pronouns to a form that is ambiguous without one. "Pase" is a formal imperative, but could be "pasé".
+ */
 const withObject = (form: string): string[] =>
   ['lo', 'la', 'le', 'los', 'las', 'selo', 'sela'].map((pronoun) => form + pronoun)
 
 const withPronouns = (form: string): string[] => pronouns.map((pronoun) => form + pronoun)
 
 /**
- * Without accents, "apago" is also "apagó" and "reinicie" is also "reinicié", so neither counts as an order. A word that is
- * no infinitive is an irregular imperative, such as "haz".
+ * Generates a verb's regular forms. A word that isn't an infinitive is treated as an irregular imperative, such as
+ * "haz".
+ *
+ * Without accents, "apago" could be "apagó" and "reinicie" could be "reinicié", so neither counts as an imperative.
  */
 function conjugate(verb: string): VerbForms {
   if (!/[aei]r$/.test(verb)) return { imperative: withPronouns(verb), present: [], past: [] }
@@ -33,6 +44,7 @@ function conjugate(verb: string): VerbForms {
     }
   }
 
+  // Apply the spelling changes before "e": apagar → apague, sacar → saque, actualizar → actualice.
   const stemBeforeE = stem.replace(/g$/, 'gu').replace(/c$/, 'qu').replace(/z$/, 'c')
   return {
     imperative: [
