@@ -1,4 +1,7 @@
-/** Backup jobs, and which guests and volumes they cover. The simulation stores the jobs but never runs them. */
+/**
+ * Simulates Proxmox's endpoints for scheduled backup jobs, including which guests and volumes the jobs cover. The
+ * simulator stores the jobs and reports their next run time, but never runs them.
+ */
 import { badParams, fail, forbidden } from '../../base/fault.ts'
 import { parseProperties, splitList } from '../../base/properties.ts'
 import type { Json } from '../../base/reply.ts'
@@ -13,9 +16,9 @@ export const routes: Routes = {
       ...showJob(ctx, id),
       'next-run': schedule && findNextRun(String(schedule), ctx.node.timezone, ctx.now),
     })),
-  'POST /cluster/backup': (ctx) => changeJobs(ctx, () => create(ctx)),
+  'POST /cluster/backup': (ctx) => changeJobs(ctx, () => createJob(ctx)),
   'GET /cluster/backup/{id}': (ctx) => showJob(ctx, ctx.str('id')),
-  'PUT /cluster/backup/{id}': (ctx) => changeJobs(ctx, () => update(ctx)),
+  'PUT /cluster/backup/{id}': (ctx) => changeJobs(ctx, () => updateJob(ctx)),
   'DELETE /cluster/backup/{id}': (ctx) =>
     changeJobs(ctx, () => {
       if (!ctx.config.backupJobs.delete(ctx.str('id'))) throw noSuchJob(ctx)
@@ -32,6 +35,7 @@ export const routes: Routes = {
   },
 }
 
+/** A job's settings under their API names, such as `{ all: 1, schedule: 'sat 02:00' }`. */
 type Job = Record<string, string | number>
 
 const noSuchJob = (ctx: Context) => badParams({ id: `No such job '${ctx.str('id')}'` })
@@ -47,19 +51,21 @@ const showJob = (ctx: Context, id: string) => {
   return { id, type: 'vzdump', ...job, 'prune-backups': prune && parseProperties(String(prune)) }
 }
 
+/** Runs `apply` under the lock on `jobs.cfg`. Throws first if the request refers to a pool that doesn't exist. */
 function changeJobs(ctx: Context, apply: () => void) {
   const pool = ctx.optStr('pool')
   if (pool !== undefined && !ctx.config.access.pools.has(pool)) throw forbidden(`pool '${pool}' does not exist`)
   return withCfsLock(ctx, 'file-jobs_cfg', '', apply)
 }
 
+/** Reads the job's settings from the request. `dow=sat` and `starttime=02:00` become the schedule `sat 02:00`. */
 function readJobKeys({ params }: Context): Job {
   const { id: _, delete: __, starttime, dow, ...keys } = params as Params & Job
   const schedule = starttime === undefined ? {} : { schedule: [dow, starttime].filter(Boolean).join(' ') }
   return { ...keys, ...schedule }
 }
 
-function create(ctx: Context) {
+function createJob(ctx: Context) {
   const { config } = ctx
   const id = ctx.optStr('id') ?? `backup-${ctx.sim.random.uuid().slice(0, 13)}`
   const job = { enabled: 1, ...readJobKeys(ctx) }
@@ -69,17 +75,17 @@ function create(ctx: Context) {
   config.backupJobs.set(id, job)
 }
 
-function update(ctx: Context) {
+function updateJob(ctx: Context) {
   const id = ctx.str('id')
   const keys = readJobKeys(ctx)
-  const remove = ctx.list('delete')
-  if (Object.keys(keys).length + remove.length === 0) throw fail('no options specified')
+  const keysToDelete = ctx.list('delete')
+  if (Object.keys(keys).length + keysToDelete.length === 0) throw fail('no options specified')
 
   const existing = ctx.config.backupJobs.get(id)
   if (!existing) throw fail('no such vzdump job')
 
   const job = { ...existing, ...keys }
-  for (const key of remove) delete job[key]
+  for (const key of keysToDelete) delete job[key]
   checkSelection(job)
   ctx.config.backupJobs.set(id, job)
 }
@@ -88,6 +94,7 @@ function checkSelection({ all, vmid }: Job) {
   if (all === 1 && vmid !== undefined) throw badParams({ all: `option conflicts with option 'vmid'` })
 }
 
+/** Returns whether the job selects the guest: through `all` (minus `exclude`), its `pool`, or its `vmid` list. */
 function covers({ config }: Context, { all, vmid, pool, exclude }: Job, guest: GuestConfig): boolean {
   const id = String(guest.vmid)
   if (all === 1) return !splitList(exclude).includes(id)
@@ -112,7 +119,10 @@ interface BackupVolume extends DriveEntry {
   reason: string
 }
 
-/** The volumes of a guest, and whether and why backups contain them. */
+/**
+ * Lists a guest's volumes, each with whether backups include it and why. A VM's disks are included unless they have
+ * `backup=0`. A container's root file system is always included, but its mount points need `backup=1`.
+ */
 export function volumesForBackup({ type, keys }: Pick<GuestConfig, 'type' | 'keys'>): BackupVolume[] {
   return listDisks(keys).map((disk) => {
     const { backup } = disk.drive.options

@@ -1,8 +1,9 @@
 /**
- * The configuration and the state of replication jobs. These replies were not recorded from a real cluster.
+ * Simulates the endpoints for replication jobs, which copy a guest's ZFS disks to another node on a schedule. The
+ * responses aren't based on recordings of a real cluster.
  *
- * A replication job of Proxmox copies a guest's ZFS disks to another node on a schedule. No job really runs here: its
- * times are computed as if it ran every 15 minutes, and tests set the fields that make it fail or stall.
+ * No job actually runs. We compute its timestamps as if it ran every 15 minutes, and tests set fields such as `error`
+ * or `stalledAt` to make it fail or stall.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -19,7 +20,7 @@ export const routes: Routes = {
   'DELETE /cluster/replication/{id}': deleteJob,
 }
 
-/** Proxmox's default schedule. */
+/** The time between runs under Proxmox's default schedule. */
 const INTERVAL_SECONDS = 15 * 60
 
 function listVisibleJobs(ctx: Context): [id: string, job: ReplicationJob][] {
@@ -38,6 +39,7 @@ function listJobs(ctx: Context): Json {
   }))
 }
 
+/** Lists the state of the jobs whose guest is on this node. */
 function listStates(ctx: Context): Json {
   const { now, config, node } = ctx
   const startOfInterval = (seconds: number): number => Math.floor(seconds / INTERVAL_SECONDS) * INTERVAL_SECONDS
@@ -56,6 +58,7 @@ function listStates(ctx: Context): Json {
         pid,
         fail_count: failCount,
         last_try: lastTry,
+        // If the last attempt failed, pretend that the one before it succeeded.
         last_sync: hasNeverSynced ? 0 : lastTry - failCount * INTERVAL_SECONDS,
         next_sync: startOfInterval(lastTry) + INTERVAL_SECONDS,
       }
@@ -69,7 +72,7 @@ function findJobToChange(ctx: Context): ReplicationJob {
   return job
 }
 
-/** Of the settings of a job, only `disable` is simulated. */
+/** Enables or disables a job. Its other settings aren't simulated. */
 function updateJob(ctx: Context): Json {
   const job = findJobToChange(ctx)
   if (ctx.params.disable !== undefined) job.isDisabled = ctx.flag('disable')
@@ -80,12 +83,12 @@ function updateJob(ctx: Context): Json {
 function deleteJob(ctx: Context): Json {
   if (!ctx.config.replication?.has(ctx.str('id'))) throw fail(`no such job '${ctx.str('id')}'`)
 
-  // Without `force` a job is removed by its next run.
+  // Without `force`, Proxmox only removes the job during its next run, so we leave it in place.
   if (ctx.flag('force')) ctx.config.replication.delete(ctx.str('id'))
   return null
 }
 
-/** Proxmox runs the job within a minute. Here it has run when the call returns. */
+/** Runs the job on request. Proxmox does so within a minute, but here the run is complete when the request returns. */
 function runNow(ctx: Context): Json {
   const job = findJobToChange(ctx)
   job.requestedAt = Math.floor(ctx.now)

@@ -1,9 +1,9 @@
 /**
- * The backup of one guest: its volumes are read, and an archive is written that also has its configuration.
+ * Simulates the backup of a single guest, as one step of a `vzdump` task.
  *
- * It imitates the log and the duration of vzdump, and holds the guest's lock `backup` meanwhile. No data is copied: the
- * archive is a volume with a size and a copy of the configuration, from which a restore builds the guest again. A
- * compressed archive is given 45 % of the used bytes.
+ * We imitate the log output and duration of the real `vzdump`, and set the guest's `backup` lock while it runs. No data
+ * is copied. The archive is just a volume with a size and a copy of the guest's configuration, from which a restore can
+ * recreate the guest.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -22,6 +22,7 @@ import { getFreeBytes } from '../storage/storage-volumes.ts'
 import { volumesForBackup } from './backup-jobs.ts'
 import { backUpInMode } from './vzdump-power.ts'
 
+/** Backs up the guest to `storage`. Throws if that fails, for example if the guest is locked or the storage is full. */
 export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: GuestConfig, storage: string) =>
   withGuestLock(ctx, vmid, task, async () => {
     const guest = findGuest(ctx, vmid, type)
@@ -40,6 +41,7 @@ export const backUpGuest = (ctx: Context, task: TaskHandle, { vmid, type }: Gues
 
 const readMode = (ctx: Context): string => ctx.optStr('mode') ?? 'snapshot'
 
+/** Throws if the backup uses the `stop` mode on a guest that HA is supposed to keep running. */
 function checkHaAllowsMode(ctx: Context, { type, vmid }: GuestConfig): void {
   const resource = ctx.config.ha.resources.get(`${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`)
   if (readMode(ctx) !== 'stop' || !resource || (resource.keys.state ?? 'started') !== 'started') return
@@ -48,6 +50,7 @@ function checkHaAllowsMode(ctx: Context, { type, vmid }: GuestConfig): void {
   )
 }
 
+/** Returns the VM's volumes that go into the backup, and logs for each disk whether it is included. */
 function selectDisks(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume[] {
   const { keys } = guest
   if (keys.name !== undefined) task.log(`INFO: VM Name: ${keys.name}`)
@@ -59,6 +62,7 @@ function selectDisks(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume
   })
 }
 
+/** Like `selectDisks`, but for a container's mount points. */
 function selectMounts(ctx: Context, task: TaskHandle, guest: GuestConfig): Volume[] {
   task.log(`INFO: CT Name: ${guest.keys.hostname}`)
   return volumesForBackup(guest).flatMap(({ key, drive, included, reason }) => {
@@ -71,6 +75,7 @@ function selectMounts(ctx: Context, task: TaskHandle, guest: GuestConfig): Volum
 
 const SUFFIX_BY_COMPRESSION: Record<string, string> = { zstd: '.zst', gzip: '.gz', '1': '.lzo', lzo: '.lzo' }
 
+/** Simulates copying the volumes, and adds the archive to the storage once that has succeeded. */
 async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, storage: string, volumes: Volume[]) {
   const entry = requireEnabledStorage(ctx, storage)
   const backing = activate(ctx, entry)
@@ -78,6 +83,7 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
   const usedBytes = volumes.reduce((sum, { size, used = size }) => sum + used, 0)
   const suffix = SUFFIX_BY_COMPRESSION[ctx.optStr('compress') ?? ''] ?? ''
   const { name, format } = entry.type === 'pbs' ? nameOnServer(ctx, guest) : nameOfFile(ctx, guest, suffix)
+  // Assume that compression shrinks the data to 45% of its size.
   const size = Math.max(MIB, Math.round(usedBytes * (suffix === '' ? 1 : 0.45)))
   const archive: Volume = {
     name,
@@ -98,13 +104,14 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
   async function write(): Promise<void> {
     if (guest.type === 'lxc') task.log(creatingLine)
     checkSpace()
-    if (guest.type === 'lxc') await readFiles(task, usedBytes)
-    else await readDisks(ctx, task, volumes, usedBytes)
-    // Something else may have filled the storage meanwhile.
+    if (guest.type === 'lxc') await simulateFileCopy(task, usedBytes)
+    else await simulateDiskCopy(ctx, task, volumes, usedBytes)
+    // Check again, because something else may have filled the storage in the meantime.
     checkSpace()
   }
 
   if (guest.type === 'qemu') task.log(creatingLine)
+  // Run `write`, stopping or pausing the guest as the backup mode requires.
   await backUpInMode({ place: ctx, task, guest, write }, readMode(ctx))
 
   const sizeText = size < GIB ? `${Math.floor(size / MIB)}MB` : `${(size / GIB).toFixed(2)}GB`
@@ -114,19 +121,21 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
   if (archive.protected) task.log('INFO: marking backup as protected')
 }
 
+/** Returns the name and format of an archive file, such as `backup/vzdump-qemu-100-2025_01_31-02_00_00.vma.zst`. */
 function nameOfFile({ node, sim }: Context, { type, vmid }: GuestConfig, suffix: string) {
   const time = logTime(node, sim.clock.now()).replace(/[-:]/g, '_').replace(' ', '-')
   const format = `${type === 'lxc' ? 'tar' : 'vma'}${suffix}`
   return { name: `backup/vzdump-${type}-${vmid}-${time}.${format}`, format }
 }
 
-/** The name on a Proxmox Backup Server. No recording shows it. */
+/** Returns the name and format of a backup on a Proxmox Backup Server. This isn't based on a recorded response. */
 function nameOnServer({ sim }: Context, { type, vmid }: GuestConfig) {
   const group = type === 'lxc' ? 'ct' : 'vm'
   const time = new Date(sim.clock.now() * 1000).toISOString().replace(/\.\d+/, '')
   return { name: `backup/${group}/${vmid}/${time}`, format: `pbs-${group}` }
 }
 
+/** Fills in placeholders such as `{{guestname}}` in `notes-template`. Returns `undefined` if there is no template. */
 function renderNotes(ctx: Context, { keys, vmid }: GuestConfig) {
   const values: Record<string, unknown> = {
     guestname: keys.name ?? keys.hostname ?? '',
@@ -138,12 +147,12 @@ function renderNotes(ctx: Context, { keys, vmid }: GuestConfig) {
   return template?.replaceAll(/\{\{(\w+)\}\}/g, (placeholder, name: string) => String(values[name] ?? placeholder))
 }
 
-async function readFiles(task: TaskHandle, bytes: number) {
+async function simulateFileCopy(task: TaskHandle, bytes: number) {
   await task.sleep(1 + copySeconds(bytes))
   task.log(`INFO: Total bytes written: ${bytes} (${renderBytes(bytes).replace(' ', '')}, 140MiB/s)`)
 }
 
-async function readDisks(ctx: Context, task: TaskHandle, volumes: Volume[], usedBytes: number) {
+async function simulateDiskCopy(ctx: Context, task: TaskHandle, volumes: Volume[], usedBytes: number) {
   const totalBytes = volumes.reduce((sum, { size }) => sum + size, 0)
   const seconds = Math.max(1, copySeconds(totalBytes))
   const speed = `${renderBytes(totalBytes / seconds)}/s`

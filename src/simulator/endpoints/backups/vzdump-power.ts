@@ -1,9 +1,13 @@
 /**
- * How a backup stops, pauses and starts a guest. Only some of these steps are tasks of their own.
+ * Simulates how a backup stops, pauses and restarts a guest. What happens to a running guest depends on the backup
+ * mode:
  *
- * vzdump has three modes. `snapshot` leaves the guest running, `suspend` pauses a VM, and `stop` shuts the guest down.
- * A VM is interrupted only until its backup has begun, but a container in the mode `stop` stays off until the end.
- * These changes show in the guest lists like any other, so a monitoring client has to tell them from failures.
+ * - `snapshot` leaves it running.
+ * - `suspend` briefly pauses a VM.
+ * - `stop` shuts it down. A VM restarts before its disks are read, but a container stays off until the backup ends.
+ *
+ * These state changes show up in the guest lists like any others, and only some of them have their own task. A
+ * monitoring client therefore has to distinguish them from failures.
  */
 import type { GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
@@ -12,6 +16,7 @@ import { findGuest } from '../guests/guest-configs.ts'
 import { kill, launch, setQmpStatus } from '../qemu/qemu-process.ts'
 
 interface GuestBackup {
+  /** The simulator and the node that the guest is on. */
   place: NodeContext
   task: TaskHandle
   guest: GuestConfig
@@ -22,6 +27,7 @@ interface GuestBackup {
 const SHUTDOWN_SECONDS = 5
 const PAUSE_SECONDS = 1
 
+/** Calls `backup.write`, and changes the guest's power state around it as `mode` requires. */
 export async function backUpInMode(backup: GuestBackup, mode: string): Promise<void> {
   const { place, guest } = backup
   const process = place.node.processes.get(guest.vmid)
@@ -34,7 +40,7 @@ export async function backUpInMode(backup: GuestBackup, mode: string): Promise<v
   await backup.write()
 }
 
-/** The container is off until its archive is complete. Neither its stop nor its start has a task. */
+/** Keeps the container off until its archive is complete. Neither the stop nor the restart appears as a task. */
 async function backUpStoppingContainer({ place, task, guest: { vmid }, write }: GuestBackup): Promise<void> {
   task.log('INFO: stopping virtual guest')
   await task.sleep(SHUTDOWN_SECONDS)
@@ -50,7 +56,10 @@ async function backUpStoppingContainer({ place, task, guest: { vmid }, write }: 
   }
 }
 
-/** QEMU reads the disks, so a VM that is off gets a process that never leaves `prelaunch`. That has no task. */
+/**
+ * Backs up a stopped VM. Since QEMU is what reads the disks, this starts a QEMU process that stays in the `prelaunch`
+ * state, without a task.
+ */
 async function backUpStoppedVm({ place, task, guest, write }: GuestBackup): Promise<void> {
   task.log('INFO: starting kvm to execute backup task')
   launch(place, guest)
@@ -59,7 +68,7 @@ async function backUpStoppedVm({ place, task, guest, write }: GuestBackup): Prom
   try {
     await write()
   } finally {
-    // A VM that somebody has started meanwhile keeps running.
+    // Leave the VM running if someone has started it in the meantime.
     if (canCleanUp(task) && place.node.processes.get(guest.vmid)?.qmpstatus === 'prelaunch') {
       task.log('INFO: stopping kvm after backup task')
       kill(place, guest.vmid)
@@ -67,7 +76,7 @@ async function backUpStoppedVm({ place, task, guest, write }: GuestBackup): Prom
   }
 }
 
-/** The VM runs again before its disks are read. The shutdown is a task of root@pam, the start is none. */
+/** Shuts the VM down and starts it again. The shutdown appears as a task of `root@pam`, but the start has no task. */
 async function restartVm(backup: GuestBackup): Promise<void> {
   const { place, task, guest } = backup
   task.log('INFO: stopping virtual guest')
@@ -90,6 +99,7 @@ async function pauseVm(backup: GuestBackup): Promise<void> {
   }
 }
 
+/** Waits for `seconds`, while a placeholder task of the given type, owned by `root@pam`, shows in the task list. */
 async function waitInRootTask({ place, task, guest }: GuestBackup, type: string, seconds: number): Promise<void> {
   const spec = { type, id: String(guest.vmid), user: 'root@pam', tag: 'qm' }
   startTask(place.sim, place.node, spec, (child) => child.sleep(seconds))

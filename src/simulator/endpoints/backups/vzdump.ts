@@ -1,9 +1,12 @@
 /**
- * `vzdump`: one task backs up all guests of a call. After an error the others are still backed up, and the task ends
- * with `job errors`. Recorded in test/recordings/daily/backup.jsonl.gz.
+ * Simulates the endpoints of `vzdump`, Proxmox's backup tool, based on the responses recorded in
+ * `test/recordings/daily/backup.jsonl.gz`.
  *
- * vzdump is Proxmox's backup tool. Only the log says which guest failed. Guests of other nodes are skipped, and if none
- * is left the call answers `OK` instead of a task id. vzdump-guest.ts backs up each guest; old backups are not pruned.
+ * A single task backs up all the guests in a request, using `vzdump-guest.ts` for each. If one guest fails, the others
+ * are still backed up and the task ends with `job errors`. Only the task log says which guest failed.
+ *
+ * Guests on other nodes are skipped. If that leaves none, the request returns `OK` instead of a task ID (unless it has
+ * `all`). Old backups aren't pruned.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -19,7 +22,7 @@ import { volumesForBackup } from './backup-jobs.ts'
 import { backUpGuest } from './vzdump-guest.ts'
 
 export const routes: Routes = {
-  'POST /nodes/{node}/vzdump': backup,
+  'POST /nodes/{node}/vzdump': startBackup,
   'GET /nodes/{node}/vzdump/defaults': ({ params }) => ({
     storage: params.storage,
     dumpdir: '/var/lib/vz/dump',
@@ -45,13 +48,17 @@ export const routes: Routes = {
   'GET /nodes/{node}/vzdump/extractconfig': extractConfig,
 }
 
-/** The configuration file in a backup: the description as comments, the sorted keys, then the raw LXC lines. */
+/**
+ * Returns the guest's configuration file as stored in a backup: the description as comments, the settings sorted by
+ * key, and then a container's raw LXC lines or a VM's disk map.
+ */
 function extractConfig(ctx: Context): string {
   const { entry, volume } = requireVolume(ctx, ctx.str('volume'))
   checkVolumeAccess(ctx, entry.storage, volume)
 
   const { description, lxc, ...keys } = volume.archived ?? {}
   const splitLines = (text: string | number | undefined): string[] => text?.toString().trimEnd().split('\n') ?? []
+  // Percent-encode `%`, `:` and everything outside of printable ASCII.
   const comments = splitLines(description).map((line) => `#${line.replace(/[^ -~]+|[%:]/g, encodeURIComponent)}`)
   const settings = Object.keys(keys)
     .sort()
@@ -59,7 +66,10 @@ function extractConfig(ctx: Context): string {
   return [...comments, ...settings, ...splitLines(lxc), ...listDiskMaps(keys)].map((line) => `${line}\n`).join('')
 }
 
-/** The backup of a VM has a comment for each disk whose data it contains. A disk with `backup=0` keeps only its setting. */
+/**
+ * Returns a `#qmdump#map` comment for each disk whose data is in a VM's backup. A disk with `backup=0` gets none,
+ * although its setting stays in the configuration. Returns nothing for a container.
+ */
 function listDiskMaps(keys: ConfigKeys): string[] {
   if (keys.rootfs !== undefined) return []
 
@@ -72,13 +82,14 @@ function listDiskMaps(keys: ConfigKeys): string[] {
   })
 }
 
-function backup(ctx: Context): Json {
+function startBackup(ctx: Context): Json {
   const { config, node } = ctx
   const storage = ctx.optStr('storage')
   if (storage !== undefined) ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   const requestedVmids = readVmids(ctx)
   for (const vmid of requestedVmids) ctx.check(`/vms/${vmid}`, 'VM.Backup')
 
+  // Keep VMIDs that don't exist, so that the task reports them as failed.
   const vmids = requestedVmids.filter((vmid) => (config.guests.get(vmid)?.node ?? node.name) === node.name)
   if (vmids.length === 0 && !ctx.flag('all')) return 'OK'
 
@@ -123,13 +134,14 @@ function checkStorage(ctx: Context, storage: string) {
   throw fail(`${noInformation}: can't use storage '${storage}' for backups - wrong content type`)
 }
 
+/** Formats the request's parameters as command-line options for the log, such as `--mode snapshot --storage local`. */
 const renderOptions = ({ params }: Context) =>
   Object.entries(params)
     .filter(([name]) => name !== 'vmid')
     .map(([name, value]) => `--${name} ${/^[\w./:,=-]+$/.test(String(value)) ? value : `'${value}'`}`)
     .join(' ')
 
-/** An error is only logged, unless the whole task was stopped. */
+/** Backs up one guest. Logs an error instead of throwing it, unless the whole task has been aborted. */
 async function tryBackUp(ctx: Context, task: TaskHandle, vmid: number, storage: string): Promise<'saved' | 'failed'> {
   const now = () => ctx.sim.clock.now()
   const startedAt = now()

@@ -1,9 +1,12 @@
 /**
- * What Proxmox checks before a call reaches Ceph, with its errors.
+ * Helpers for the simulated Ceph endpoints, mainly the checks that Proxmox makes before a request reaches Ceph.
  *
- * The error tells how far Ceph is set up, and clients rely on that: `binary not installed` without packages, `not
- * initialized` without ceph.conf, `rados_connect failed` without a monitor, and `got timeout` after five seconds while
- * the monitors have no majority or hold an election.
+ * The error messages have to match Proxmox's, because clients use them to detect how far Ceph has been set up:
+ *
+ * - `binary not installed`: the node doesn't have the Ceph packages.
+ * - `not initialized`: there is no `ceph.conf`.
+ * - `rados_connect failed`: there is no monitor yet.
+ * - `got timeout`, after five seconds: the monitors have no majority or are holding an election.
  */
 import { BlockList, isIPv6 } from 'node:net'
 import { fail } from '../../base/fault.ts'
@@ -19,16 +22,19 @@ export function checkInstalled({ node }: NodeContext, binary: string): void {
   if (!node.cephPackages) throw fail(`binary not installed: /usr/bin/${binary}`)
 }
 
-/** For calls that only need ceph.conf. */
-export function configuredCeph(place: NodeContext): Ceph {
-  checkInstalled(place, 'ceph-mon')
-  const { ceph } = place.node.config
+/**
+ * Returns the up-to-date Ceph state for requests that only need `ceph.conf` and no connection to the monitors. Throws
+ * if Ceph isn't installed or initialized.
+ */
+export function configuredCeph(context: NodeContext): Ceph {
+  checkInstalled(context, 'ceph-mon')
+  const { ceph } = context.node.config
   if (!ceph) throw fail("pveceph configuration not initialized - missing '/etc/pve/ceph.conf', missing '/etc/pve/ceph'")
-  updateCeph(place.sim, ceph)
+  updateCeph(context.sim, ceph)
   return ceph
 }
 
-/** Whether the monitors answer. If they exist but do not, this returns only after Proxmox's timeout. */
+/** Returns whether the monitors respond. If they exist but don't respond, it first waits for Proxmox's timeout. */
 export async function reachesMonitors({ sim, node }: NodeContext, ceph: Ceph): Promise<boolean> {
   if (ceph.monitors.length === 0) return false
   if (node.network === 'up' && ceph.quorum.length > 0 && ceph.updatedAt >= ceph.electionEndsAt) return true
@@ -36,27 +42,29 @@ export async function reachesMonitors({ sim, node }: NodeContext, ceph: Ceph): P
   return false
 }
 
-export async function connect(place: NodeContext): Promise<Ceph> {
-  const ceph = configuredCeph(place)
+/** Returns the Ceph state, or throws Proxmox's error if Ceph isn't set up or the monitors don't respond. */
+export async function connect(context: NodeContext): Promise<Ceph> {
+  const ceph = configuredCeph(context)
   if (ceph.monitors.length === 0) throw fail('rados_connect failed - No such file or directory')
-  if (!(await reachesMonitors(place, ceph))) throw fail('got timeout')
+  if (!(await reachesMonitors(context, ceph))) throw fail('got timeout')
   return ceph
 }
 
-/** For the figures that only the active manager has. */
-export async function connectToManager(place: NodeContext): Promise<Ceph> {
-  const ceph = await connect(place)
+/** Like `connect`, but also requires the active manager to respond, for statistics that only the manager has. */
+export async function connectToManager(context: NodeContext): Promise<Ceph> {
+  const ceph = await connect(context)
   const [active] = ceph.managers
-  if (active && isAnswering(place.sim, active)) return ceph
-  await place.sim.clock.pause(TIMEOUT_SECONDS)
+  if (active && isAnswering(context.sim, active)) return ceph
+  await context.sim.clock.pause(TIMEOUT_SECONDS)
   throw fail('got timeout')
 }
 
-/** The node's addresses in a network of Ceph. Without a network Ceph uses the node's main address. */
+/** Returns the node's addresses within the network `cidr`. If `cidr` is empty, Ceph uses the node's main address. */
 export function addressesIn(node: SimNode, cidr: string): string[] {
   if (cidr === '') return [node.ip]
   const [base = '', prefix] = cidr.split('/')
   const family = isIPv6(base) ? 'ipv6' : 'ipv4'
+  // `BlockList` only serves as a subnet matcher here.
   const network = new BlockList()
   network.addSubnet(base, Number(prefix), family)
   return node.interfaces
@@ -65,6 +73,10 @@ export function addressesIn(node: SimNode, cidr: string): string[] {
     .filter((address) => network.check(address, family))
 }
 
+/**
+ * Returns the version fields for a daemon. If its node has been reinstalled, `lostWith` has the version that the daemon
+ * last ran, which Ceph keeps reporting.
+ */
 export function versionKeys(sim: SimCluster, daemon: CephDaemon): Record<string, string> {
   const { version, release } = daemon.lostWith ?? getDaemonNode(sim, daemon).cephPackages!
   return {

@@ -1,9 +1,12 @@
 /**
- * ceph.conf and the flags of the OSD map.
+ * Simulates the endpoints for `ceph.conf` and Ceph's cluster-wide OSD flags.
  *
- * `init` is the first step of a Ceph setup, after the packages: it writes ceph.conf, and starts no daemon. The flags
- * change how Ceph treats its OSDs (the daemons of disks); for example, `noout` keeps it from rebuilding the data of one
- * that is down. Proxmox sets a single flag within the call, but several flags in a task.
+ * `init` is the first step of a Ceph setup after installing the packages. It writes `ceph.conf` but doesn't start any
+ * daemon.
+ *
+ * The flags change how Ceph treats its OSDs (one daemon per disk). For example, `noout` stops it from rebuilding the
+ * data of an OSD that is down. As in Proxmox, the endpoint for a single flag applies the change immediately, while the
+ * one for several flags starts a task.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -22,7 +25,10 @@ export const routes: Routes = {
   'PUT /cluster/ceph/flags/{flag}': (ctx) => changeFlag(ctx, ctx.str('flag'), ctx.flag('value') ? 'set' : 'unset'),
 }
 
-/** A second call keeps the sizes and overwrites the networks. */
+/**
+ * Creates `ceph.conf`. Calling it again keeps the default pool sizes, but overwrites the networks if `network` is
+ * given.
+ */
 function init(ctx: Context): Promise<void> {
   if (!ctx.node.cephPackages) throw fail("Ceph Nautilus required - please run 'pveceph install'")
 
@@ -45,7 +51,7 @@ function init(ctx: Context): Promise<void> {
 function showConfig(ctx: Context): string {
   const ceph = configuredCeph(ctx)
   return [
-    section('global', {
+    formatSection('global', {
       auth_client_required: 'cephx',
       auth_cluster_required: 'cephx',
       auth_service_required: 'cephx',
@@ -57,12 +63,13 @@ function showConfig(ctx: Context): string {
       osd_pool_default_size: ceph.defaultSize,
       public_network: ceph.publicNetwork,
     }),
-    section('client', { keyring: '/etc/pve/priv/$cluster.$name.keyring' }),
-    ...ceph.monitors.map(({ name, address }) => section(`mon.${name}`, { public_addr: address })),
+    formatSection('client', { keyring: '/etc/pve/priv/$cluster.$name.keyring' }),
+    ...ceph.monitors.map(({ name, address }) => formatSection(`mon.${name}`, { public_addr: address })),
   ].join('')
 }
 
-function section(name: string, settings: Record<string, string | number>): string {
+/** Formats one section of `ceph.conf`, leaving out empty values. */
+function formatSection(name: string, settings: Record<string, string | number>): string {
   const lines = Object.entries(settings)
     .filter(([, value]) => value !== '')
     .map(([key, value]) => `\t${key} = ${value}\n`)

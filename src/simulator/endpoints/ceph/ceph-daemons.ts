@@ -1,11 +1,12 @@
 /**
- * Monitors and managers, and starting and stopping any daemon of Ceph.
+ * Simulates the endpoints that list, create and destroy Ceph monitors and managers, and those that start or stop any
+ * Ceph daemon.
  *
- * Monitors keep Ceph's cluster map and need a majority; one manager is active, and the others stand by. Creating the
- * first monitor also creates a manager, in a task of its own.
+ * Monitors keep Ceph's cluster map and need a majority to work. One manager is active, and the others are on standby.
+ * Creating the first monitor also creates a manager, in a separate task.
  *
- * A trap of Proxmox is imitated on purpose: if two first monitors are created at the same time, both tasks end OK, but
- * the second has founded its own cluster and never joins (`split`).
+ * We deliberately imitate a race condition in Proxmox: if two nodes create the first monitor at the same time, both
+ * tasks succeed, but the second monitor founds its own cluster and never joins (`membership: 'split'`).
  */
 
 import { fail } from '../../base/fault.ts'
@@ -29,6 +30,7 @@ export const routes: Routes = {
   'POST /nodes/{node}/ceph/restart': (ctx) => controlService(ctx, 'restart'),
 }
 
+/** Returns the fields shared by monitors and managers. `lostWith` means that a reinstall has removed the service. */
 function serviceKeys({ name, node, lostWith }: CephDaemon): Record<string, Json> {
   if (lostWith) return { name, host: node }
   return { name, host: node, service: true, direxists: true }
@@ -52,7 +54,7 @@ async function listMonitors(ctx: Context): Promise<Json> {
 
 async function createMonitor(ctx: Context): Promise<string> {
   const ceph = configuredCeph(ctx)
-  // Proxmox decides this before it takes the lock, so two monitors can both found a cluster.
+  // Proxmox checks this before it acquires the lock, which is why two monitors can both found a cluster.
   const isFirst = ceph.monitors.length === 0
   if (!isFirst && !(await reachesMonitors(ctx, ceph)))
     throw fail('Could not connect to ceph cluster despite configured monitors')
@@ -80,14 +82,18 @@ async function createMonitor(ctx: Context): Promise<string> {
   })
 }
 
+/**
+ * Returns the requested `mon-address`, or else the node's only address in Ceph's public network. Throws if the node
+ * doesn't have the requested address in that network, or if there isn't exactly one to choose.
+ */
 function chooseMonitorAddress(ctx: Context, { publicNetwork }: Ceph): string {
   const { name } = ctx.node
   const addresses = addressesIn(ctx.node, publicNetwork)
 
-  const [wanted] = ctx.list('mon-address')
-  if (wanted !== undefined) {
-    if (publicNetwork === '' || addresses.includes(wanted)) return wanted
-    throw fail(`Specified monitor IP '${wanted}' not configured or up on ${name}!`)
+  const [requestedAddress] = ctx.list('mon-address')
+  if (requestedAddress !== undefined) {
+    if (publicNetwork === '' || addresses.includes(requestedAddress)) return requestedAddress
+    throw fail(`Specified monitor IP '${requestedAddress}' not configured or up on ${name}!`)
   }
 
   if (addresses.length === 0)
@@ -165,7 +171,10 @@ function destroyManager(ctx: Context): string {
   })
 }
 
-/** The service is one daemon (`osd.2`), those of a kind (`osd`), or all of the node (`ceph`). */
+/**
+ * Starts a task that starts, stops or restarts daemons on this node. The `service` parameter selects one daemon
+ * (`osd.2`), all daemons of a kind (`osd`), or all of them (`ceph`, the default).
+ */
 function controlService(ctx: Context, verb: 'start' | 'stop' | 'restart'): string {
   const ceph = configuredCeph(ctx)
   const service = ctx.optStr('service') ?? 'ceph'
@@ -176,7 +185,7 @@ function controlService(ctx: Context, verb: 'start' | 'stop' | 'restart'): strin
 
     const daemons = Object.entries<CephDaemon[]>({ mon: ceph.monitors, mgr: ceph.managers, osd: ceph.osds })
       .filter(([key]) => kind === 'ceph' || kind === key)
-      .flatMap(([, ofKind]) => ofKind)
+      .flatMap(([, daemonsOfKind]) => daemonsOfKind)
       .filter((daemon) => daemon.node === ctx.node.name && (name === undefined || daemon.name === name))
     if (name !== undefined && daemons.length === 0 && verb !== 'stop') {
       throw fail(`command '/bin/systemctl ${verb} ceph-${kind}@${name}' failed: exit code 1`)

@@ -1,9 +1,10 @@
 /**
- * `/nodes/{node}/ceph/osd`. An OSD has one whole disk: separate devices for its database and log are not simulated.
+ * Simulates the `/nodes/{node}/ceph/osd` endpoints. An OSD is Ceph's storage daemon for one disk. It is "up" while it
+ * runs and "in" while Ceph assigns data to it, and Proxmox only destroys an OSD that is neither. Here, each OSD uses
+ * one whole disk. Separate devices for its database and log aren't simulated.
  *
- * An OSD is Ceph's storage daemon for one disk. It is "up" while it runs and "in" while Ceph assigns data to it, and
- * Proxmox destroys only one that is neither. Two traps of Proxmox are imitated: the task that creates an OSD ends
- * seconds before the OSD is up, and the task that destroys one ends OK even if wiping the disk fails.
+ * We deliberately imitate two pitfalls of Proxmox: the task that creates an OSD finishes seconds before the OSD is up,
+ * and the task that destroys an OSD succeeds even if wiping the disk fails.
  */
 
 import { badParams, fail, PveFault } from '../../base/fault.ts'
@@ -33,6 +34,7 @@ export const routes: Routes = {
 
 const findOsd = (ctx: Context, { osds }: Ceph): Osd | undefined => osds.find(({ id }) => id === ctx.optNum('osdid'))
 
+/** Returns Ceph's CRUSH tree, whose inner nodes ("buckets") are roots, hosts and the like, with the OSDs as leaves. */
 async function showTree(ctx: Context): Promise<Json> {
   const ceph = await connectToManager(ctx)
 
@@ -40,7 +42,7 @@ async function showTree(ctx: Context): Promise<Json> {
     const children = buckets.map(showBucket)
     for (const osd of osds) {
       const row = showOsd(ctx, ceph, osd)
-      // Proxmox gives the name of the bucket, whatever the machine is called.
+      // Proxmox reports the bucket's name as the host, even if the machine has a different name.
       if (type === 'host') row.host = name
       children.push(row)
     }
@@ -71,7 +73,10 @@ const showOsd = ({ sim }: Context, ceph: Ceph, osd: Osd): Record<string, Json> =
   ...showStatistics(ceph, osd),
 })
 
-/** Proxmox shows 1 KiB for an OSD that reports no size, so that it need not divide by zero. */
+/**
+ * Returns an OSD's usage and latency, or nothing if it is both down and out. If it is only one of the two, it reports
+ * no size, and Proxmox shows 1 KiB to avoid dividing by zero.
+ */
 function showStatistics(ceph: Ceph, osd: Osd): Record<string, number> {
   if (!osd.isUp && !isIn(osd)) return {}
   if (!osd.isUp || !isIn(osd))
@@ -130,7 +135,7 @@ async function createOsd(ctx: Context): Promise<string> {
     task.log(`wiping block device ${disk.devpath}`)
     await task.sleep(8)
 
-    // Another task may have taken the disk meanwhile.
+    // Check again, because another task may have claimed the disk in the meantime.
     eraseDisk(requireUnusedDisk(ctx))
     const osd = addOsd(ctx, ceph, disk)
     osd.deviceClass = ctx.optStr('crush-device-class') ?? osd.deviceClass
@@ -140,6 +145,7 @@ async function createOsd(ctx: Context): Promise<string> {
   })
 }
 
+/** Throws if the request asks for a separate database or log device, or sets `osds-per-device`. */
 function checkOneDevice({ params }: Context): void {
   const unsupported = ['db_dev', 'wal_dev', 'osds-per-device'].find((name) => name in params)
   if (unsupported === undefined) return
@@ -164,13 +170,13 @@ async function markOsd(ctx: Context, placement: 'in' | 'out'): Promise<void> {
   updateCeph(ctx.sim, ceph)
 }
 
-/** Like Proxmox, this destroys the last copy of data without a warning. */
+/** Starts a task that removes an OSD. Like Proxmox, this destroys the last copy of some data without a warning. */
 async function destroyOsd(ctx: Context): Promise<string> {
   const ceph = await connect(ctx)
   const osd = findOsd(ctx, ceph)
   const name = `osd.${ctx.str('osdid')}`
 
-  // Proxmox goes by the CRUSH tree here, not by the machine.
+  // Proxmox decides which node owns the OSD from the CRUSH tree, not from the machine that it runs on.
   const parent = osd && bucketsOf(osd).at(-1)
   if (!osd || parent?.type !== 'host' || parent.name !== ctx.node.name) {
     throw fail(

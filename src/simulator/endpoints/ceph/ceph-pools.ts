@@ -1,9 +1,11 @@
 /**
- * `/nodes/{node}/ceph/pool`. Erasure-coded pools are listed, but cannot be created here.
+ * Simulates the `/nodes/{node}/ceph/pool` endpoints. Erasure-coded pools are listed, but can't be created.
  *
- * A Ceph pool keeps `size` copies of its data and serves it while `min_size` of them are up. It is divided into
- * `pg_num` placement groups. Proxmox first creates the pool and then applies the settings one by one, so a task that
- * fails on a setting leaves the pool behind. With `add_storages` it also adds a storage of the same name.
+ * A Ceph pool keeps `size` copies of its data and serves it while at least `min_size` of them are up. The data is
+ * divided into `pg_num` placement groups.
+ *
+ * Proxmox first creates a pool and then applies its settings one by one, so a task that fails on a setting leaves the
+ * pool behind. With `add_storages`, it also adds a Proxmox storage with the same name.
  */
 
 import { fail, PveFault } from '../../base/fault.ts'
@@ -50,7 +52,7 @@ const showPool = (ceph: Ceph, pool: CephPool): Json => ({
   crush_rule_name: ruleOf(pool).name,
   application_metadata: { [pool.application]: {} },
   bytes_used: getUsedBytes(pool.backing) * rawRateOf(pool),
-  // Despite its name, this goes from 0 to 1.
+  // Despite its name, this is a fraction from 0 to 1.
   percent_used: getUsedBytes(pool.backing) / Math.max(1, pool.backing.total),
 })
 
@@ -60,7 +62,7 @@ function requirePool({ pools }: Ceph, name: string): CephPool {
   return pool
 }
 
-/** For a pool that exists, this overwrites the settings and ends OK. */
+/** Starts a task that creates a pool. If the pool already exists, the task overwrites its settings without an error. */
 async function createPool(ctx: Context): Promise<string> {
   configuredCeph(ctx)
   const name = ctx.str('name')
@@ -81,15 +83,16 @@ async function createPool(ctx: Context): Promise<string> {
   })
 }
 
+/** Adds a pool. Throws if the copies of all placement groups would then exceed the limit per OSD. */
 function newPool(ctx: Context, ceph: Ceph): CephPool {
   const groupCount = ctx.optNum('pg_num') ?? DEFAULTS.pg_num
-  const total = groupCount * ceph.defaultSize + sum(ceph.pools.map(({ groups, size }) => groups.length * size))
+  const groupCopyCount = groupCount * ceph.defaultSize + sum(ceph.pools.map(({ groups, size }) => groups.length * size))
   const osdCount = Math.max(3, ceph.osds.filter(isIn).length)
   const limit = MAX_GROUPS_PER_OSD * osdCount
 
-  if (total > limit) {
+  if (groupCopyCount > limit) {
     throw fail(
-      `error with 'osd pool create': mon_cmd failed -  pg_num ${groupCount} size ${ceph.defaultSize} would mean ${total} total pgs, ` +
+      `error with 'osd pool create': mon_cmd failed -  pg_num ${groupCount} size ${ceph.defaultSize} would mean ${groupCopyCount} total pgs, ` +
         `which exceeds max ${limit} (mon_max_pg_per_osd ${MAX_GROUPS_PER_OSD} * num_in_osds ${osdCount})`,
     )
   }
@@ -105,21 +108,25 @@ function addStorage(ctx: Context, pool: CephPool): Promise<void> {
   })
 }
 
-/** A refused setting fails the task at its end. The pool stays, with the other settings applied. */
+/** Applies each setting that Ceph accepts, and then throws if any were rejected. Nothing is rolled back. */
 function applySettings(task: Worker, pool: CephPool, settings: Params): void {
-  const refusedKeys: string[] = []
+  const rejectedKeys: string[] = []
   for (const key of ['size', 'application', 'crush_rule', 'min_size', 'pg_autoscale_mode', 'pg_num']) {
     if (!(key in settings)) continue
 
     const value = String(settings[key])
     task.log(`pool ${pool.name}: applying ${key} = ${value}`)
     if (isAccepted(pool, key, value)) applySetting(pool, key, value)
-    else refusedKeys.push(key)
+    else rejectedKeys.push(key)
   }
 
-  if (refusedKeys.length > 0) throw fail(`Could not set: ${refusedKeys.join(', ')}`)
+  if (rejectedKeys.length > 0) throw fail(`Could not set: ${rejectedKeys.join(', ')}`)
 }
 
+/**
+ * Returns whether Ceph would accept the setting. It rejects lowering `size` to 1, a `min_size` above `size`, and any
+ * CRUSH rule other than the default one.
+ */
 function isAccepted(pool: CephPool, key: string, value: string): boolean {
   if (key === 'size') return Number(value) > 1 || pool.size === 1
   if (key === 'min_size') return Number(value) <= pool.size

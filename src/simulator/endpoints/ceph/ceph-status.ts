@@ -1,9 +1,9 @@
 /**
- * The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons.
+ * Simulates the endpoints that report Ceph's status, CRUSH map and releases, and the versions and hosts of its daemons.
  *
- * Proxmox passes the JSON of `ceph status` on, so the keys are Ceph's: `monmap` for the monitors, `osdmap` for the OSDs
- * (the daemons of disks), and `pgmap` for the placement groups, into which the pools are divided. Only a part of Ceph's
- * keys is simulated.
+ * Proxmox passes on the JSON output of `ceph status`, so the keys are Ceph's own: `monmap` for the monitors, `osdmap`
+ * for the OSDs (one daemon per disk), and `pgmap` for the placement groups that pools are divided into. Only some of
+ * Ceph's keys are simulated.
  */
 
 import { sha1Hex } from '../../base/random.ts'
@@ -29,6 +29,7 @@ export const routes: Routes = {
   'GET /nodes/{node}/ceph/releases': listReleases,
 }
 
+/** The maximum number of detail lines per health check. */
 const MAX_DETAILS = 50
 
 async function showStatus(ctx: Context): Promise<Json> {
@@ -61,6 +62,7 @@ async function showStatus(ctx: Context): Promise<Json> {
   }
 }
 
+/** Formats the health checks. Muted checks are listed, but don't affect the overall status. */
 function showHealth(ceph: Ceph): Json {
   const checks = healthChecks(ceph)
   const isMuted = (code: string): boolean => ceph.mutedChecks?.includes(code) ?? false
@@ -101,7 +103,9 @@ function spaceFigures(ceph: Ceph): Record<string, number> {
   }
 }
 
-/** Ceph leaves these out while they are zero. */
+/**
+ * Returns the statistics on degraded, misplaced, inactive and recovering data. Like Ceph, omits those that are zero.
+ */
 function recoveryFigures(ceph: Ceph): Record<string, number> {
   const figures: Record<string, number> = {}
   const copies = countCopies(ceph)
@@ -124,15 +128,15 @@ function recoveryFigures(ceph: Ceph): Record<string, number> {
 }
 
 async function showMetadata(ctx: Context): Promise<Json> {
-  const node: Record<string, Json> = {}
+  const versionsByNode: Record<string, Json> = {}
   for (const { name, cephPackages } of clusterNodes(ctx.sim, ctx.node)) {
-    // A node reports its version only while /etc/pve/ceph.conf exists.
+    // A node only reports its version if `/etc/pve/ceph.conf` exists.
     if (!cephPackages || !ctx.node.config.ceph) continue
     const { version } = cephPackages
-    node[name] = { version: { str: version, parts: version.split('.') }, buildcommit: sha1Hex(version) }
+    versionsByNode[name] = { version: { str: version, parts: version.split('.') }, buildcommit: sha1Hex(version) }
   }
 
-  if (ctx.optStr('scope') === 'versions') return { node }
+  if (ctx.optStr('scope') === 'versions') return { node: versionsByNode }
 
   const { monitors, managers, osds } = await connect(ctx)
   const describe = (daemon: CephDaemon): Record<string, string> => ({
@@ -143,7 +147,7 @@ async function showMetadata(ctx: Context): Promise<Json> {
     Object.fromEntries(daemons.map((daemon) => [`${daemon.name}@${daemon.node}`, describe(daemon)]))
 
   return {
-    node,
+    node: versionsByNode,
     mon: byId(monitors),
     mgr: byId(managers),
     mds: {},

@@ -1,9 +1,11 @@
 /**
- * `/nodes/{node}/qemu/{vmid}/cloudinit`: what the cloud-init drive tells the system of a VM. Changes reach the drive of
- * a running VM only when it is written again. Recorded in test/recordings/daily/cloudinit.jsonl.gz.
+ * Simulates the `/nodes/{node}/qemu/{vmid}/cloudinit` endpoints, based on the responses recorded in
+ * `test/recordings/daily/cloudinit.jsonl.gz`.
  *
- * Cloud-init configures a VM at boot from a small CD image, which Proxmox generates from keys such as `ciuser` and
- * `ipconfig0`. No image exists here: the keys of the running process stand for what is on it.
+ * Cloud-init configures a VM at boot from a small CD image, which Proxmox generates from settings such as `ciuser` and
+ * `ipconfig0`. Changing a setting doesn't affect a running VM's image until it is regenerated.
+ *
+ * The simulator has no image. Instead, the settings stored with the running process represent its contents.
  */
 
 import { parseProperties } from '../../base/properties.ts'
@@ -22,6 +24,7 @@ export const routes: Routes = {
   'GET /nodes/{node}/qemu/{vmid}/cloudinit/dump': dump,
 }
 
+/** Lists each setting with its `value` on the drive, plus the configured value as `pending` if that differs. */
 function listSettings(ctx: Context) {
   const configured = findGuest(ctx, ctx.vmid).keys
   const onDrive = ctx.node.processes.get(ctx.vmid)?.keys ?? configured
@@ -34,6 +37,7 @@ function listSettings(ctx: Context) {
   }))
 }
 
+/** Copies the configured cloud-init settings to the running process. Does nothing if the VM is stopped. */
 function regenerateDrive(ctx: Context) {
   const { keys } = findGuest(ctx, ctx.vmid)
   const process = ctx.node.processes.get(ctx.vmid)
@@ -44,6 +48,7 @@ function regenerateDrive(ctx: Context) {
   process.keys = Object.fromEntries([...otherSettings, ...cloudinitSettings])
 }
 
+/** Returns one of the generated files: the user data, the network data, or otherwise the metadata. */
 function dump(ctx: Context): string {
   const { keys } = findGuest(ctx, ctx.vmid)
   const type = ctx.str('type')
@@ -85,7 +90,7 @@ function renderNetworkData(keys: ConfigKeys): string {
   return `${lines.join('\n')}\n`
 }
 
-/** The network card `netN` gets its address from the key `ipconfigN`. */
+/** Renders the YAML lines for the network card `netN`, whose address comes from the setting `ipconfigN`. */
 function renderInterface(keys: ConfigKeys, netKey: string): string[] {
   const index = netKey.slice('net'.length)
   const { ip, gw } = parseProperties(String(keys[`ipconfig${index}`] ?? ''))
@@ -111,7 +116,7 @@ function renderSubnet(cidr: string | undefined, gateway: string | undefined): st
   return lines
 }
 
-/** `20` → `255.255.240.0` */
+/** Converts a prefix length to an IPv4 netmask, such as `20` to `255.255.240.0`. */
 function toNetmask(prefixLength: number): string {
   const octets = [0, 8, 16, 24].map((firstBit) => {
     const networkBits = Math.min(8, Math.max(0, prefixLength - firstBit))

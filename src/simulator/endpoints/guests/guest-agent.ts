@@ -1,12 +1,13 @@
 /**
- * The QEMU guest agent. It runs in a VM that was started with the option `agent` and whose system reacts to ACPI
- * requests (qemu-process.ts). Recorded in test/recordings/daily/agent.jsonl.gz.
+ * Simulates the QEMU guest agent, a service inside a VM that Proxmox queries for addresses, file systems and more.
+ * Based on the responses recorded in `test/recordings/daily/agent.jsonl.gz`.
  *
- * The agent is a service inside the VM through which Proxmox asks for addresses, file systems and more. It answers only
- * after the VM has booted, and not while the VM is paused or cannot reach a disk.
+ * A simulated VM has an agent if it has the `agent` option and an operating system, meaning that it reacts to ACPI
+ * requests (see `qemu-process.ts`). The agent only responds once the VM has booted, and not while the VM is paused or
+ * can't reach one of its disks.
  *
- * The answers are invented and name Debian 13 as the system. Commands such as `shutdown` and `fsfreeze-freeze` are
- * accepted but have no effect.
+ * The data in the responses is made up, and describes a Debian 13 system. Commands such as `shutdown` and
+ * `fsfreeze-freeze` are accepted but have no effect.
  */
 import { fail } from '../../base/fault.ts'
 import { parseProperties } from '../../base/properties.ts'
@@ -104,9 +105,13 @@ export const routes: Routes = {
   [`POST ${AGENT_PATH}/file-write`]: async (ctx) => writeFile(ctx, await requireAgent(ctx)),
 }
 
+/** How long after the start of the boot the agent becomes available. */
 const BOOT_SECONDS = 8
 
-/** Proxmox waits three seconds for an answer. */
+/**
+ * Returns the VM's process if its agent responds, and throws otherwise. If the VM is running but the agent doesn't
+ * respond, the error comes after Proxmox's three-second timeout.
+ */
 async function requireAgent(ctx: Context): Promise<GuestProcess> {
   const { vmid, keys } = findGuest(ctx, ctx.vmid)
   if (!hasAgent(keys)) throw fail('No QEMU guest agent configured')
@@ -122,7 +127,7 @@ async function requireAgent(ctx: Context): Promise<GuestProcess> {
   throw fail('QEMU guest agent is not running')
 }
 
-/** The recorded list was empty. The keys of a row are those of QEMU's `GuestFilesystemInfo`. */
+/** Formats a file system like QEMU's `GuestFilesystemInfo`. We follow that type because the recorded list was empty. */
 function showFileSystem({ mountpoint, device, type, drive, usedBytes, totalBytes }: GuestFileSystem): Json {
   const address: Record<string, Json> = {
     'bus-type': drive.replace(/\d+$/, ''),
@@ -136,11 +141,14 @@ function showFileSystem({ mountpoint, device, type, drive, usedBytes, totalBytes
   return { name: device, mountpoint, type, 'used-bytes': usedBytes, 'total-bytes': totalBytes, disk: [address] }
 }
 
-/** The address that a network card of this guest gets by DHCP. Those of the nodes are lower. */
+/**
+ * Returns the DHCP address of the guest's network card with the index `card`. It is in the node's /24 network and ends
+ * in 150 to 249, above the addresses of the nodes.
+ */
 export const dhcpAddress = ({ node, vmid }: Context, card: number) =>
   `${node.ip.replace(/\d+$/, '')}${150 + ((vmid + card) % 100)}/24`
 
-/** Fixed addresses are those of cloud-init. Others are from the network of the node. */
+/** Lists the VM's network interfaces. Each card uses its static address from cloud-init, or else a DHCP address. */
 function showInterfaces(ctx: Context, { vmid, keys }: GuestProcess): Json {
   const { netin, netout } = guestFigures(ctx.sim, ctx.node, findGuest(ctx, vmid))
   const cards = Object.keys(keys)
@@ -183,7 +191,7 @@ const showInterface = (
   },
 })
 
-/** `bc:24:11:37:f2:c5` → `fe80::be24:11ff:fe37:f2c5` */
+/** Derives the IPv6 link-local address (EUI-64): `bc:24:11:37:f2:c5` becomes `fe80::be24:11ff:fe37:f2c5`. */
 function linkLocalAddress(mac: string) {
   const [a = 0, b = 0, c = 0, d = 0, e = 0, f = 0] = mac.split(':').map((byte) => Number.parseInt(byte, 16))
   const groups = [((a ^ 2) << 8) | b, (c << 8) | 0xff, 0xfe00 | d, (e << 8) | f]

@@ -1,8 +1,12 @@
-/** Proxmox stores any bridge and VLAN for a guest, and checks them only when it plugs the card in (`tap_plug` in pve-network and pve-common). */
+/**
+ * Simulates the errors that occur when a guest's network card is connected to a bridge. Proxmox accepts any bridge and
+ * VLAN in a guest's configuration, and only checks them when it plugs the card in (see `tap_plug` in pve-network and
+ * pve-common).
+ */
 import { parseProperties } from '../../base/properties.ts'
 import type { SimNode } from '../../model/model.ts'
 
-/** Why the node cannot connect a card such as `virtio,bridge=vnet1,tag=20`, if it cannot. */
+/** Returns the error for connecting a card such as `virtio,bridge=vnet1,tag=20`, or `undefined` if it would work. */
 export function findPlugError({ interfaces, vnets = [] }: SimNode, card: string): string | undefined {
   const { bridge, tag, trunks } = parseProperties(card)
   if (bridge === undefined) return undefined
@@ -13,6 +17,7 @@ export function findPlugError({ interfaces, vnets = [] }: SimNode, card: string)
   const device = interfaces.find(({ iface }) => iface === bridge)
   if (!device) return `bridge '${bridge}' does not exist`
 
+  // A VLAN tag on a Linux bridge that isn't VLAN-aware only works if the bridge has a physical port.
   const needsPort = tag && device.type === 'bridge' && !device.bridge_vlan_aware
   return needsPort && !device.bridge_ports ? `no physical interface on bridge '${bridge}'` : undefined
 }

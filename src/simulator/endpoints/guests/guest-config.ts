@@ -1,9 +1,11 @@
 /**
- * Reads the configuration of VMs and containers.
+ * Simulates the endpoints that read the configuration of a VM or container.
  *
- * A change that cannot be applied to a running guest stays pending until its next start. As in Proxmox, `config`
- * returns the values with these changes applied, unless `current=1` is given; `pending` lists both. The `digest` is a
- * hash that a client can send with a change, so that it fails if somebody else was faster.
+ * A change that can't be applied to a running guest stays pending until its next start. As in Proxmox, `config` returns
+ * the values with the pending changes applied, unless the request has `current=1`. `pending` lists both values.
+ *
+ * Responses include a `digest`, a hash of the configuration. A client can send it along with an update, so that the
+ * update fails if someone else has changed the configuration first.
  */
 
 import type { Json } from '../../base/reply.ts'
@@ -28,7 +30,7 @@ function showConfig(ctx: Context, type: GuestType): Json {
   }
 
   const keys = ctx.flag('current') ? guest.keys : withPending(guest)
-  return { ...toApiKeys(ctx.sim, keys), ...otherKeys(guest) }
+  return { ...toApiKeys(ctx.sim, keys), ...getExtraFields(guest) }
 }
 
 export const showSnapshot = ({ sim }: Context, { keys, description, snaptime, parent }: GuestSnapshot) => ({
@@ -38,13 +40,13 @@ export const showSnapshot = ({ sim }: Context, { keys, description, snaptime, pa
   parent,
 })
 
-/** Keys of the answer that are not in `GuestConfig.keys`. */
-const otherKeys = (guest: GuestConfig) => ({
+/** Returns the response fields that aren't copied directly from `GuestConfig.keys`. */
+const getExtraFields = (guest: GuestConfig) => ({
   digest: guestDigest(guest),
   lock: guest.lock,
   template: guest.template ? 1 : undefined,
   parent: guest.parent,
-  // `keys.lxc` has the raw LXC lines of a container as one text. The API lists them as pairs.
+  // We store a container's raw LXC lines as one string, but the API returns them as `[key, value]` pairs.
   lxc: guest.keys.lxc
     ?.toString()
     .split('\n')
@@ -53,12 +55,13 @@ const otherKeys = (guest: GuestConfig) => ({
 
 function listPending(ctx: Context, type: GuestType): Json {
   const guest = findGuest(ctx, ctx.vmid, type)
-  const values: Record<string, Json | undefined> = { ...toApiKeys(ctx.sim, guest.keys), ...otherKeys(guest) }
+  const values: Record<string, Json | undefined> = { ...toApiKeys(ctx.sim, guest.keys), ...getExtraFields(guest) }
 
   return Object.keys({ ...values, ...guest.pending })
     .filter((key) => values[key] !== undefined || guest.pending[key] !== undefined)
     .map((key) => {
       const pending = guest.pending[key]
+      // `null` means that the key is going to be deleted.
       if (pending === null) return { key, value: values[key], delete: 1 }
       return { key, value: values[key], pending }
     })
