@@ -1,13 +1,14 @@
 /**
- * The entry to config/: reads quorum.yaml, the environment and the signing key, and reports all their faults at once.
+ * Loads Quorum's configuration from quorum.yaml and the environment. This is the entry point to `config/`, and it also
+ * gives access to the signing key.
  *
- * The file passes through these stages: parse the YAML with positions, expand shorthands, fill in `${NAME}` and
- * `${file:PATH}`, check each value against the schema, check values against each other, and assemble the `Config`.
- * Unless the YAML itself is broken, a fault does not stop the later checks, so one run lists them all with line and
- * column.
+ * The file passes through these stages: parse the YAML with positions, expand shorthands, resolve `${NAME}` and
+ * `${file:PATH}` references, validate each value against the schema, check values against each other, and assemble the
+ * `Config`. Unless the YAML itself is broken, an error (a `Fault`) doesn't stop the later checks, so a single run
+ * reports every error with its line and column.
  *
- * Every kind of process reads the same file but gets only the secrets that it uses. The bot, for example, never reads
- * root's password. The "lab" is Quorum on a simulated cluster, and needs no file.
+ * Every kind of process (`role`) reads the same file but only gets the secrets that it uses. The bot, for example,
+ * never reads root's password. The `lab` role runs Quorum against a simulated cluster and doesn't need a file.
  */
 
 import { statSync } from 'node:fs'
@@ -37,13 +38,13 @@ export type { ProcessRole } from './config/secret-places.ts'
 export interface LoadOptions {
   role: ProcessRole
   env?: Env | undefined
-  /** Default: `QUORUM_CONFIG`, else `./quorum.yaml`, which the lab does not read. */
+  /** The configuration file. Defaults to `QUORUM_CONFIG`, and then to `./quorum.yaml` unless the role is `lab`. */
   path?: string
 }
 
 /**
- * Reads the configuration for one kind of process, with the secrets that it uses.
- * @throws ConfigFaults with all faults of the file and the environment
+ * Loads the configuration for one kind of process, including only the secrets that this process uses.
+ * @throws ConfigFaults with every error found in the file and the environment
  */
 export function loadConfig({ role, env = process.env, path }: LoadOptions): Config {
   const { environment, faults } = examineEnvironment(env)
@@ -61,7 +62,7 @@ export function loadConfig({ role, env = process.env, path }: LoadOptions): Conf
   return assemble(parsed.contents, { file, role, port: environment.port, webHost: environment.webHost })
 }
 
-/** The configuration of a lab without a file: it connects to the chats whose tokens are set. */
+/** The YAML used for a lab that has no configuration file. It connects to the chats whose tokens are set. */
 const tokensFromEnvironment = `
 chat:
   slack: { botToken: \${SLACK_BOT_TOKEN}, appToken: \${SLACK_APP_TOKEN}, signingSecret: \${SLACK_SIGNING_SECRET} }
@@ -77,6 +78,7 @@ const hintsByFileProblem = {
     'Run quorum setup, copy examples/quorum.yaml to ./quorum.yaml, or set QUORUM_CONFIG to the path of yours.',
 }
 
+/** Returns the file's text. If the file can't be read, adds an error to `faults` and returns `undefined`. */
 function readConfigFile(file: string, faults: Fault[]): string | undefined {
   const read = readTextFile(file, maxConfigBytes)
   if ('text' in read) return read.text
@@ -85,24 +87,28 @@ function readConfigFile(file: string, faults: Fault[]): string | undefined {
   return undefined
 }
 
+/** Parses and validates the YAML. The result only has `contents` if there are no errors. */
 function parseConfig(text: string, role: ProcessRole, env: Env, folder: string) {
   const { source, faults } = readSource(text)
   if (!source) return { faults }
 
-  const unfilledData = expandShorthands(source.data ?? {})
-  const { data, findings } = fillReferences(unfilledData, { env, folder, role })
-  const unfilledPaths = new Set(findings.map(({ path }) => pathText(path)))
+  const unresolvedData = expandShorthands(source.data ?? {})
+  const { data, findings } = fillReferences(unresolvedData, { env, folder, role })
+  const unresolvedPaths = new Set(findings.map(({ path }) => pathText(path)))
 
   const result = fileSchema(role, folder).safeParse(data, { reportInput: true })
   const issues = (result.error?.issues ?? []).flatMap((issue) => issueToFaults(issue, source))
-  const crossFaults = [...findings, ...crossChecks(data, unfilledData, role)].map((finding) => toFault(finding, source))
+  const crossFaults = [...findings, ...crossChecks(data, unresolvedData, role)].map((finding) =>
+    toFault(finding, source),
+  )
 
-  // If a reference could not be replaced, the schema's complaint about the value is left out.
-  const valueFaults = [...crossFaults, ...issues.filter(({ path }) => !unfilledPaths.has(path))]
+  // Skip the schema's errors for references that couldn't be resolved, because those have already been reported.
+  const valueFaults = [...crossFaults, ...issues.filter(({ path }) => !unresolvedPaths.has(path))]
   if (!result.success || faults.length + valueFaults.length > 0) return { faults: [...faults, ...valueFaults] }
   return { faults, contents: result.data }
 }
 
+/** Adds the position in the YAML source to an error that so far only has a key path. */
 const toFault = ({ path, says, hint }: PathFault, source: Source): Fault => ({
   ...source.at(path),
   path: pathText(path),
@@ -110,7 +116,7 @@ const toFault = ({ path, says, hint }: PathFault, source: Source): Fault => ({
   hint,
 })
 
-/** A file below the working folder is shown by its relative path, so that editors can open it. */
+/** Formats the file's path for error messages. Inside the working directory it is relative, so editors can open it. */
 function formatPath(file: string | undefined): string {
   if (file === undefined) return 'environment'
 
@@ -118,27 +124,36 @@ function formatPath(file: string | undefined): string {
   return relativePath.startsWith('..') ? file : relativePath
 }
 
-/** @throws ConfigFaults */
+/**
+ * Returns the settings that come from environment variables.
+ * @throws ConfigFaults if a variable is invalid
+ */
 export const readEnvironment = (env: Env = process.env) => read(env)
 
-/** The 32 bytes of `QUORUM_KEY`, or of the file `key` in `dataDir`, which the first start creates. */
+/** Returns the 32-byte key from `QUORUM_KEY`, or from the file `key` in `dataDir`, which is created if missing. */
 export const loadKey = ({ env = process.env, dataDir }: { env?: Env | undefined; dataDir: string }): Buffer =>
   load({ env, dataDir })
 
-/** Says where the key is, without creating one. */
+/** Returns where the key comes from, without creating it. */
 export const locateKey = ({ env = process.env, dataDir }: { env?: Env | undefined; dataDir: string }) =>
   locate({ env, dataDir })
 
-/** Adds the variables of its files to the environment of this process, and returns warnings. @throws ConfigFaults */
+/**
+ * Loads the env files of these roles into `process.env`, and returns any warnings.
+ * @throws ConfigFaults
+ */
 export function applyEnvFiles(roles: readonly EnvRole[]): string[] {
   const { variables, warnings } = readEnvFiles(process.env, roles)
   Object.assign(process.env, variables)
   return warnings
 }
 
-/** It reads the file again, because a `Config` has nothing of the secrets of other processes. */
+/**
+ * Returns which env file each `${NAME}` variable in quorum.yaml belongs in. We have to read the file again, because a
+ * `Config` has no information about the secrets of other processes.
+ */
 export function readVariableFiles({ file }: Pick<Config, 'file'>): VariableFiles {
-  // A pipe can be read only once.
+  // Skip anything but a regular file. A pipe, for example, can only be read once.
   if (file === undefined || !statSync(file, { throwIfNoEntry: false })?.isFile()) return new Map()
 
   const text = readConfigFile(file, []) ?? ''
@@ -147,12 +162,12 @@ export function readVariableFiles({ file }: Pick<Config, 'file'>): VariableFiles
 
 export const hasRedisUrl = (): boolean => Boolean(process.env.REDIS_URL)
 
-/** Makes everything in this process use the Redis that Quorum has started itself. */
+/** Points everything in this process at the Redis server that Quorum has started itself. */
 export function setRedisUrl(url: string): void {
   process.env.REDIS_URL = url
 }
 
-/** The data folder, also when other variables have faults that `doctor` is about to report. */
+/** Returns the data folder, even if other variables have errors that `doctor` is about to report. */
 export const readDataDir = (): string => examineEnvironment(process.env).environment.dataDir
 
 export const readVariables = (): Env => process.env

@@ -1,15 +1,20 @@
 /**
- * Lets a test that repeats one check on many inputs try only some of them. `npm run proof -- properties` runs each file that
- * imports this one with all of its inputs, and so does `PROOF_SEED=1 npm test -- FILE`.
+ * Keeps the regular test run short by letting tests that repeat one check on many inputs try only some of them.
+ *
+ * A "whole run" uses all inputs. `npm run proof -- properties` does one for every file that imports this module, and
+ * `PROOF_SEED=1 npm test -- FILE` does one for a single file.
  */
 import { createHash } from 'node:crypto'
 
 export const isWholeRun = process.env.PROOF_SEED !== undefined
 
-/** Further variants of a story that CI plays once, such as another language or version. */
+/** Returns `variants` in a whole run, and nothing otherwise. Use it for extra languages or versions of a scenario. */
 export const inWholeRun = <const T>(...variants: T[]): T[] => (isWholeRun ? variants : [])
 
-/** About one in `oneIn` of the inputs. Each is chosen by its own text, so a new input does not change the choice of the others. */
+/**
+ * Returns about one in `oneIn` of the inputs, or all of them in a whole run. Each input is selected by the hash of its
+ * own text, so adding an input doesn't change which of the others are selected.
+ */
 export function sample(inputs: readonly string[], { oneIn, salt }: { oneIn: number; salt: string }): string[] {
   const isChosen = (input: string) =>
     createHash('sha1').update(`${salt} ${input}`).digest().readUInt32BE() % oneIn === 0

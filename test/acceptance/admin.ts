@@ -1,4 +1,11 @@
-/** One of the two people of the story. They type, read and press buttons through the routes that the web chat's page uses. */
+/**
+ * Acts as one of the two chat users in the acceptance test. An `Admin` sends commands, reads the bot's replies and
+ * presses buttons through the same HTTP routes that the web chat's page uses.
+ *
+ * The bot replies to a command with a card, which is a message that it keeps editing until the command has finished.
+ * For example, `carryOut('vm start web1')` sends the command, presses Confirm and has the other admin press Approve if
+ * those buttons appear, and returns the final card.
+ */
 import type { ActionId, Message, State } from '../../src/core/message.ts'
 import { ChannelView } from '../fixtures/channel-view.ts'
 import { isAnswer, type Listed } from '../fixtures/web-chat.ts'
@@ -12,54 +19,59 @@ export const hasEnded = ({ state }: Message): boolean => !unfinishedStates.inclu
 export const hasButton = ({ actions = [] }: Message, id: ActionId): boolean =>
   actions.some((action) => action.id === id)
 
-const chatIntervalMs = 100
+const pollIntervalMs = 100
 
-interface Surroundings {
+interface AdminContext {
+  /** The other admin, who approves this admin's requests. */
   colleague: Session
   signal: AbortSignal | undefined
   showProgress(line: string): void
 }
 
-interface Following {
-  /** Is called with each look at the unfinished card, before any button is pressed. */
+interface FollowOptions {
+  /** Called on each poll of the unfinished card. `finish` calls it before pressing buttons, and `cancel` after. */
   onLook?(card: Message): Promise<void>
+  /** How long to wait for the card to finish. Defaults to 10. */
   minutes?: number
 }
 
 export class Admin {
   readonly #session: Session
-  readonly #surroundings: Surroundings
+  readonly #context: AdminContext
   readonly #channel: ChannelView<Listed>
   readonly #pressed = new Set<string>()
 
-  constructor(session: Session, surroundings: Surroundings) {
+  constructor(session: Session, context: AdminContext) {
     const { url, name, cookie } = session
     this.#session = session
-    this.#surroundings = surroundings
+    this.#context = context
     this.#channel = new ChannelView(() => `${url}/api/messages?channel=${name}`, { cookie })
   }
 
-  /** The same person, who goes on after Ctrl-C. */
+  /** Returns an `Admin` for the same user that ignores the abort signal, so it keeps working after Ctrl-C. */
   uninterrupted(): Admin {
-    return new Admin(this.#session, { ...this.#surroundings, signal: undefined })
+    return new Admin(this.#session, { ...this.#context, signal: undefined })
   }
 
-  /** Types a command, agrees to it, and returns its last card. */
-  async carryOut(line: string, following?: Following): Promise<Message> {
-    return this.finish(await this.type(line), following)
+  /** Sends a command, confirms and approves it, and returns its final card. */
+  async carryOut(line: string, options?: FollowOptions): Promise<Message> {
+    return this.finish(await this.type(line), options)
   }
 
-  /** Returns the id of the answer as soon as there is one, so that the next line is typed ahead. */
+  /** Sends a command and returns the ID of the reply as soon as it appears, without waiting for the result. */
   async type(line: string): Promise<string> {
     const findAnswer = await this.paste([line])
     return findAnswer(0)
   }
 
-  /** Sends the lines as one message. The result waits for the answer to a line, and returns its id. */
+  /**
+   * Sends several commands as one message. Returns a function that waits for the reply to the command at `index` and
+   * returns that reply's ID.
+   */
   async paste(lines: string[]): Promise<(index: number) => Promise<string>> {
     const earlierIds = new Set((await this.readChannel()).map(({ id }) => id))
-    this.#surroundings.signal?.throwIfAborted()
-    for (const line of lines) this.#surroundings.showProgress(`/pve ${line}`)
+    this.#context.signal?.throwIfAborted()
+    for (const line of lines) this.#context.showProgress(`/pve ${line}`)
     const text = lines.map((line) => `/pve ${line}`).join('\n')
     await post(this.#session, 'messages', { channel: this.#session.name, text })
 
@@ -70,32 +82,32 @@ export class Admin {
       })
   }
 
-  /** Confirms a card, has the colleague approve it, and follows it to its end. */
-  finish(id: string, { onLook, minutes }: Following = {}): Promise<Message> {
-    const agree = async (card: Message) => {
+  /** Confirms the card and has the colleague approve it, if those buttons appear. Returns the finished card. */
+  finish(id: string, { onLook, minutes }: FollowOptions = {}): Promise<Message> {
+    const confirmAndApprove = async (card: Message) => {
       await onLook?.(card)
       await this.#press(this.#session, id, card, 'confirm')
-      await this.#press(this.#surroundings.colleague, id, card, 'approve')
+      await this.#press(this.#context.colleague, id, card, 'approve')
     }
-    return this.#follow(id, agree, minutes)
+    return this.#follow(id, confirmAndApprove, minutes)
   }
 
-  /** Presses Cancel as soon as the card has that button, and follows the card to its end. */
-  cancel(id: string, { onLook, minutes }: Following = {}): Promise<Message> {
-    const withdraw = async (card: Message) => {
+  /** Presses Cancel as soon as the card has that button, and returns the finished card. */
+  cancel(id: string, { onLook, minutes }: FollowOptions = {}): Promise<Message> {
+    const pressCancel = async (card: Message) => {
       await this.#press(this.#session, id, card, 'cancel')
       await onLook?.(card)
     }
-    return this.#follow(id, withdraw, minutes)
+    return this.#follow(id, pressCancel, minutes)
   }
 
-  /** Returns the card when it fits, or has ended. */
-  watch(id: string, fits: (card: Message) => boolean | Promise<boolean>, minutes?: number): Promise<Message> {
-    const look = async () => {
+  /** Polls a card until it has finished or `predicate` accepts it, and returns the card. */
+  watch(id: string, predicate: (card: Message) => boolean | Promise<boolean>, minutes?: number): Promise<Message> {
+    const poll = async () => {
       const card = (await this.readChannel()).find((listed) => listed.id === id)!.message
-      return (hasEnded(card) || (await fits(card))) && card
+      return (hasEnded(card) || (await predicate(card))) && card
     }
-    return this.#waitFor('a card to go on', look, minutes)
+    return this.#waitFor('a card to go on', poll, minutes)
   }
 
   async readChannel(): Promise<Listed[]> {
@@ -103,19 +115,20 @@ export class Admin {
     return this.#channel.messages
   }
 
+  /** Runs `act` on every poll of the card and prints its progress. Returns the card once it has finished. */
   async #follow(id: string, act: (card: Message) => Promise<void>, minutes?: number): Promise<Message> {
-    const { showProgress } = this.#surroundings
-    const actAndGoOn = async (card: Message) => {
+    const { showProgress } = this.#context
+    const actAndKeepWaiting = async (card: Message) => {
       if (card.progress?.label) showProgress(`  ${card.progress.label}`)
       await act(card)
       return false
     }
-    const card = await this.watch(id, actAndGoOn, minutes)
+    const card = await this.watch(id, actAndKeepWaiting, minutes)
     showProgress(`  ${card.title}`)
     return card
   }
 
-  /** A button is pressed again only if the plan has changed. */
+  /** Presses a button if the card has it. We only press the same button again if its `plan` has changed. */
   async #press(session: Session, messageId: string, card: Message, actionId: ActionId): Promise<void> {
     const action = card.actions?.find(({ id }) => id === actionId)
     const key = `${messageId} ${actionId} ${action?.plan}`
@@ -126,7 +139,7 @@ export class Admin {
   }
 
   #waitFor<T>(what: string, find: () => Promise<T | undefined | false>, minutes?: number): Promise<T> {
-    return waitFor(what, find, { signal: this.#surroundings.signal, intervalMs: chatIntervalMs, minutes })
+    return waitFor(what, find, { signal: this.#context.signal, intervalMs: pollIntervalMs, minutes })
   }
 }
 

@@ -1,33 +1,36 @@
 /**
- * Reduces Proxmox's answers to their shapes, and compares those of two runs. A shape has no values: the call as the API's
- * schema writes it, and features such as `status 200` or `uptime: number`.
+ * Lets the acceptance test report how a real cluster's API responses differ from the simulator's.
  *
- * The report shows them, and some objects have the names of nodes or guests as keys. So only the first level of an answer is
- * read, and below it only the objects that are listed here.
+ * Each response is reduced to its shape, which is a set of strings such as `status 200` and `uptime: number`, and is
+ * filed under its endpoint, such as `GET /nodes/{node}/status`.
+ *
+ * Shapes end up in the report, so they must not contain data from the cluster. Some nested objects use node or guest
+ * names as keys, so we only read the top level of a response and the nested objects that are listed below.
  */
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { findEndpoint } from '../../src/simulator/schema/verify.ts'
 
-const withFixedKeys = ['manager_status', 'quorum', 'nodelist', 'totem', 'ha', 'memory', 'cpuinfo', 'rootfs']
-const withNamesAsKeys = ['service_status', 'lrm_status', 'node_status']
+const objectsWithFixedKeys = ['manager_status', 'quorum', 'nodelist', 'totem', 'ha', 'memory', 'cpuinfo', 'rootfs']
+const objectsKeyedByName = ['service_status', 'lrm_status', 'node_status']
 
-/** The features of each kind of call. */
+/** The statuses and field types seen so far, by endpoint. */
 export type CallShapes = Map<string, Set<string>>
 
 export interface ApiAnswer {
   method: string
-  /** Without `/api2/json`. */
+  /** The request path, without the `/api2/json` prefix. */
   path: string
   status: number
   body: string
 }
 
-/** Such as `GET /nodes/{node}/status`. */
+/** Returns the method and the path's template from the API schema, such as `GET /nodes/{node}/status`. */
 export function nameCall(method: string, path: string): string {
   const template = findEndpoint(loadSchema('9.2'), method, path.split('?')[0]!)?.template
   return `${method} ${template ?? '(a path that the schema lacks)'}`
 }
 
+/** Merges the shape of one response into `shapes`. */
 export function addAnswer(shapes: CallShapes, { method, path, status, body }: ApiAnswer): void {
   const call = nameCall(method, path)
   const fields = status === 200 ? listFieldsOfBody(body) : []
@@ -48,16 +51,18 @@ function typeOf(value: unknown): string {
   return Array.isArray(value) ? 'list' : typeof value
 }
 
+/** Lists an object's fields as `name: type`. For an array, lists the fields of all its rows. */
 function listFields(value: unknown, prefix = ''): string[] {
   if (Array.isArray(value)) return value.flatMap((row) => listFields(row, prefix))
   if (typeOf(value) !== 'object') return []
 
   return Object.entries(value as object).flatMap(([key, inner]) => {
-    // The keys of /access/permissions are paths, such as /pool/sales. scsi0 and scsi1 are one kind of field.
+    // Replace keys that aren't field names with `*`, such as the path `/pool/sales` in `/access/permissions`. Also
+    // merge numbered keys, so `scsi0` and `scsi1` both become `scsiN`.
     const name = prefix + (/^[a-z][\w -]*$/i.test(key) ? key.replace(/\d+$/, 'N') : '*')
     const fields = [`${name}: ${typeOf(inner)}`]
-    if (withFixedKeys.includes(key)) fields.push(...listFields(inner, `${name}.`))
-    if (withNamesAsKeys.includes(key)) fields.push(...listFields(Object.values(inner ?? {}), `${name}.*.`))
+    if (objectsWithFixedKeys.includes(key)) fields.push(...listFields(inner, `${name}.`))
+    if (objectsKeyedByName.includes(key)) fields.push(...listFields(Object.values(inner ?? {}), `${name}.*.`))
     return fields
   })
 }
@@ -68,6 +73,7 @@ export interface CallDifference {
   onlySimulated: string[]
 }
 
+/** Compares the shapes from the cluster under test (`here`) with those from the simulator. */
 export function compareShapes(here: CallShapes, simulated: CallShapes) {
   const subtract = (from: Iterable<string>, other: { has(item: string): boolean }) =>
     [...from].filter((item) => !other.has(item)).sort()

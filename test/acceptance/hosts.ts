@@ -1,6 +1,8 @@
 /**
- * Finds the bare hosts for `--join`: those of `--host`, or else of quorum.yaml, or else those that the person types. Each will
- * receive root's password, so its certificate must be vouched for by `--fingerprint`, by quorum.yaml or by the person.
+ * Works out which standalone hosts the acceptance test will add to the cluster when it runs with `--join`.
+ *
+ * The addresses come from `--host`, from quorum.yaml or from a prompt, in that order. We will send root's password to
+ * each host, so its certificate must first be confirmed by `--fingerprint`, by quorum.yaml or by the user.
  */
 import { CliError } from '../../src/app/cli-error.ts'
 import { readTlsTrust } from '../../src/app/clusters.ts'
@@ -19,6 +21,7 @@ export interface BareHost {
 
 export interface Join {
   hosts: BareHost[]
+  /** Root's password on the existing cluster members. */
   memberPassword: string
 }
 
@@ -29,6 +32,10 @@ interface HostFlags {
 
 const connectTimeoutMs = 10_000
 
+/**
+ * Collects the name, certificate fingerprint and root password of each host, skipping those that are already in
+ * `members`. Prompts for anything that is missing.
+ */
 export async function prepareJoin(site: Site, members: string[], flags: HostFlags, terminal: Terminal): Promise<Join> {
   const { translate } = terminal
   const askPassword = (name: string) => terminal.askSecret(translate('password', { name }), 'PVE_ROOT_PASSWORD')
@@ -39,20 +46,21 @@ export async function prepareJoin(site: Site, members: string[], flags: HostFlag
     if ('why' in certificate) throw new CliError(translate('silentHost', { endpoint, why: certificate.why }))
 
     const { fingerprint, subject } = certificate
-    const listed = site.hosts.find((host) => endpointOrigin(host.endpoint) === endpoint)
-    const name = listed?.name ?? /CN=([\w-]+)/.exec(subject)?.[1]
+    const configuredHost = site.hosts.find((host) => endpointOrigin(host.endpoint) === endpoint)
+    // Fall back to the first label of the certificate's common name, such as `pve2` in `CN=pve2.example.com`.
+    const name = configuredHost?.name ?? /CN=([\w-]+)/.exec(subject)?.[1]
     if (!name) throw new CliError(translate('namelessHost', { endpoint }))
     if (members.includes(name)) continue
 
-    const isGiven = flags.fingerprint?.some((given) => toHexDigits(given) === toHexDigits(fingerprint))
-    const isVouchedFor = isGiven || (listed && (await readTrustedFingerprint(listed)) === fingerprint)
-    if (!isVouchedFor) await terminal.confirm(translate('sameFingerprint', { endpoint, fingerprint }), '--fingerprint')
+    const matchesFlag = flags.fingerprint?.some((given) => toHexDigits(given) === toHexDigits(fingerprint))
+    const isTrusted = matchesFlag || (configuredHost && (await readTrustedFingerprint(configuredHost)) === fingerprint)
+    if (!isTrusted) await terminal.confirm(translate('sameFingerprint', { endpoint, fingerprint }), '--fingerprint')
 
     hosts.push({
       name,
       endpoint,
       fingerprint,
-      password: listed?.password?.reveal() ?? site.commonPassword ?? (await askPassword(name)),
+      password: configuredHost?.password?.reveal() ?? site.commonPassword ?? (await askPassword(name)),
     })
   }
 
@@ -60,6 +68,7 @@ export async function prepareJoin(site: Site, members: string[], flags: HostFlag
   return { hosts, memberPassword: site.rootPassword ?? (await askPassword(members.join(', '))) }
 }
 
+/** Returns the host's certificate fingerprint if its TLS settings in quorum.yaml trust that certificate. */
 async function readTrustedFingerprint(host: Site['hosts'][number]): Promise<string | undefined> {
   const inspection = await inspectCertificate(host.endpoint, readTlsTrust(host), connectTimeoutMs)
   return inspection.kind === 'trusted' ? inspection.fingerprint : undefined

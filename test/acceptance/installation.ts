@@ -1,6 +1,9 @@
 /**
- * Starts a Quorum for one run, with a Redis, a data folder and a web chat of its own, and signs in two admins. The chat needs a
- * sign-in and the secrets stay in the environment, because this Quorum has a real cluster's token.
+ * Starts a separate Quorum for one run of the acceptance test, with its own Redis, data folder and web chat, and two
+ * admin users.
+ *
+ * This Quorum has a token for a real cluster. That is why the web chat requires a sign-in, and why secrets are passed
+ * in environment variables instead of being written to quorum.yaml.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,17 +14,19 @@ import { type ApiAnswer, addAnswer, type CallShapes } from './call-shapes.ts'
 import { runQuorum, type Shell, startQuorumProcess } from './packed.ts'
 import type { Plan } from './plan.ts'
 
-/** Each types in a channel of that name, so every answer there is to that person. */
+/** The test's users. Each has a channel with the same name, so every reply in that channel is meant for that user. */
 const admins = [
   { name: 'first', language: 'en' },
   { name: 'second', language: 'es' },
 ]
 
+/** Writes a quorum.yaml into `cwd` and runs `quorum start`. Proxmox's responses are recorded in `shapes`. */
 export async function startInstallation(cli: string, cwd: string, plan: Plan, shapes: CallShapes) {
   const shell: Shell = { cli, cwd, variables: plan.site.isOnLoopback ? { ...childEnv } : {} }
 
+  /** A `JSON.stringify` replacer that moves each secret to a variable and leaves a reference like `${SECRET_1}`. */
   function moveSecretToVariable(this: Record<string, unknown>, key: string, value: unknown): unknown {
-    // `value` has been through `toJSON`, which masks a secret.
+    // Read the original from the parent object, because `toJSON` has already masked the secret in `value`.
     const original = this[key]
     if (!(original instanceof Secret)) return value
 
@@ -31,7 +36,7 @@ export async function startInstallation(cli: string, cwd: string, plan: Plan, sh
   }
   writeFileSync(
     join(cwd, 'quorum.yaml'),
-    JSON.stringify(describeSettings(plan, await findFreePort()), moveSecretToVariable, 2),
+    JSON.stringify(buildSettings(plan, await findFreePort()), moveSecretToVariable, 2),
   )
 
   const onAnswer = (answer: unknown) => addAnswer(shapes, answer as ApiAnswer)
@@ -44,7 +49,7 @@ export async function startInstallation(cli: string, cwd: string, plan: Plan, sh
   }
 }
 
-function describeSettings({ site, drillNode }: Plan, webPort: number): object {
+function buildSettings({ site, drillNode }: Plan, webPort: number): object {
   const { endpoints, tls, tokens, runsQuorumOn } = site
   const anyPort = { listen: '127.0.0.1:0' }
   return {
@@ -64,6 +69,7 @@ export interface Session {
   cookie: string
 }
 
+/** Gets a sign-in link from `quorum web-login` and exchanges it for a session cookie. */
 async function signIn(shell: Shell, name: string): Promise<Session> {
   const { origin, searchParams } = new URL(await runQuorum(shell, ['web-login', name]))
   const reply = await fetch(`${origin}/sign-in`, { method: 'POST', body: searchParams, redirect: 'manual' })

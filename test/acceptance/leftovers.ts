@@ -1,11 +1,15 @@
-/** Searches a cluster for what runs of the suite have made. A place that cannot be read counts as a leftover, since it may hold one. */
+/**
+ * Searches a cluster for things that the acceptance test has left behind, which it recognizes by the run's name prefix
+ * (the mark, see `marks.ts`). A node or storage that we can't read is reported as a leftover too, because it may
+ * contain one.
+ */
 import { hasMark } from './marks.ts'
 import type { StorageRow } from './survey.ts'
 import type { Guest, Volume, Witness } from './witness.ts'
 
 export interface Search {
   mark: string
-  /** A run knows the storages that it has used. `--clean` searches all. */
+  /** The storages that the run has used. If omitted, as with `--clean`, we search all that hold disks or ISOs. */
   storages?: string[]
 }
 
@@ -16,20 +20,20 @@ export type Leftover = { name: string } & (
 )
 
 export interface Findings {
-  /** In an order in which Proxmox can remove them. */
+  /** The test's leftovers, in an order in which Proxmox can delete them, followed by the places we couldn't read. */
   marked: Leftover[]
-  /** What a crash can leave without a mark. It may be the user's, so it is only shown. */
+  /** Things without a mark that a crashed run may have left. They could also be the user's, so we only list them. */
   unmarked: Leftover[]
 }
 
-const diskBytes = 2 ** 30
+const testDiskBytes = 2 ** 30
 
 export async function findLeftovers(witness: Witness, { mark, storages }: Search): Promise<Findings> {
   const { vms, volumes, unread } = await readNodes(witness, storages)
   const marked: Leftover[] = []
   const unmarked: Leftover[] = []
 
-  // A linked clone must go before its template.
+  // Sort templates last, because a linked clone must be deleted before its template.
   for (const vm of vms.sort((a, b) => Number(a.template ?? 0) - Number(b.template ?? 0))) {
     const leftover = { kind: 'vm', name: `${vm.vmid} (${vm.name})`, vm } as const
     if (hasMark(vm.name ?? '', mark)) marked.push(leftover)
@@ -43,38 +47,39 @@ export async function findLeftovers(witness: Witness, { mark, storages }: Search
   for (const { volid, vmid, content, size, path } of volumes) {
     const isOrphan = content === 'images' && vms.every((vm) => vm.vmid !== Number(vmid))
     if (hasMark(volid.split(':iso/')[1] ?? '', mark)) marked.push({ kind: 'image', name: volid, path })
-    if (isOrphan && Number(size) === diskBytes) unmarked.push({ kind: 'disk', name: volid })
+    if (isOrphan && Number(size) === testDiskBytes) unmarked.push({ kind: 'disk', name: volid })
   }
 
   if ((await witness.readNoout()) === 'set') unmarked.push({ kind: 'flag', name: 'noout' })
   return { marked: [...marked, ...unread], unmarked }
 }
 
+/** Lists the VMs and volumes on all online nodes, as well as the nodes and storages that couldn't be read. */
 async function readNodes(witness: Witness, storages: Search['storages']) {
   const { online, offline } = await witness.readMembers()
   const unread = offline.map((name): Leftover => ({ kind: 'offlineNode', name }))
   const vms: Guest[] = []
   const volumes: (Volume & { path: string })[] = []
-  const listedShared = new Set<string>()
+  const visitedSharedStorages = new Set<string>()
 
-  const orUnread = <T>(name: string, reading: Promise<T[]>): Promise<T[]> =>
-    reading.catch(() => {
+  const listOrRecordFailure = <T>(name: string, request: Promise<T[]>): Promise<T[]> =>
+    request.catch(() => {
       unread.push({ kind: 'unread', name })
       return []
     })
 
   for (const node of online) {
-    vms.push(...(await orUnread(node, witness.listGuestsOn(node, 'qemu'))))
+    vms.push(...(await listOrRecordFailure(node, witness.listGuestsOn(node, 'qemu'))))
 
-    for (const { storage, content, shared } of await orUnread(
+    for (const { storage, content, shared } of await listOrRecordFailure(
       node,
       witness.get<StorageRow[]>(`/nodes/${node}/storage?enabled=1`),
     )) {
       const isSearched = storages?.includes(storage) ?? /iso|images/.test(content)
-      if (!isSearched || listedShared.has(storage)) continue
-      if (shared) listedShared.add(storage)
+      if (!isSearched || visitedSharedStorages.has(storage)) continue
+      if (shared) visitedSharedStorages.add(storage)
 
-      for (const volume of await orUnread(`${node}/${storage}`, witness.listVolumes(node, storage))) {
+      for (const volume of await listOrRecordFailure(`${node}/${storage}`, witness.listVolumes(node, storage))) {
         volumes.push({
           ...volume,
           path: `/nodes/${node}/storage/${storage}/content/${encodeURIComponent(volume.volid)}`,

@@ -1,6 +1,9 @@
 /**
- * Runs the `quorum` command of the packed file, as users get it. Its dependencies are linked from this clone, so that no
- * registry is asked. Each process gets a bare environment: the shell's may name the user's own Redis, data folder or chats.
+ * Runs the `quorum` command from the output of `npm pack`, so that the acceptance test exercises what users install.
+ * The dependencies are symlinked from this checkout, so no registry is needed.
+ *
+ * Each process gets a minimal environment, because the user's variables may point to their own Redis, data folder or
+ * chats.
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,14 +15,14 @@ import { StepFailure, waitFor } from './verdict.ts'
 
 const run = promisify(execFile)
 
-/** Where a `quorum` runs. */
+/** How to run `quorum`: the path of its script, the working directory and the environment variables. */
 export interface Shell {
   cli: string
   cwd: string
   variables: Record<string, string>
 }
 
-/** Packs the clone, which is the working folder, and unpacks it in `folder`. Returns the path of the command. */
+/** Packs the checkout in the working directory and extracts it into `folder`. Returns the path of `quorum`. */
 export async function unpackQuorum(folder: string): Promise<string> {
   const { stdout } = await run('npm', [
     'pack',
@@ -43,7 +46,7 @@ export async function unpackQuorum(folder: string): Promise<string> {
 
 const toOptions = ({ cwd, variables }: Shell) => ({ cwd, env: { PATH: process.env.PATH, LANG: 'C', ...variables } })
 
-/** Runs a short command, and returns its output. */
+/** Runs a `quorum` command to completion, with `input` on stdin, and returns its trimmed output. */
 export async function runQuorum(shell: Shell, args: string[], input = ''): Promise<string> {
   const running = run(process.execPath, [shell.cli, ...args], toOptions(shell))
   running.child.stdin?.on('error', () => {}).end(input)
@@ -55,7 +58,11 @@ export async function runQuorum(shell: Shell, args: string[], input = ''): Promi
 
 const stopTimeoutMs = 60_000
 
-/** Starts a command that keeps running, and waits until it prints `ready`. Ctrl-C does not reach it, because a drill must still restore its node. */
+/**
+ * Starts a long-running `quorum` command and waits until its output matches `ready`. The process is detached so that
+ * Ctrl-C doesn't reach it, because an interrupted drill must still restore its node.
+ * @param onMessage receives the Proxmox responses that `preload.ts` forwards from the process
+ */
 export async function startQuorumProcess(shell: Shell, args: string[], ready: RegExp, onMessage = (_: unknown) => {}) {
   const preload = pathToFileURL('dist/test/acceptance/preload.js')
   const child = spawn(process.execPath, [`--import=${preload}`, shell.cli, ...args], {

@@ -1,4 +1,7 @@
-/** Decides what a run will do, refuses what would not be safe, and lists the rest for the person. It only reads. */
+/**
+ * Plans a run of the acceptance test: chooses the steps, rejects anything unsafe, and describes the plan so that the
+ * user can confirm it. Nothing here changes the cluster.
+ */
 import { CliError } from '../../src/app/cli-error.ts'
 import { type Join, prepareJoin } from './hosts.ts'
 import { drawMark } from './marks.ts'
@@ -12,23 +15,31 @@ import { describeLacks } from './texts.ts'
 import { StepFailure } from './verdict.ts'
 import { Witness } from './witness.ts'
 
+/** The command-line options that add the optional steps. */
 export interface Wishes {
   join?: boolean | undefined
   host?: string[] | undefined
   fingerprint?: string[] | undefined
+  /** The node to shut down in an HA drill. */
   drill?: string | undefined
 }
 
 export interface Plan {
+  /** How to reach the cluster. */
   site: Site
+  /** The unique name prefix of everything that this run creates. */
   mark: string
+  /** The nodes and storages to use, and the requirements that the cluster doesn't meet. */
   survey: Survey
   steps: Step[]
   join: Join | undefined
   drillNode: string | undefined
 }
 
-/** Proxmox silently leaves out the guests that a token may not see. A node would then look empty, and a cluster clean. */
+/**
+ * Throws unless the `read` token can see all guests. Proxmox silently omits the guests that a token may not see, so a
+ * node could look empty, or a cluster clean, when it isn't.
+ */
 export async function requireFullView(site: Site, { translate }: Terminal): Promise<void> {
   const privileges = await new Witness(site).readPrivileges('/vms', site.tokens.read).catch((error) => {
     if (!(error instanceof StepFailure)) throw error
@@ -37,18 +48,20 @@ export async function requireFullView(site: Site, { translate }: Terminal): Prom
   if (!privileges['VM.Audit']) throw new CliError(translate('partlyBlind', { token: site.tokens.read.id }))
 }
 
-export async function planRun(site: Site, wishes: Wishes, terminal: Terminal): Promise<Plan> {
+/** Builds the plan. Throws if a node is offline, or if the drill's node is unknown or has the user's guests on it. */
+export async function planRun(site: Site, options: Wishes, terminal: Terminal): Promise<Plan> {
   const { translate } = terminal
   const witness = new Witness(site)
   const mark = drawMark()
   const { cluster, online, offline } = await witness.readMembers()
   if (offline.length > 0) throw new CliError(translate('offline', { nodes: offline.join(', ') }))
 
-  const join = wishes.join ? await prepareJoin(site, online, wishes, terminal) : undefined
+  const join = options.join ? await prepareJoin(site, online, options, terminal) : undefined
   const joining = join?.hosts.map(({ name }) => name) ?? []
 
-  // A host with guests cannot join, so only a member is checked.
-  const node = wishes.drill
+  // Don't shut down a node that has the user's guests. Joining hosts need no check, since a host with guests can't
+  // join.
+  const node = options.drill
   if (node !== undefined && !joining.includes(node)) {
     if (!online.includes(node))
       throw new CliError(translate('unknownNode', { node, nodes: [...online, ...joining].join(', ') }))
@@ -62,7 +75,8 @@ export async function planRun(site: Site, wishes: Wishes, terminal: Terminal): P
   if (join && !cluster) steps.unshift(clusterStep)
   if (node) steps.push(drillStep)
 
-  // A simulated host does not answer at the address that it announces, so Quorum could not learn it.
+  // List simulated hosts explicitly. They don't respond at the addresses that they announce, so Quorum couldn't
+  // discover them.
   const endpoints = site.isOnLoopback
     ? [...site.endpoints, ...(join?.hosts ?? []).map(({ endpoint }) => endpoint)]
     : site.endpoints
@@ -76,6 +90,7 @@ export async function planRun(site: Site, wishes: Wishes, terminal: Terminal): P
   }
 }
 
+/** Formats the plan as a numbered list of steps, followed by its effects on the cluster. */
 export function describePlan(
   { site, mark, survey, steps, join, drillNode }: Plan,
   { translate, words }: Terminal,
@@ -84,9 +99,9 @@ export function describePlan(
   const lines = [translate('plan', { version, nodes: nodes.join(', '), endpoint: site.endpoints[0]! })]
 
   for (const [index, step] of steps.entries()) {
-    const lacks = listLacks(step, survey)
-    const skip = lacks.length > 0 ? ` (${words.verdicts.skipped}. ${describeLacks(lacks, words)})` : ''
-    lines.push(`${String(index + 1).padStart(4)}. ${words.steps[step.name]}${skip}`)
+    const unmetNeeds = listLacks(step, survey)
+    const skipNote = unmetNeeds.length > 0 ? ` (${words.verdicts.skipped}. ${describeLacks(unmetNeeds, words)})` : ''
+    lines.push(`${String(index + 1).padStart(4)}. ${words.steps[step.name]}${skipNote}`)
   }
 
   const storages = listUsedStorages(survey).join(', ')

@@ -1,4 +1,7 @@
-/** Plays a plan: starts Quorum, takes the steps, stops Quorum so that no job goes on, and cleans up whatever has happened. */
+/**
+ * Executes a planned run of the acceptance test: starts Quorum, runs the steps in order, and cleans up the cluster
+ * whatever the outcome. Quorum is stopped before the cleanup, so that none of its jobs is still running.
+ */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Admin } from './admin.ts'
@@ -24,19 +27,22 @@ export interface StepResult {
 
 export interface Played {
   results: StepResult[]
+  /** The structure of the responses that Quorum got from Proxmox, for comparison with the simulator. */
   shapes: CallShapes
 }
 
 export interface Setting {
-  /** The packed `quorum`. */
+  /** The path of the `quorum` script in the unpacked npm package. */
   cli: string
-  /** A temporary folder. */
+  /** A temporary folder for the run's configuration and logs. */
   folder: string
   terminal: Terminal
   signal: AbortSignal
+  /** Gets the node powered on again during a drill, by prompting the user or by calling the simulator. */
   askForPower(node: string): Promise<void>
 }
 
+/** Runs the plan and returns a result for each step, including the final `clean` step. */
 export async function play(plan: Plan, setting: Setting): Promise<Played> {
   const { cli, folder, terminal, signal, askForPower } = setting
   const { mark } = plan
@@ -44,59 +50,71 @@ export async function play(plan: Plan, setting: Setting): Promise<Played> {
   const shapes: CallShapes = new Map()
   const results: StepResult[] = []
 
-  const ownFolder = mkdtempSync(join(folder, 'run-'))
-  const { signIn, enterSecret, stop, readLog } = await startInstallation(cli, ownFolder, plan, shapes)
+  const runFolder = mkdtempSync(join(folder, 'run-'))
+  const { signIn, enterSecret, stop, readLog } = await startInstallation(cli, runFolder, plan, shapes)
   try {
-    const [one, two] = await Promise.all([signIn('first'), signIn('second')])
-    const first = new Admin(one, { colleague: two, signal, showProgress: terminal.showProgress })
-    const second = new Admin(two, { colleague: one, signal, showProgress: terminal.showProgress })
-    const cast = { plan, mark, witness, first, second, signal, enterSecret, askForPower }
+    const [firstSession, secondSession] = await Promise.all([signIn('first'), signIn('second')])
+    const first = new Admin(firstSession, { colleague: secondSession, signal, showProgress: terminal.showProgress })
+    const second = new Admin(secondSession, { colleague: firstSession, signal, showProgress: terminal.showProgress })
+    const context = { plan, mark, witness, first, second, signal, enterSecret, askForPower }
 
     for (const [index, step] of plan.steps.entries()) {
       terminal.print(`[${index + 1}/${plan.steps.length}] ${terminal.words.steps[step.name]}`)
-      results.push(await takeStep(step, results, cast, terminal))
+      results.push(await runStep(step, results, context, terminal))
     }
     const channels = await Promise.allSettled([first.readChannel(), second.readChannel()])
-    writeFileSync(join(ownFolder, 'chat.json'), JSON.stringify(channels, null, 1))
+    writeFileSync(join(runFolder, 'chat.json'), JSON.stringify(channels, null, 1))
   } finally {
     await stop()
     terminal.print(terminal.words.steps.clean)
     const search = { mark, storages: listUsedStorages(plan.survey) }
     results.push(await measure('clean', terminal, () => requireClean(witness, search, terminal)))
-    writeFileSync(join(ownFolder, 'quorum.log'), readLog())
+    writeFileSync(join(runFolder, 'quorum.log'), readLog())
   }
   return { results, shapes }
 }
 
-type Cast = Omit<Stage, keyof Plan['survey'] | 'note'>
+type RunContext = Omit<Stage, keyof Plan['survey'] | 'note'>
 
-async function takeStep(step: Step, earlier: StepResult[], cast: Cast, terminal: Terminal): Promise<StepResult> {
-  const { plan, witness, signal } = cast
-  const skip = explainSkip(step, earlier, cast, texts.en)
-  if (skip) {
-    terminal.print(`  - ${terminal.words.verdicts.skipped}. ${explainSkip(step, earlier, cast, terminal.words)}`)
-    return { name: step.name, verdict: 'skipped', seconds: 0, note: skip }
+async function runStep(
+  step: Step,
+  earlier: StepResult[],
+  context: RunContext,
+  terminal: Terminal,
+): Promise<StepResult> {
+  const { plan, witness, signal } = context
+  // The report is always in English, while the terminal uses the user's language.
+  const skipReason = explainSkip(step, earlier, context, texts.en)
+  if (skipReason) {
+    terminal.print(`  - ${terminal.words.verdicts.skipped}. ${explainSkip(step, earlier, context, terminal.words)}`)
+    return { name: step.name, verdict: 'skipped', seconds: 0, note: skipReason }
   }
 
   return measure(step.name, terminal, async (note) => {
-    // Ctrl-C also ends a short command such as `quorum secret set`, which is no failure of the step.
-    await step.play({ ...plan.survey, ...cast, note }).finally(() => signal.throwIfAborted())
+    // Ctrl-C also kills short commands such as `quorum secret set`. Report that as an interruption, not a failure.
+    await step.play({ ...plan.survey, ...context, note }).finally(() => signal.throwIfAborted())
     if (step.name === 'join') plan.survey = await surveyAfterJoin(witness, plan.survey)
   })
 }
 
-/** Undefined if the step can be taken. */
-function explainSkip(step: Step, earlier: StepResult[], { plan, signal }: Cast, words: Words): string | undefined {
+/** Returns why the step must be skipped, or `undefined` if it can run. */
+function explainSkip(
+  step: Step,
+  earlier: StepResult[],
+  { plan, signal }: RunContext,
+  words: Words,
+): string | undefined {
   if (signal.aborted) return words.says.wasInterrupted
 
-  const lacks = listLacks(step, plan.survey)
-  if (lacks.length > 0) return describeLacks(lacks, words)
+  const unmetNeeds = listLacks(step, plan.survey)
+  if (unmetNeeds.length > 0) return describeLacks(unmetNeeds, words)
 
-  const foundations = ['cluster', 'join', step.after]
-  const missed = earlier.find(({ name, verdict }) => foundations.includes(name) && verdict !== 'passed')
-  return missed && `${words.says.buildsOn} ${words.steps[missed.name]}.`
+  const prerequisites = ['cluster', 'join', step.after]
+  const unmetPrerequisite = earlier.find(({ name, verdict }) => prerequisites.includes(name) && verdict !== 'passed')
+  return unmetPrerequisite && `${words.says.buildsOn} ${words.steps[unmetPrerequisite.name]}.`
 }
 
+/** Deletes what the test has created, and throws a `StepFailure` if anything may remain. */
 export async function requireClean(witness: Witness, search: Search, terminal: Terminal): Promise<void> {
   const { marked: leftovers, unmarked } = await cleanCluster(witness, search, terminal.printError)
   if (unmarked.length > 0)
@@ -108,12 +126,13 @@ export async function requireClean(witness: Witness, search: Search, terminal: T
   throw new StepFailure(`Left behind: ${kinds}.`, detail)
 }
 
+/** Runs and times a step, prints its verdict, and turns any error into a failed or interrupted result. */
 async function measure(
   name: StepName,
   terminal: Terminal,
   work: (note: Stage['note']) => Promise<void>,
 ): Promise<StepResult> {
-  const began = performance.now()
+  const startedAt = performance.now()
   const notes: string[] = []
   let verdict: Verdict = 'passed'
 
@@ -123,12 +142,12 @@ async function measure(
     verdict = (error as Error).name === 'AbortError' ? 'interrupted' : 'failed'
     if (verdict === 'failed') {
       terminal.printError(error)
-      // The text of any other error may have a name or an address.
+      // Keep the text of other errors out of the report, because it may contain a name or an address.
       notes.push(error instanceof StepFailure ? error.message : 'An unexpected error, which only the terminal shows.')
     }
   }
 
-  const seconds = Math.round((performance.now() - began) / 1000)
+  const seconds = Math.round((performance.now() - startedAt) / 1000)
   terminal.print(`  ${verdict === 'passed' ? '✓' : '✗'} ${terminal.words.verdicts[verdict]}, ${seconds} s`)
   return { name, verdict, seconds, note: notes.join(' ') }
 }

@@ -1,6 +1,8 @@
 /**
- * Writes the report in Markdown and in English, for an issue. Nothing in it needs to be hidden afterwards: it is made of the
- * suite's own sentences, versions, numbers, and the names of calls and fields, and quotes neither the cluster nor a card.
+ * Formats the acceptance test's results as an English Markdown report that the user can paste into an issue.
+ *
+ * The report needs no redaction. It only contains the test's own sentences, versions, numbers, and the names of API
+ * endpoints and fields, and it never quotes data from the cluster or a chat message.
  */
 import { spawnSync } from 'node:child_process'
 import { readVersion } from '../../src/version.ts'
@@ -12,14 +14,15 @@ import { texts } from './texts.ts'
 
 export type Outcome = 'passed' | 'failed' | 'incomplete'
 
-/** The same story on the simulator, or why there is none. */
-export type Reference = Played | keyof typeof uncompared
+/** The run of the same steps on the simulator that we compare against, or the reason why there is none. */
+export type Reference = Played | keyof typeof noComparisonNotes
 
-const uncompared = {
+const noComparisonNotes = {
   'is-simulator': 'This run was on the simulator, so it proves nothing about Proxmox.',
   'not-played': 'The calls were not compared with the simulator.',
 }
 
+/** Returns the overall outcome, which is `incomplete` if no step failed but some were skipped or interrupted. */
 export function decideOutcome(results: StepResult[]): Outcome {
   if (results.some(({ verdict }) => verdict === 'failed')) return 'failed'
   return results.every(({ verdict }) => verdict === 'passed') ? 'passed' : 'incomplete'
@@ -29,7 +32,7 @@ export function writeReport(plan: Plan, played: Played, reference: Reference): s
   const { results } = played
   const { nodes, isoStorage, diskStorage } = plan.survey
   const passedCount = results.filter(({ verdict }) => verdict === 'passed').length
-  const unasked = [!plan.join && '`--join`', !plan.drillNode && '`--drill`'].filter(Boolean)
+  const unusedFlags = [!plan.join && '`--join`', !plan.drillNode && '`--drill`'].filter(Boolean)
 
   return [
     `## Acceptance ${decideOutcome(results)}: ${passedCount} of ${results.length} steps passed`,
@@ -37,13 +40,13 @@ export function writeReport(plan: Plan, played: Played, reference: Reference): s
     `- Quorum ${readVersion()} (${readCommit()}), Node ${process.versions.node} on ${process.platform}, ${readRedisVersion()}`,
     `- Proxmox VE ${/^[\d.-]*/.exec(plan.survey.version)?.[0]}, nodes: ${nodes.length}`,
     `- Disks: ${describeStorage(diskStorage)}. Image: ${describeStorage(isoStorage)}`,
-    ...unasked.map((flag) => `- Not tried: ${flag}`),
+    ...unusedFlags.map((flag) => `- Not tried: ${flag}`),
     '',
     '| Step | Verdict | Seconds | Note |',
     '|---|---|--:|---|',
     ...results.map(({ name, verdict, seconds, note }) => toRow([texts.en.steps[name], verdict, seconds, note])),
     '',
-    ...(typeof reference === 'string' ? [uncompared[reference]] : describeDifferences(played, reference)),
+    ...(typeof reference === 'string' ? [noComparisonNotes[reference]] : describeDifferences(played, reference)),
   ].join('\n')
 }
 
@@ -71,13 +74,14 @@ const asCode = (items: string[]): string => items.map((item) => `\`${item}\``).j
 const describeStorage = (row: StorageRow | undefined): string =>
   row ? `${row.shared ? 'shared' : 'local'} ${row.type}` : 'no storage'
 
-/** Empty if the program is missing or fails. */
+/** Runs a program and returns its trimmed stdout, which is empty if the program is missing or prints nothing. */
 const readOutput = (file: string, ...args: string[]): string =>
   spawnSync(file, args, { encoding: 'utf8' }).stdout?.trim() ?? ''
 
 const readCommit = (): string =>
   readOutput('git', 'describe', '--always', '--exclude=*', '--dirty= with changes') || 'no commit'
 
+/** Returns the installed servers' versions. For example, `Redis server v=7.0.15 …` becomes `Redis 7.0.15`. */
 function readRedisVersion(): string {
   const banners = ['redis-server', 'valkey-server'].map((server) =>
     /^\w+ server v=[\d.]+/.exec(readOutput(server, '--version')),

@@ -1,4 +1,7 @@
-/** Plays the story on `quorum sim`, which it prepares with `quorum setup` as a person would prepare a cluster. */
+/**
+ * Runs the acceptance test against the simulator (`quorum sim`) instead of a real cluster. The simulated cluster is
+ * prepared with `quorum setup`, just as a user would prepare a real one.
+ */
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RunningSim } from '../../src/simulator/sim.ts'
@@ -9,19 +12,22 @@ import { type Played, play, type Setting } from './play.ts'
 import { readSite } from './site.ts'
 import { Witness } from './witness.ts'
 
+/** The connection details that `quorum sim` prints as a line of JSON once it is ready. */
 type PrintedSim = Pick<RunningSim, 'endpoints' | 'fingerprints' | 'root' | 'control'>
 
 interface Simulation {
+  /** The Proxmox VE version to simulate, such as `9.2`. */
   pve: string
   join?: boolean | undefined
   drill?: string | undefined
-  /** Sees the plan before it is played, and may change it. */
+  /** Called with the plan before it runs. May modify the plan. */
   review(plan: Plan): void
 }
 
+/** How many times faster than real time the simulator runs. */
 const speed = 10
 
-/** The NAS in the simulator's network. Bare hosts have no shared storage. */
+/** An NFS storage on the simulator's NAS. We add it in `join` runs, because fresh hosts have no shared storage. */
 const nas = { storage: 'nas', type: 'nfs', server: '172.16.1.20', export: '/volume1/NASAccess', content: 'iso,images' }
 
 export async function playSimulated(simulation: Simulation, setting: Setting): Promise<Played & { plan: Plan }> {
@@ -56,17 +62,21 @@ export async function pressPowerButton({ control }: PrintedSim, node: string): P
   await fetch(`${control}/api/lab/nodes/${node}`, { method: 'POST', headers, body: JSON.stringify({ power: 'on' }) })
 }
 
+/** The version to simulate, by the real cluster's major version. */
 const simulatedVersions: Record<string, string> = { 7: '7.2', 8: '8.4' }
 
-/** Takes the steps that a run has taken, on the nearest version. The simulator's first node has a template, so the drill is on the second. */
+/**
+ * Repeats the steps of a real run on the simulator, using the closest version. The drill uses the simulator's second
+ * node, because the first has a template on it.
+ */
 export function replay({ survey }: Plan, { results }: Played, setting: Setting): Promise<Played> {
-  const taken = results.filter(({ verdict }) => verdict !== 'skipped').map(({ name }) => name)
+  const executedSteps = results.filter(({ verdict }) => verdict !== 'skipped').map(({ name }) => name)
   const simulation: Simulation = {
     pve: simulatedVersions[Number.parseInt(survey.version, 10)] ?? '9.2',
-    join: taken.includes('cluster') || taken.includes('join'),
-    drill: taken.includes('drill') ? 'pve2' : undefined,
+    join: executedSteps.includes('cluster') || executedSteps.includes('join'),
+    drill: executedSteps.includes('drill') ? 'pve2' : undefined,
     review(plan) {
-      plan.steps = plan.steps.filter(({ name }) => name === 'cluster' || taken.includes(name))
+      plan.steps = plan.steps.filter(({ name }) => name === 'cluster' || executedSteps.includes(name))
     },
   }
   return playSimulated(simulation, setting)

@@ -1,6 +1,8 @@
 /**
- * Reads the folder that `quorum setup` has written, and keeps only how to reach one cluster and its power devices. Chats,
- * people, phones, the UPS, the heartbeat, Redis and the key are left behind, so a run cannot reach them.
+ * Reads the connection details of the cluster under test (the site) from the folder that `quorum setup` has written.
+ *
+ * We only keep what is needed to reach one cluster and its power devices. The user's chats, people, phones, UPS,
+ * heartbeat, Redis and key are dropped, so that the acceptance test can't touch them.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,21 +23,22 @@ export type Site = ReturnType<typeof readSite>
 
 interface Source {
   folder: string
+  /** The name of the cluster to test. May be omitted if quorum.yaml only has one. */
   cluster?: string | undefined
   join?: boolean | undefined
 }
 
-export function readSite(source: Source, shell: NodeJS.ProcessEnv, { translate }: Terminal) {
+export function readSite(source: Source, shellEnv: NodeJS.ProcessEnv, { translate }: Terminal) {
   const path = join(source.folder, 'quorum.yaml')
   if (!existsSync(path)) throw new CliError(translate('noSetup', { path }))
 
-  // Only a join needs root's passwords.
+  // Only load root's passwords for `--join`, since nothing else needs them.
   const role = source.join ? 'root-worker' : 'worker'
-  const env = { ...shell, ...readEnvFiles({ ...shell, QUORUM_CONFIG: path }, [role]).variables }
+  const env = { ...shellEnv, ...readEnvFiles({ ...shellEnv, QUORUM_CONFIG: path }, [role]).variables }
   const { clusters, hosts, power } = loadConfig({ role, env, path })
 
-  const isAlone = clusters.length === 1
-  const cluster = clusters.find(({ name }) => (source.cluster ? name === source.cluster : isAlone))
+  const isOnlyCluster = clusters.length === 1
+  const cluster = clusters.find(({ name }) => (source.cluster ? name === source.cluster : isOnlyCluster))
   if (!cluster) throw new CliError(translate('whichCluster', { names: clusters.map(({ name }) => name).join(', ') }))
 
   const { endpoints, tls, runsQuorumOn } = cluster
@@ -48,14 +51,14 @@ export function readSite(source: Source, shell: NodeJS.ProcessEnv, { translate }
     runsQuorumOn,
     trust: readTlsTrust(cluster),
     tokens: { read: (read ?? act)!, act: (act ?? read)! },
-    /** A simulator, whose nodes announce addresses that may belong to real machines. */
+    /** True for a simulator. The addresses that its nodes announce may belong to real machines. */
     isOnLoopback: endpoints.every((endpoint) => isLoopback(hostOf(new URL(endpoint)))),
     rootPassword: cluster.root?.password?.reveal() ?? env.PVE_ROOT_PASSWORD,
-    /** Given for every host, unlike the password that quorum.yaml has for the members. */
-    commonPassword: shell.PVE_ROOT_PASSWORD,
-    // With several clusters, a host or a device that names none may be another cluster's.
-    hosts: hosts.filter((host) => isAlone || host.cluster === cluster.name),
+    /** A root password that applies to every host, unlike the one in quorum.yaml, which is only for members. */
+    commonPassword: shellEnv.PVE_ROOT_PASSWORD,
+    // With several clusters, skip hosts and power devices that specify no cluster, since they may belong to another.
+    hosts: hosts.filter((host) => isOnlyCluster || host.cluster === cluster.name),
     findPowerDevice: (node: string) =>
-      findDevice(`${cluster.name}/${node}`) ?? (isAlone ? findDevice(node) : undefined),
+      findDevice(`${cluster.name}/${node}`) ?? (isOnlyCluster ? findDevice(node) : undefined),
   }
 }

@@ -1,4 +1,6 @@
-/** The steps in their order, with what each needs from the cluster and the earlier step on which it builds. */
+/**
+ * Lists the steps of the acceptance test in order, each with its requirements and the earlier step that it builds on.
+ */
 import type { Join } from './hosts.ts'
 import { createAtOnce, createFromIso, createFromTemplate, pasteLines, uploadImage } from './steps/create.ts'
 import { runDrill } from './steps/drill.ts'
@@ -11,26 +13,29 @@ import type { StepName } from './texts.ts'
 
 export interface Step {
   name: StepName
+  /** The privileges and cluster features that the step requires. It is skipped if any is missing. */
   needs: Need[]
+  /** An earlier step that must have passed. */
   after?: StepName
   play(stage: Stage): Promise<void>
 }
 
-const needsOfMove: Need[] = ['secondNode', 'sharedStorage']
+const migrationNeeds: Need[] = ['secondNode', 'sharedStorage']
 
+/** The steps that every run includes. The cluster, join and drill steps below are opt-in. */
 export const guestSteps: Step[] = [
-  // Without Datastore.Allocate, the image could not be deleted again.
+  // `Datastore.Allocate` is needed to delete the image afterwards.
   { name: 'upload', needs: ['isoStorage', 'Datastore.AllocateTemplate', 'Datastore.Allocate'], play: uploadImage },
   { name: 'iso', after: 'upload', needs: needsOfNewVm, play: createFromIso },
   { name: 'pasted', after: 'iso', needs: [], play: pasteLines },
   { name: 'template', after: 'iso', needs: ['VM.Clone'], play: createFromTemplate },
   { name: 'atOnce', after: 'template', needs: [], play: createAtOnce },
   { name: 'cancelQuestion', after: 'iso', needs: [], play: cancelQuestion },
-  { name: 'migrate', after: 'iso', needs: [...needsOfMove, 'VM.Migrate'], play: migrate },
+  { name: 'migrate', after: 'iso', needs: [...migrationNeeds, 'VM.Migrate'], play: migrate },
   { name: 'cancelMigration', after: 'migrate', needs: [], play: cancelMigration },
   { name: 'shutdown', after: 'iso', needs: [], play: shutDown },
-  // HA arms the watchdogs. With two votes, the loss of one node would then reset the other.
-  { name: 'group', after: 'pasted', needs: [...needsOfMove, 'thirdVote', 'Sys.Console'], play: createGroup },
+  // Require a third vote, because HA arms the watchdogs. With two votes, losing one node would reset the other.
+  { name: 'group', after: 'pasted', needs: [...migrationNeeds, 'thirdVote', 'Sys.Console'], play: createGroup },
   { name: 'groupChange', after: 'group', needs: [], play: changeGroup },
 ]
 
@@ -46,9 +51,12 @@ export const clusterStep: Step = { name: 'cluster', needs: [], play: createClust
 export const listJoinSteps = ({ hosts }: Join): Step[] =>
   hosts.map((host) => ({ name: 'join', needs: [], play: (stage) => joinHost(stage, host) }))
 
-/** Includes what the steps before it lack, so that a skipped step names the cause. */
+/**
+ * Returns the step's unmet requirements. Includes those of the steps it builds on, so that we can show the root cause
+ * of a skip.
+ */
 export function listLacks(step: Step, survey: Survey): Need[] {
-  const earlier = guestSteps.find(({ name }) => name === step.after)
-  const inherited = earlier ? listLacks(earlier, survey) : []
+  const prerequisite = guestSteps.find(({ name }) => name === step.after)
+  const inherited = prerequisite ? listLacks(prerequisite, survey) : []
   return [...inherited, ...step.needs.filter((need) => survey.lacks.has(need))]
 }

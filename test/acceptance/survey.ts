@@ -1,7 +1,11 @@
-/** Reads what a cluster offers to the story, chooses its nodes and storages, and says what a step would lack. It changes nothing. */
+/**
+ * Inspects a cluster before the acceptance test runs. Chooses the nodes, storages and bridge to use, and finds out
+ * which of the steps' requirements the cluster doesn't meet. Nothing here changes the cluster.
+ */
 import { tag } from './marks.ts'
 import type { Witness } from './witness.ts'
 
+/** An entry of `GET /nodes/{node}/storage`. `active` and `shared` are 0 or 1, and `avail` is in bytes. */
 export interface StorageRow {
   storage: string
   type: string
@@ -14,19 +18,20 @@ export interface StorageRow {
 export interface Survey {
   version: string
   nodes: string[]
-  /** Where the VMs are created. */
+  /** The node on which the VMs are created. */
   home: string
-  /** Where they migrate to, and the node of the drill. On a lone host it is `home`. */
+  /** The node that the VMs migrate to and that a drill shuts down. Same as `home` if there is only one node. */
   away: string
   isoStorage: StorageRow | undefined
   diskStorage: StorageRow | undefined
   bridge: string
   hasCeph: boolean
   shutdownPolicy: string
+  /** The requirements that aren't met. Steps that need one of them are skipped. */
   lacks: ReadonlySet<Need>
 }
 
-/** The privileges that the steps and the clean-up need, by where Proxmox checks them. */
+/** The privileges that the steps and the cleanup need, grouped by the ACL path on which Proxmox checks them. */
 const privileges = {
   root: ['Sys.Console', 'Sys.Modify'],
   away: ['Sys.PowerMgmt'],
@@ -49,10 +54,11 @@ const privileges = {
   ],
 } as const
 
-type Place = keyof typeof privileges
+type PrivilegeScope = keyof typeof privileges
 
+/** A requirement of a step: either a Proxmox privilege or a feature of the cluster. */
 export type Need =
-  | (typeof privileges)[Place][number]
+  | (typeof privileges)[PrivilegeScope][number]
   | 'isoStorage'
   | 'diskStorage'
   | 'sharedStorage'
@@ -67,20 +73,23 @@ export const needsOfNewVm: Need[] = [
   ...privileges.vms.filter((privilege) => privilege !== 'VM.Clone' && privilege !== 'VM.Migrate'),
 ]
 
-/** Eight disks of 1 GiB, and some room. */
+/** The free space needed, by content type. `images` allows for eight 1 GiB disks plus some headroom. */
 const neededBytes = { images: 10 * 2 ** 30, iso: 2 ** 20 }
 
-/** @param joining hosts that count as members, although they cannot be asked yet */
+/**
+ * Inspects the cluster and chooses what the test will use.
+ * @param joining hosts that the run will add to the cluster. They count as members, but we can't query them yet.
+ */
 export async function surveyCluster(witness: Witness, joining: string[], drillNode?: string): Promise<Survey> {
   const { online } = await witness.readMembers()
   const nodes = [...new Set([...online, ...joining])]
   const home = nodes.find((node) => node !== drillNode) ?? nodes[0]!
   const away = drillNode ?? nodes[1] ?? home
 
-  const askedNode = online.includes(home) ? home : online[0]!
-  const bridge = await chooseBridge(witness, askedNode)
+  const queriedNode = online.includes(home) ? home : online[0]!
+  const bridge = await chooseBridge(witness, queriedNode)
   const hasCeph = (await witness.readNoout()) !== 'no-answer'
-  const storages = await listStorages(witness, askedNode)
+  const storages = await listStorages(witness, queriedNode)
   const isoStorage = chooseStorage(storages, 'iso')
   const diskStorage = chooseStorage(storages, 'images')
   const version = await witness.readVersion()
@@ -95,9 +104,9 @@ export async function surveyCluster(witness: Witness, joining: string[], drillNo
     diskStorage: `/storage/${diskStorage?.storage ?? tag}`,
     vms: '/vms',
   })
-  // That privilege came with Proxmox VE 8.
+  // `SDN.Use` was introduced in Proxmox VE 8.
   if (version.startsWith('7.')) lacks.delete('SDN.Use')
-  // A drill needs it only to set Ceph's noout.
+  // A drill only needs `Sys.Modify` to set Ceph's `noout` flag.
   if (!hasCeph) lacks.delete('Sys.Modify')
   if (!isoStorage) lacks.add('isoStorage')
   if (!diskStorage) lacks.add('diskStorage')
@@ -109,7 +118,10 @@ export async function surveyCluster(witness: Witness, joining: string[], drillNo
   return { version, nodes, home, away, isoStorage, diskStorage, bridge, hasCeph, shutdownPolicy, lacks }
 }
 
-/** Only a join shows whether the new node has the shared storage. The person has agreed to the plan, so steps can only drop out of it. */
+/**
+ * Checks again whether the chosen storages are shared, since we can't know that for a new node until it has joined. The
+ * user has already confirmed the plan, so this can cause steps to be skipped but never enables any.
+ */
 export async function surveyAfterJoin(witness: Witness, survey: Survey): Promise<Survey> {
   const storages = await listStorages(witness, (await witness.readMembers()).online[0]!)
   const recheck = (row: StorageRow | undefined) =>
@@ -121,7 +133,9 @@ export async function surveyAfterJoin(witness: Witness, survey: Survey): Promise
   return { ...survey, isoStorage: recheck(survey.isoStorage), diskStorage, lacks }
 }
 
-/** Proxmox lists only the bridges that the token may see. */
+/**
+ * Picks a bridge, preferring `vmbr*`. Uses the `act` token, because Proxmox only lists bridges that a token may see.
+ */
 async function chooseBridge(witness: Witness, node: string): Promise<string> {
   const bridges = await witness.get<{ iface: string }[]>(
     `/nodes/${node}/network?type=any_bridge`,
@@ -135,7 +149,7 @@ async function listActiveStorages(witness: Witness, node: string): Promise<Stora
   return (await witness.get<StorageRow[]>(`/nodes/${node}/storage?enabled=1`)).filter(({ active }) => active)
 }
 
-/** A storage counts as shared only if every node has it. */
+/** Lists the node's active storages. A storage only keeps its `shared` flag if it is active on every online node. */
 async function listStorages(witness: Witness, node: string): Promise<StorageRow[]> {
   const lists = await witness.askOnlineNodes(async (other) => [await listActiveStorages(witness, other)])
   const isEverywhere = (name: string) => lists.every((list) => list.some(({ storage }) => storage === name))
@@ -144,25 +158,29 @@ async function listStorages(witness: Witness, node: string): Promise<StorageRow[
   return storages.map((row) => ({ ...row, shared: row.shared && isEverywhere(row.storage) ? 1 : 0 }))
 }
 
+/** Picks a storage that accepts this content type and has enough free space, preferring a shared one. */
 function chooseStorage(storages: StorageRow[], content: keyof typeof neededBytes): StorageRow | undefined {
-  const fitting = storages
+  const candidates = storages
     .filter((row) => row.content.split(',').includes(content) && (row.avail ?? 0) >= neededBytes[content])
     .sort((a, b) => a.storage.localeCompare(b.storage))
-  return fitting.find(({ shared }) => shared) ?? fitting[0]
+  return candidates.find(({ shared }) => shared) ?? candidates[0]
 }
 
-async function findMissingPrivileges(witness: Witness, paths: Record<Place, string>): Promise<Set<Need>> {
+async function findMissingPrivileges(witness: Witness, paths: Record<PrivilegeScope, string>): Promise<Set<Need>> {
   const missing = new Set<Need>()
-  for (const [place, path] of Object.entries(paths)) {
+  for (const [scope, path] of Object.entries(paths)) {
     const granted = await witness.readPrivileges(path, witness.site.tokens.act)
-    for (const privilege of privileges[place as Place]) {
+    for (const privilege of privileges[scope as PrivilegeScope]) {
       if (!Object.hasOwn(granted, privilege)) missing.add(privilege)
     }
   }
   return missing
 }
 
-/** `State` is `Connected` also on a node that lacks the vote. This is one node's view; Quorum checks both before a drill. */
+/**
+ * Returns whether a QDevice (an external tie-breaker) gives its vote. We can't use `State`, which is `Connected` even
+ * on a node that doesn't get the vote. This is only one node's view, but Quorum checks both nodes before a drill.
+ */
 async function hasQdeviceVote(witness: Witness): Promise<boolean> {
   const status = await witness.get<Record<string, string>>('/cluster/config/qdevice')
   return status['Last poll call']?.includes('(cast vote)') ?? false

@@ -1,4 +1,4 @@
-/** How the suite talks to the person. It all goes to stderr, so that stdout has only the report. */
+/** Prompts and progress output of the acceptance test. Everything goes to stderr, so stdout only has the report. */
 import { confirm, password, text } from '@clack/prompts'
 import { CliError } from '../../src/app/cli-error.ts'
 import { ConfigFaults } from '../../src/config.ts'
@@ -15,7 +15,11 @@ export function openTerminal(language: Language) {
   const print = (line: string): void => console.error(line)
   let lastProgress = ''
 
-  /** @param flag gives the answer where nobody can be asked */
+  /**
+   * Shows a prompt and returns the answer. Throws if there is no TTY, or if the user cancels, declines or enters
+   * nothing.
+   * @param flag the option or variable to suggest instead when there is no TTY
+   */
   async function requireAnswer<T>(message: string, flag: string, prompt: () => Promise<T | symbol>): Promise<T> {
     if (!process.stdin.isTTY) throw new CliError(translate('noTerminal', { message, flag }))
 
@@ -34,6 +38,7 @@ export function openTerminal(language: Language) {
     confirm: (message: string, flag: string) =>
       requireAnswer(message, flag, () => confirm({ message, output, initialValue: false, active: translate('yes') })),
 
+    /** Prints an indented progress line, unless it is the same as the previous one. */
     showProgress(line: string): void {
       if (line !== lastProgress) print(`    ${line}`)
       lastProgress = line

@@ -1,4 +1,7 @@
-/** For the suite's own tests: a simulated cluster that somebody already uses, and the folder that `quorum setup` writes for it. */
+/**
+ * A fixture for the tests of the acceptance suite itself. Starts a simulated cluster that already has a user's guests
+ * on it, and runs `quorum setup` for it in a temporary folder.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -9,7 +12,10 @@ import { startTestSim } from '../simulator/test-sim.ts'
 import { tag } from './marks.ts'
 import { setUpQuorum } from './simulated.ts'
 
-/** None is on pve2. Two resemble the suite's: a clone of its template has the tag, and another has a similar name. */
+/**
+ * Guests that the suite must leave alone. None is on pve2. Two resemble the suite's own VMs: `my-copy` has the tag, as
+ * a clone of the suite's template would, and 103 also has a similar name.
+ */
 const usersGuests: Parameters<typeof addGuest>[1][] = [
   { vmid: 100, name: 'payroll', node: 'pve1', state: 'ha', keys: { scsi0: 'Storage:vm-100-disk-0' } },
   { vmid: 102, name: 'my-copy', node: 'pve1', state: 'running', keys: { tags: tag } },
@@ -36,6 +42,7 @@ export async function openTestCluster(onEnd: (close: () => Promise<void>) => voi
     folder,
     config,
     readState: () => clusterState(sim.cluster),
+    /** Removes privileges from the Proxmox role that `quorum setup` has created. */
     withhold(...privileges: string[]): void {
       for (const privilege of privileges) config.access.roles.get('Quorum')!.delete(privilege)
     },

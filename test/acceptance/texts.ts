@@ -1,3 +1,4 @@
+/** The English and Spanish texts that the acceptance test shows in the terminal. The report reuses the English ones. */
 import { defineTexts } from '../../src/core/language.ts'
 
 export const texts = defineTexts({
@@ -183,7 +184,7 @@ export type Words = typeof texts.en
 export type StepName = keyof Words['steps']
 export type Verdict = keyof Words['verdicts']
 
-/** A privilege keeps the name that Proxmox gives it. */
+/** Formats unmet requirements, such as `Missing: a second node, VM.Migrate.` Privileges keep their Proxmox names. */
 export function describeLacks(lacks: string[], { needs, says }: Words): string {
   return `${says.lacks} ${lacks.map((need) => needs[need as keyof typeof needs] ?? need).join(', ')}.`
 }
