@@ -1,12 +1,11 @@
 /**
- * Decides for each token of a line which argument of its command it belongs to.
+ * Assigns the tokens of a typed command line to the command's arguments. For example, `vm set web1 memory: 4 GB`
+ * results in `{ guest: 'web1', memory: '4 GB' }`. The values remain text, and parse.ts converts them later.
  *
- * People write an argument as `memory:4G`, `memory=4G`, `--memory 4G`, with a Spanish key, or by position. The hard
- * part is that values have colons too (`vm:100`, `local:iso/a.iso`, a URL), and that a value can span tokens (`4 GB`).
- * So a token counts as `key:value` only if its key is an argument of this command, or a likely typo of one.
- *
- * For example, `vm set web1 memory: 4 GB` gives `{ guest: 'web1', memory: '4 GB' }`. Values stay text; parse.ts
- * converts them.
+ * Users can write an argument as `memory:4G`, `memory=4G` or `--memory 4G`, with a Spanish key, or by position. The
+ * hard part is that values can contain colons too (`vm:100`, `local:iso/a.iso`, a URL), and that a value can span
+ * several tokens (`4 GB`). So we only treat a token as `key:value` if the key is one of the command's arguments or a
+ * likely typo of one.
  */
 import type { z } from 'zod'
 import { closestMatches } from '../core/closest-matches.ts'
@@ -20,22 +19,29 @@ import { readSpanishKey, readSpanishValue, spellKey } from './spanish-arguments.
 import type { Token } from './tokenize.ts'
 import { type Argument, cleanValue, isFreeText, join, readValue } from './typed-value.ts'
 
-/** An error quotes at most this much of what was typed. */
+/** The maximum number of characters of the user's input to quote in an error. */
 const maxQuotedLength = 80
 
+/** The arguments that every command accepts. */
 const commonArguments = { cluster: arg.word(), explain: arg.boolean() }
 
-/** What was typed behind a command's name. */
+/** The arguments that were typed after a command's name. */
 export interface GivenArguments {
-  /** Argument → text as typed. */
+  /** Maps each argument's name to its text. */
   values: Record<string, string>
   cluster?: string
-  /** The time for which the job is ordered. A command's own argument `at` is among its `values`. */
+  /**
+   * The time for which the job is scheduled. If the command declares its own `at` argument, that is in `values`
+   * instead.
+   */
   at?: string
   explain: boolean
 }
 
-/** What a token is to its line: the key of an argument, perhaps with its value, or the value alone. */
+/**
+ * The argument that a token belongs to. `hasKey` is `true` if the token has the argument's name, with or without a
+ * value.
+ */
 export interface TokenUse {
   argument: Argument
   hasKey: boolean
@@ -47,20 +53,27 @@ export interface ReadArguments {
   uses: ReadonlyMap<Token, TokenUse>
 }
 
-/** `--key=value` or `--key`; chat clients turn two hyphens into a dash. */
+/** Matches `--key=value` or `--key`. It also accepts a dash, because chat clients often convert `--` to one. */
 const optionPattern = /^(?:--|—|–)([a-záéíóú][\wáéíóúüñ-]*)(?:[:=]([\s\S]*)|[.,])?$/iu
 const isOption = ({ text, quoted }: Token): boolean => !quoted && optionPattern.test(text)
 
+/** Matches `key:value` or `key=value`, allowing invisible formatting characters before the separator. */
 const pairPattern = /^([a-záéíóú][\wáéíóúüñ-]*)\p{Cf}*[:=]([\s\S]*)$/iu
-/** In `almacenamiento:iso/a.iso`, the Spanish word is the name of a storage. */
+/**
+ * Matches a volume ID. In `almacenamiento:iso/a.iso`, the first word is a storage's name and not the Spanish key for
+ * `storage`.
+ */
 const volumePattern = /^[^:]+:(?:iso|vztmpl|backup|import|snippets|\d{3,})\//
 
-/** One line's arguments while they are read. A fault is noted and reading goes on, so that all faults are found. */
+/**
+ * Parses the arguments of one command line. Errors are collected rather than thrown, so that we can report them all at
+ * once.
+ */
 export class Assignment {
   readonly #command: Command
   readonly #schemas: ReadonlyMap<string, z.ZodType>
   readonly #positionals: readonly string[]
-  /** The last positional argument, if it is text or a command, takes all remaining words, as in `help vm create`. */
+  /** The last positional argument, if it is text or a command. It takes all remaining words, as in `help vm create`. */
   readonly #greedyName: string | undefined
   readonly #greedyWords: Token[] = []
   readonly #values: Record<string, string> = {}
@@ -103,12 +116,13 @@ export class Assignment {
     return { given, faults: this.#faults, uses: this.#uses }
   }
 
-  /** The key that a word of this token stands for, in English. An unknown word is returned in lower case. */
+  /** Returns the English argument name for a typed key. If there is none, returns the key in lower case. */
   #resolveKey(word: string, token: Token): string {
     const typed = word.toLowerCase()
     if (this.#schemas.has(typed) || volumePattern.test(token.text)) return typed
 
-    // In a note, `motivo: falló el disco` and `motivo:calor` are parts of the sentence.
+    // Don't translate keys in free text. In a note, `motivo: falló el disco` and `motivo:calor` are part of the
+    // sentence.
     const hasFreeText = this.#greedyName !== undefined && isFreeText(this.#greedyName)
     const isSentence = hasFreeText && (this.#isInGreedy() || !/[:=]./.test(token.text))
     if (isSentence && !isOption(token)) return typed
@@ -116,7 +130,10 @@ export class Assignment {
     return readSpanishKey(typed, this.#schemas.keys()) ?? typed
   }
 
-  /** `memory = 4G` is read like `memory= 4G`. */
+  /**
+   * Consumes the next token. Joins a key with a separator that follows it, so that `memory = 4G` is read like
+   * `memory= 4G`.
+   */
   #takeToken(): Token {
     const token = this.#unread.shift()!
     const isName = !token.quoted && this.#schemas.has(this.#resolveKey(token.text, token)) && !this.#isInFreeText()
@@ -144,6 +161,7 @@ export class Assignment {
     else this.#faults.push(new UserError('no-value', { arg: key }))
   }
 
+  /** Records an error for an unknown `--option`, and skips its value so that it doesn't cause a second error. */
   #skipUnknownOption(key: string, inlineValue: string | undefined): void {
     const fault = unknownArgument(key, this.#listOfferedKeys())
     this.#faults.push(fault)
@@ -152,7 +170,7 @@ export class Assignment {
     const isMistypedFlag = near !== undefined && this.#getKind(String(near)) === 'boolean'
     if (inlineValue !== undefined || isMistypedFlag) return
 
-    // The next word is the value of the unknown argument, unless it is clearly something else.
+    // Assume that the next word is the option's value, unless it is clearly another argument.
     const [next] = this.#unread
     if (next && !isOption(next) && !/[:=]/.test(next.text)) this.#unread.shift()
   }
@@ -165,7 +183,7 @@ export class Assignment {
     const key = this.#resolveKey(pair[1]!, token)
     const endsAtSeparator = pair[2] === '' && !token.endsQuoted
 
-    // In a note, `cluster: it is back` is a part of the sentence.
+    // In a note, `cluster: it is back` is part of the sentence.
     if (endsAtSeparator && this.#isInFreeText()) return 'no-pair'
 
     if (this.#schemas.has(key)) {
@@ -175,22 +193,26 @@ export class Assignment {
       return 'read'
     }
 
+    // The key is unknown. Unless it looks like a typo, let a positional argument take the token as its value.
     if (!this.#isNamed(token) && this.#hasFreePositional()) return 'no-pair'
     this.#faults.push(unknownArgument(key, this.#listOfferedKeys()))
     return 'read'
   }
 
-  /** Nothing tells where the free text of `description: before upgrade` ends, so it needs quotes. */
+  /**
+   * Returns whether the token after `key:` is its value. Free text of several words must be quoted, since we couldn't
+   * tell where `description: before upgrade` ends.
+   */
   #isValueNext(key: string): boolean {
     const words = this.#followingWords()
     if (words.length > 1 && isFreeText(key)) return words[0]!.quoted
 
-    // In `description: at:noon`, the key would otherwise have no value.
+    // In `description: at:noon`, use `at:noon` as the text, because the key would otherwise have no value.
     if (words.length === 0 && isFreeText(key)) return this.#isAt(this.#unread[0])
     return words.length > 0
   }
 
-  /** A value without its argument's name. */
+  /** Assigns a value without a key to the first unfilled positional argument that accepts it. */
   #readWord(token: Token): void {
     if (this.#isInGreedy()) {
       this.#greedyWords.push(token)
@@ -211,14 +233,20 @@ export class Assignment {
     }
   }
 
-  /** A required argument takes any word, so that people read what is wrong with it. */
+  /**
+   * Returns whether a positional argument takes this token. A required one takes anything, so that the user is told
+   * what is wrong with the value.
+   */
   #accepts(positional: string, token: Token): boolean {
     const argument = this.#getArgument(positional)
     const { required, looks } = describeArg(argument.schema)
     return required || looks === undefined || looks.test(cleanValue(argument, token))
   }
 
-  /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
+  /**
+   * Returns whether a token starts a named argument, even a mistyped one such as `memry:4G`. Tokens such as `vm:100`,
+   * `node1:2` and `https://…` are values.
+   */
   #isNamed(token: Token): boolean {
     if (token.quoted || this.#onlyLooksLikeKey(token)) return false
     const key = this.#resolveKey(pairPattern.exec(token.text)?.[1] ?? '', token)
@@ -237,26 +265,29 @@ export class Assignment {
     return key === atArgument.name && readsAt(this.#command)
   }
 
-  /** A storage or a node may be called `at`, `hora` or `day`. */
+  /**
+   * Returns whether a token's apparent key is really a storage or node that happens to be called `at`, `hora` or `day`.
+   */
   #onlyLooksLikeKey(token: Token): boolean {
     return /^day:backup\//i.test(token.text) || (this.#isAt(token) && isNameWithValue(token.text, this.#command))
   }
 
-  /** A command that reads `at:` only to refuse it does not offer it. */
+  /** Returns the keys to suggest in an error. Omits `at` if the command only parses it in order to reject it. */
   #listOfferedKeys(): string[] {
     const isRefused = readsAt(this.#command) && !takesAt(this.#command)
     return [...this.#schemas.keys()].filter((key) => key !== atArgument.name || !isRefused)
   }
 
-  /** The unread tokens before the next named argument. */
+  /** Returns the unread tokens up to the next named argument. */
   #followingWords(): Token[] {
-    // `disk: Storage:32G` has one value, although `storage` can be an argument too.
+    // In `disk: Storage:32G`, the second token is the disk's value, even though `storage` may also be an argument.
     const end = this.#unread.findIndex(
       (token) => this.#isNamed(token) && !/^(?:storage|almacenamiento):\d/i.test(token.text),
     )
     return end === -1 ? [...this.#unread] : this.#unread.slice(0, end)
   }
 
+  /** Reads an argument's value starting at `first`, and consumes any further tokens that belong to it, as in `4 GB`. */
   #takeValue(name: string, first: Token): string {
     const argument = this.#getArgument(name)
     const { value, extraCount } = readValue(argument, first, this.#followingWords())
@@ -294,6 +325,7 @@ export class Assignment {
 
 const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation(text)) !== undefined
 
+/** Builds the error for an unknown key, suggesting the closest English or Spanish key if there is one. */
 export function unknownArgument(given: string, known: readonly string[]): UserError {
   const [word] = closestMatches(given, [...known, ...known.map((key) => spellKey(key, 'es'))], 1)
   const nearestKey = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)

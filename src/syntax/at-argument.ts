@@ -1,10 +1,11 @@
 /**
- * The argument `at:`, which schedules a job for later, as in `vm stop web1 at:22:00`.
+ * Defines the `at:` argument, which schedules a job for later, as in `vm stop web1 at:22:00`.
  *
- * Commands do not declare it, so whether one takes it is derived here from its definition. An `at` that a command does
- * declare, as `backup schedule` does, is its own argument. Most commands that cannot be scheduled still read it, so
- * that they can refuse with a reason. A storage or node can also be called `at`, which makes `at:32G` a disk and not a
- * time.
+ * Commands don't declare this argument, so we derive from a command's definition whether it supports it. There are
+ * three special cases:
+ * - Most commands that can't be scheduled still parse `at:`, so that they can reject it with a reason.
+ * - A command such as `backup schedule` declares its own `at`, which is unrelated to this one.
+ * - A storage or node may be called `at`, in which case `at:32G` is a disk and not a time.
  */
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
@@ -13,9 +14,10 @@ import { type Argument, isFreeText } from './typed-value.ts'
 
 export const atArgument: Argument = { name: 'at', schema: arg.time() }
 
-/** Why a command takes no `at:`. Each reason is the code of its refusal. */
+/** The reasons why a command can't be scheduled. Each is also the code of the resulting error. */
 type AtObstacle = 'at-only-answers' | 'at-acts-at-once' | 'at-needs-person' | 'at-planned-once' | 'at-has-schedule'
 
+/** Returns the reason why a command can't be scheduled, or `undefined` if there is none. */
 export function findAtObstacle(command: Command): AtObstacle | undefined {
   const queuesJobs = command.workers !== undefined || command.examples.some(({ plans }) => plans !== undefined)
   if (command.risk === 'reads') return 'at-only-answers'
@@ -25,12 +27,12 @@ export function findAtObstacle(command: Command): AtObstacle | undefined {
   return 'when' in command.args.shape ? 'at-has-schedule' : undefined
 }
 
-/** Whether this command can be ordered for later. */
+/** Returns whether the command can be scheduled with `at:`. */
 export const takesAt = (command: Command): boolean => readsAt(command) && findAtObstacle(command) === undefined
 
 /**
- * Whether `at:` in a line of this command is the time of a job, be it only to refuse it. It is not where the command has an
- * argument of that name, nor where the line ends in the person's own words: a note, or something to look up.
+ * Returns whether we parse `at:` as a scheduled time for this command, even if only to reject it. We don't if the
+ * command has its own `at` argument, or if it ends in free text such as a note or a search term.
  */
 export function readsAt({ args, positionals = [], risk }: Command): boolean {
   if (atArgument.name in args.shape) return false
@@ -42,16 +44,24 @@ export function readsAt({ args, positionals = [], risk }: Command): boolean {
   return !takesRestOfLine || (risk !== 'reads' && !isFreeText(last))
 }
 
+/** Matches a volume ID, such as `at:iso/a.iso` or `at:vm-100-disk-0`. */
 const volumePattern = /^[^:=]+:(?:(?:iso|vztmpl|backup|import|snippets|\d{3,})\/|(?:vm|base|subvol|basevol)-\d)/
+/** Matches a node with a priority, such as `at:2` or `at:2,pve1:1`. */
 const rankPattern = /^[^:=]+:\d+(?:,|$)/
+/** Matches a new disk, such as `at:32G`. */
 const diskPattern = /^[^:=]+:[\d.,]+(?:[kmgt]i?b?)?$/i
 
-/** Whether `at:…` can be a volume or a new disk on a storage of that name, or a node of that name with its priority. */
+/**
+ * Returns whether `at:…` could refer to a storage or node called `at`, as a volume, a new disk or a node with a
+ * priority.
+ */
 export function isNameWithValue(text: string, { args }: Command): boolean {
   if (volumePattern.test(text)) return true
   if (rankPattern.test(text)) {
     const ranksNodes = 'nofailback' in args.shape || 'prefer' in args.shape || 'order' in args.shape
     if (ranksNodes) return true
   }
-  return diskPattern.test(text) && Object.values<z.ZodType>(args.shape).some((one) => describeArg(one).kind === 'disk')
+  return (
+    diskPattern.test(text) && Object.values<z.ZodType>(args.shape).some((schema) => describeArg(schema).kind === 'disk')
+  )
 }

@@ -1,3 +1,7 @@
+/**
+ * The English and Spanish texts for the `at:` argument, which schedules a job for later: its description, its examples
+ * and its error messages.
+ */
 import { defineTexts, defineTranslation } from '../core/language.ts'
 
 const en = {
@@ -5,7 +9,7 @@ const en = {
   examples: ['tonight', '22:00', 'in 2h', 'tomorrow 06:00', 'sat 22:00'] as readonly string[],
 } as const
 
-/** What completion says of `at:`. */
+/** The description and examples of `at:` for autocompletion and help. */
 export const atStrings = defineTexts({
   en,
   es: {
@@ -14,7 +18,10 @@ export const atStrings = defineTexts({
   },
 })
 
-/** Why a line with `at:` is refused. `{bare}` is the line without its time. */
+/**
+ * The errors for a command with `at:`, by code. `says` explains the problem, and `hint` suggests what to do. `{bare}`
+ * is the command line without its time.
+ */
 export const atErrorsEn = {
   'at-unreadable': {
     says: '"{given}" is not a time that I can read. Nothing was scheduled.',

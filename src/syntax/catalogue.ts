@@ -1,11 +1,11 @@
 /**
- * The catalogue of all commands and workers, with every way in which a command can be typed.
+ * The registry of all commands and workers, which finds a command by any of the ways in which it can be typed.
  *
- * A command's name is the path of its file: commands/vm/start.ts is `vm start`. Its group (`vm`) and its verb can each
- * have English and Spanish aliases, and all their combinations are indexed without accents. The spelling that somebody
- * uses also shows the language in which to answer.
+ * A command's name comes from its file path, so commands/vm/start.ts is `vm start`. Both its group (`vm`) and its verb
+ * can have English and Spanish aliases, and we index every combination without accents. The spelling that a user
+ * chooses also tells us which language to reply in.
  *
- * Only exact spellings are found here. Typos and sentences are left to src/dialog/resolver.
+ * This only finds exact spellings. Typos and free-text sentences are handled by src/dialog/resolver.
  */
 import type { Aliases, Command, Group } from '../core/command.ts'
 import type { Language } from '../core/language.ts'
@@ -16,25 +16,28 @@ import type { Token } from './parse.ts'
 import { cleanName, withoutPunctuation } from './pasted.ts'
 
 export interface Entry {
-  /** What people type: `vm create`, `ct start`, `access realm list`, `help`. */
+  /** The command's name, such as `vm create`, `ct start`, `access realm list` or `help`. */
   path: string
-  /** The first word, where the path has several. */
+  /** The first word of the path, if it has several. */
   group?: string
   command: Command
-  /** The path of its file, which differs for a command in several groups: `ct start` is in `vm start`. */
+  /**
+   * The path that the command's file defines. It differs for a command in several groups: for `ct start` it is
+   * `vm start`.
+   */
   file: string
 }
 
 /** One way to type a command. */
 export interface Spelling {
-  /** As it is listed, with its accents: `simulacro ejecutar`. */
+  /** The spelling as it is displayed, with accents, such as `simulacro ejecutar`. */
   text: string
   entry: Entry
-  /** The language that the words belong to; absent: they are the command's own. */
+  /** The language of the words. Omitted for the command's own name and its English aliases. */
   language?: Language
 }
 
-/** The command that a line begins with, and what is left of the line. */
+/** The command at the start of a line, and the remaining tokens. */
 export interface Found {
   entry: Entry
   rest: readonly Token[]
@@ -43,14 +46,14 @@ export interface Found {
 
 interface GroupName {
   name: string
-  /** The language of the word by which the group was found, unless that is its own name or an English alias. */
+  /** The language of the word that matched. Omitted for the group's own name and its English aliases. */
   language?: Language
 }
 
 export class Catalogue {
   readonly entries: readonly Entry[]
   readonly groups: ReadonlyMap<string, Group>
-  /** Every way to type a command, by its text without accents. */
+  /** All spellings, keyed by their text without accents. */
   readonly spellings: ReadonlyMap<string, Spelling>
   readonly #byPath: ReadonlyMap<string, Entry>
   readonly #groupNames: ReadonlyMap<string, GroupName>
@@ -71,29 +74,32 @@ export class Catalogue {
     this.#workerNames = new Map([...parts.workers].map(([name, worker]) => [worker, name]))
   }
 
-  /** The command with this path; also by another name, which stored jobs and cards may have (`host wake` is `node wake`). */
+  /**
+   * Returns the command with this path or alias. Stored jobs and cards may use an alias, such as `host wake` for
+   * `node wake`.
+   */
   get(path: string): Entry | undefined {
     return this.#byPath.get(path) ?? this.spellings.get(normalizeWord(path))?.entry
   }
 
-  /** The command of a path that was found here before. */
+  /** Returns the command for a path that is known to exist. Throws if it doesn't. */
   commandAt(path: string): Command {
     const entry = this.get(path)
     if (!entry) throw new Error(`there is no command ${path}`)
     return entry.command
   }
 
-  /** Every way to type a command, its path first. */
+  /** Returns every way to type a command, starting with its path. */
   namesOf(entry: Entry): string[] {
     return listSpellings(entry, this.groups).map(({ text }) => text)
   }
 
-  /** The group with this name or alias, and the language of that word: `node` and Spanish for `nodo`. */
+  /** Looks up a group by name or alias. For `nodo`, this returns the name `node` and the language Spanish. */
   groupNamed(word: string): GroupName | undefined {
     return this.#groupNames.get(normalizeWord(word))
   }
 
-  /** The other names of a command, behind its group's own: `vm crear`. */
+  /** Returns a command's aliases, each prefixed with the group's English name, such as `vm crear`. */
   aliasesOf({ path, command }: Entry): string[] {
     const before = path.split(' ').slice(0, -1)
     return Object.values(command.aliases ?? {}).flatMap((words) => words.map((word) => [...before, word].join(' ')))
@@ -109,7 +115,7 @@ export class Catalogue {
     return name
   }
 
-  /** The command that a line begins with, by its own words or an alias, and what is left of the line. */
+  /** Finds the command at the start of a line by its name or an alias, preferring the longest match. */
   findExact(tokens: readonly Token[]): Found | undefined {
     for (const wordCount of [3, 2, 1]) {
       if (tokens.length < wordCount) continue
@@ -131,14 +137,14 @@ export class Catalogue {
     const statement = words.replace(/^¿|\?$/g, '')
     const spelling = this.spellings.get(shortcuts.get(statement) ?? translateMiddleWord(statement))
 
-    // A question is never taken for an order to change something.
+    // Never treat a question such as `vm stop?` as a command that changes something.
     const isQuestion = statement !== words
     if (isQuestion && spelling?.entry.command.risk !== 'reads') return undefined
     return spelling
   }
 }
 
-/** Lists a command once for its file and once for each further group that it is in, sorted by path. */
+/** Returns an entry for each command, plus one for each additional group that it belongs to, sorted by path. */
 function listEntries(commands: ReadonlyMap<string, Command>): Entry[] {
   const entries: Entry[] = []
   for (const [file, command] of commands) {
@@ -155,7 +161,8 @@ function listEntries(commands: ReadonlyMap<string, Command>): Entry[] {
 
 function indexSpellings(entries: readonly Entry[], groups: ReadonlyMap<string, Group>): Map<string, Spelling> {
   const spellings = entries.flatMap((entry) => listSpellings(entry, groups))
-  // A command's own words come first in its list. They must win, and in a map the last one does.
+  // If spellings collide, the first must win, since a command's own name comes first. A `Map` keeps the last, so
+  // reverse them.
   return new Map(spellings.reverse().map((spelling) => [normalizeWord(spelling.text), spelling]))
 }
 
@@ -170,7 +177,7 @@ function indexGroupNames(entries: readonly Entry[], groups: ReadonlyMap<string, 
   return namesByWord
 }
 
-/** The question mark of `why web1?` is no part of the name. */
+/** Removes the question mark from the last argument, as in `why web1?`. */
 function dropQuestionMark(tokens: readonly Token[]): readonly Token[] {
   const last = tokens.at(-1)
   if (!last || last.endsQuoted || !/^[\w.-]+\?$/.test(last.text)) return tokens
@@ -181,11 +188,14 @@ const middleWords: ReadonlyMap<string, string> = new Map(
   [...spanishMiddleWords].flatMap(([english, words]) => words.map((word) => [word, english] as const)),
 )
 
-/** `ha grupo crear` is `ha group crear`. Groups and commands declare their aliases, but a folder between them cannot. */
+/**
+ * Translates the middle word of a three-word command, as in `ha grupo crear`. Groups and commands declare their own
+ * aliases, but the folder between them can't.
+ */
 const translateMiddleWord = (words: string): string =>
   words.replace(/(?<= )\S+(?= )/, (word) => middleWords.get(word) ?? word)
 
-/** Single words that people type for a command of a group. */
+/** Single-word shortcuts for commands in a group. */
 const shortcuts: ReadonlyMap<string, string> = new Map([
   ['ack', 'incident ack'],
   ['acknowledge', 'incident ack'],
@@ -209,14 +219,16 @@ interface Word {
   language?: Language
 }
 
-/** The commands' own words are English, so that an English alias says nothing about the language of a line. */
+/**
+ * Lists a name and its aliases. Only Spanish ones get a language, since users of every language type the English names.
+ */
 const listWords = (name: string, aliases: Aliases = {}): Word[] => [
   { word: name },
   ...(aliases.en ?? []).map((word) => ({ word })),
   ...(aliases.es ?? []).map((word) => ({ word, language: 'es' as const })),
 ]
 
-/** Every combination of the words for a command's group and for the command itself. */
+/** Returns every combination of the names of a command's group and of the command itself. */
 function listSpellings(entry: Entry, groups: ReadonlyMap<string, Group>): Spelling[] {
   const { path, group, command } = entry
   const pathWords = path.split(' ')

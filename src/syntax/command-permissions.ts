@@ -1,13 +1,18 @@
 /**
- * Works out which Proxmox privileges each of Quorum's three API tokens needs, from what commands and workers declare.
+ * Works out which Proxmox privileges each of Quorum's three API tokens needs, based on the permissions that commands
+ * and workers declare. The setup wizard and the `doctor` checks use this to create and verify the tokens' roles.
  *
- * The `read` token makes plans, the `act` token runs jobs, and the `access` token changes users and permissions.
+ * The `read` token is used to plan commands, the `act` token runs jobs, and the `access` token changes users and
+ * permissions.
  */
 import { baseJobPermissions, needsAccessToken, type Permission, privilegesByPath } from '../core/permissions.ts'
 import type { Worker } from '../core/worker.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 
-/** The workers that run a command's jobs, according to `workers` and its examples. */
+/**
+ * Returns the workers that run a command's jobs: those that it declares, plus those that its examples use. A declared
+ * worker with `narrows` replaces the worker that it refers to.
+ */
 export function workersOf({ command }: Entry, catalogue: Catalogue): Pick<Worker, 'permissions'>[] {
   const declared = command.workers ?? []
   const narrowed = new Set(declared.flatMap((worker) => ('narrows' in worker ? [worker.narrows] : [])))
@@ -19,7 +24,7 @@ export function workersOf({ command }: Entry, catalogue: Catalogue): Pick<Worker
 
 export type TokenKind = 'read' | 'act' | 'access'
 
-/** What a command needs of each token: the reading one for its plan, the acting one for its jobs, one for access. */
+/** Returns the permissions that a command needs for each token. A command without workers needs none for `act`. */
 export function permissionsOf(entry: Entry, catalogue: Catalogue): Record<TokenKind, readonly Permission[]> {
   const workers = workersOf(entry, catalogue)
   const jobPermissions = workers.flatMap(({ permissions }) => permissions ?? [])
@@ -33,7 +38,10 @@ export function permissionsOf(entry: Entry, catalogue: Catalogue): Record<TokenK
   }
 }
 
-/** What a role for one of the tokens must hold so that every command works. */
+/**
+ * Returns the privileges that a token's role needs for every command to work.
+ * @param major the major version of Proxmox VE
+ */
 export function listAllPrivileges(catalogue: Catalogue, kind: TokenKind, major: number): string[] {
   const permissions = catalogue.entries.flatMap((entry) => permissionsOf(entry, catalogue)[kind])
   return [...new Set(privilegesByPath(permissions, major).flatMap(({ privileges }) => privileges))].sort()

@@ -1,9 +1,13 @@
 /**
- * Completes a command line while it is being typed, in the person's language.
+ * Autocompletes a command line as the user types it, in their language. For example, `vm start w` suggests
+ * `vm start web1`.
  *
- * Until the words name a command, it offers commands. After that it offers the values of the next positional argument
- * and the names of the other arguments, and after `key:` the values of that key. For example, `vm start w` offers
- * `vm start web1`. Values come from the live cluster; if that read fails, there are simply none.
+ * What we suggest depends on how far they have got:
+ * - Until the words identify a command, we suggest commands.
+ * - After that, we suggest values for the next positional argument, and the names of the other arguments.
+ * - After `key:`, we suggest values for that argument.
+ *
+ * Values come from the live cluster. If that request fails, we just don't suggest any.
  */
 import type { Language } from '../core/language.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
@@ -21,7 +25,7 @@ import { spellPath } from './spell-line.ts'
 export { type Choice, choices } from '../core/cards/choices.ts'
 
 export interface Completion {
-  /** The whole line with this choice put in. */
+  /** The whole line with this completion applied. */
   value: string
   label: string
   note?: string
@@ -29,16 +33,14 @@ export interface Completion {
 
 interface CompletionOptions extends ValueSources {
   language: Language
-  /** Whether the caller can run a command. The others are not offered. */
+  /** Returns whether the user may run a command. Commands that they can't run aren't suggested. */
   may: (entry: Entry) => boolean
   limit: number
 }
 
-/**
- * Lists what could come next in `line`, at most `limit` entries.
- */
+/** Returns up to `settings.limit` completions for a partly typed line. */
 export async function complete(line: string, catalogue: Catalogue, settings: CompletionOptions): Promise<Completion[]> {
-  // A slash alone asks for everything; `/vm list` is the same as `/pve vm list`.
+  // Strip the optional prefix. `/vm list` is the same as `/pve vm list`, and a lone slash suggests every command.
   const prefix = /^\s*(?:\/?pve\s+|\/pve$|\/)/.exec(line)?.[0] ?? ''
   const words = line.slice(prefix.length).split(/\s+/)
   const found = catalogue.findExact(words.slice(0, -1).map((text) => ({ text, quoted: false, endsQuoted: false })))
@@ -47,16 +49,17 @@ export async function complete(line: string, catalogue: Catalogue, settings: Com
 
   const typed = words.at(-1) ?? ''
   const before = line.slice(0, line.length - typed.length)
+  // Only reveal Quorum's own lists, such as jobs and incidents, to users who may run the command.
   const lists = settings.may(found.entry) ? settings.lists : undefined
-  const offered = await completeArgument(found, typed, {
+  const completions = await completeArgument(found, typed, {
     ...settings,
     lists,
     language: found.language ?? settings.language,
   })
-  return offered.slice(0, settings.limit).map((completion) => ({ ...completion, value: before + completion.value }))
+  return completions.slice(0, settings.limit).map((completion) => ({ ...completion, value: before + completion.value }))
 }
 
-/** Completions of the last word alone. */
+/** Completes the last word of a line whose command is known. The values only replace that word. */
 async function completeArgument(
   { entry, rest }: { entry: Entry; rest: readonly Token[] },
   typed: string,
@@ -97,6 +100,7 @@ async function completeArgument(
   return [...values, ...names]
 }
 
+/** Suggests values for one argument. A key without a schema is the built-in `at:`. */
 async function completeValues(
   entry: Entry,
   key: string,
@@ -133,9 +137,10 @@ function completeCommand(
     .filter(settings.may)
     .sort((a, b) => byFrequencyOfUse(a.path, b.path))
     .flatMap((entry) => {
-      // Its name in the caller's language, or the first other one that begins like this: `est` completes to `estado`.
+      // Use the first of its names that matches, preferring the user's language. For example, `est` completes to
+      // `estado`.
       const names = [spellPath(entry, settings.language, catalogue), ...catalogue.namesOf(entry)]
-      const name = names.find((one) => normalizeWord(one).startsWith(start))
+      const name = names.find((candidate) => normalizeWord(candidate).startsWith(start))
       return name === undefined ? [] : { entry, name }
     })
     .map(({ entry, name }) => ({

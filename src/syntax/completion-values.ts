@@ -1,8 +1,8 @@
 /**
- * Looks up the values that complete one argument: guests, nodes and storages from the cluster, and jobs, incidents and
- * configured hosts from Quorum itself.
+ * Looks up the values with which to autocomplete one argument of a command. Guests, nodes and storages come from the
+ * cluster, while jobs, incidents and configured hosts come from Quorum itself.
  *
- * A chat shows only the first few choices, so the order of each list matters.
+ * Chat clients only show the first few choices, so the order of each list matters.
  */
 import { type Choice, choices, type OwnNames } from '../core/cards/choices.ts'
 import type { Language } from '../core/language.ts'
@@ -15,6 +15,7 @@ import { parseLaterTime } from '../core/values/later-time.ts'
 import { atStrings } from './at-texts.ts'
 import type { Entry } from './catalogue.ts'
 
+/** The values that Quorum itself knows, as opposed to those from Proxmox. */
 export type OwnLists = OwnNames & {
   jobs: Pick<Services['jobs'], 'list'>
   incidents: Pick<Services['incidents'], 'list'>
@@ -23,11 +24,11 @@ export type OwnLists = OwnNames & {
 export interface ValueSources {
   proxmox: ProxmoxPort | undefined
   cluster?: string | undefined
-  /** Absent for people whose role is limited to pools. */
+  /** Omitted for users whose role is limited to pools. */
   lists?: OwnLists | undefined
 }
 
-/** An argument has the same name in every command, so its name says what a text argument lists. */
+/** The arguments that hold a list, and the kind of their items. An argument's name means the same in every command. */
 const itemKinds: ReadonlyMap<string, 'guest' | 'node'> = new Map([
   ['accept', 'guest'],
   ['guests', 'guest'],
@@ -37,15 +38,16 @@ const itemKinds: ReadonlyMap<string, 'guest' | 'node'> = new Map([
 ])
 const completedKinds = ['guest', 'node', 'storage', 'iso', 'pool', 'tag', 'template', 'job', 'incident', 'command']
 const maxListed = 50
+/** How many scheduled jobs are listed before the recent ones. */
 const maxScheduledFirst = 5
 
-/** Whether the values of an argument are looked up while one types. */
+/** Returns whether an argument's values are looked up dynamically as the user types. */
 export const isCompleted = (name: string, { kind, names }: ArgFacts): boolean =>
   completedKinds.includes(kind) || itemKinds.has(name) || name === 'host' || names !== undefined
 
 /**
- * The values of an argument that contain what is typed so far. In a list such as `pve1:2,pv` the last item is completed, and each
- * value is the whole list.
+ * Returns the argument's possible values that contain the typed text. For a list such as `pve1:2,pv`, this completes
+ * the last item, and each returned value is the whole list.
  */
 export async function completeValue(
   entry: Entry,
@@ -62,6 +64,7 @@ export async function completeValue(
 
   const items = typed.trimStart().split(/[,\s]+/)
   const last = items.pop()!
+  // Don't suggest items that are already in the list. Ignore a priority such as `:2` when comparing.
   const listed = items.map((item) => item.replace(/:\d+$/, ''))
   const before = items.map((item) => `${item},`).join('')
   return filterByText(last, await choices({ ...facts, kind, only: 'no-templates' }, sources.proxmox))
@@ -69,7 +72,10 @@ export async function completeValue(
     .map(({ value, label, typed = value }) => ({ value: before + value, label: before + label, typed: before + typed }))
 }
 
-/** Examples for `at:`. What is typed comes first once it is a time, since a chat may select the first choice by itself. */
+/**
+ * Returns example times for `at:`. If the typed text is a valid time, it comes first, because the chat client may
+ * select the first choice automatically.
+ */
 export function completeTime(typed: string, language: Language): Choice[] {
   const typedTime = parseLaterTime(typed) ? [typed.trim()] : []
   const times = new Set([...typedTime, ...atStrings[language].examples])
@@ -103,12 +109,12 @@ async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
     lists.jobs.list({ ...filter, scheduled: true }),
   ])
 
-  // A chat shows only the first choices, and neither list may crowd out the other.
+  // Only the first few choices are visible, so don't let scheduled jobs crowd out recent ones, or vice versa.
   const jobs = [...scheduled.slice(0, maxScheduledFirst), ...recent, ...scheduled.slice(maxScheduledFirst)]
   return jobs.map(({ id, title }) => ({ value: id, label: `${id} ${title}` }))
 }
 
-/** Resolved incidents are offered only to commands that read. */
+/** Lists the incidents to suggest. Resolved ones are only included for read-only commands. */
 async function listIncidents({ command }: Entry, { lists, cluster }: ValueSources): Promise<Choice[]> {
   const incidents = (await lists?.incidents.list({ ...toListFilter(cluster), live: command.risk !== 'reads' })) ?? []
   return incidents.map(({ id, subject }) => ({ value: id, label: `${id} ${subject}` }))

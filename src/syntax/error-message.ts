@@ -1,4 +1,9 @@
-/** Turns a refusal, which is a code and its values, into what a person reads: what happened, and the next step. */
+/**
+ * Turns an error into the message that a user sees in the chat.
+ *
+ * An error only has a code and some values. We look up the code's text in the user's language and fill in the values.
+ * The result has two parts: `says` explains what went wrong, and `hint` suggests what to do next.
+ */
 
 import { type ErrorText, type Unavailable, UserError } from '../core/errors.ts'
 import { getLanguage, interpolate, interpolateUnchecked } from '../core/language.ts'
@@ -9,13 +14,14 @@ import { interpolateHint } from '../core/shell.ts'
 import { formatSize, maxNameLength } from '../core/values/args.ts'
 import { spellKey, spellOption } from './spanish-arguments.ts'
 
-/** Words by code of the command or worker at hand; they come before the shared ones. */
+/** A command's or worker's own error texts, by code. They take precedence over the shared ones. */
 export type OwnErrors = Readonly<Record<string, ErrorText>> | undefined
 
+/** Returns the text for an error code. Unknown codes get the generic text for an error from Proxmox. */
 export const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): ErrorText =>
   ownErrors?.[code] ?? (strings.errors as Record<string, ErrorText>)[code] ?? strings.errors['proxmox-refused']
 
-/** What a kind of argument wants, with its bounds. */
+/** Describes the values that an argument of the kind `values.kind` accepts, including its limits or options. */
 export function describeExpectedValue(strings: Strings, values: Values): string {
   const kind = (strings.kinds as Record<string, string>)[String(values.kind)] ?? strings.kinds.text
   const options = spellList(values.options, (option) => spellOption(option, getLanguage(strings)))
@@ -26,9 +32,10 @@ export function describeExpectedValue(strings: Strings, values: Values): string 
 const spellList = (list: Values[string], spellItem: (item: string) => string): string | undefined =>
   list?.toString().split(', ').map(spellItem).join(', ')
 
-/** The values of a refusal that are keys of arguments, by its code. `arg` is one in every refusal. */
+/** For each error code, the value that contains argument names. `arg` contains one for every code. */
 const keyValues: Readonly<Record<string, string>> = { 'unknown-argument': 'known', 'unknown-argument-near': 'near' }
 
+/** Returns an error's values with any argument names translated into the user's language. */
 function spellKeys(strings: Strings, { code, values }: UserError): Values {
   const spelled = { ...values }
   for (const name of ['arg', keyValues[code] ?? 'arg']) {
@@ -37,7 +44,10 @@ function spellKeys(strings: Strings, { code, values }: UserError): Values {
   return spelled
 }
 
-/** Adds what a kind of argument wants, and each number of bytes as a size: `{free}` for `freeBytes`. */
+/**
+ * Adds derived values for the text: `{wants}` describes the expected value, and `{free}` is `freeBytes` as a readable
+ * size.
+ */
 function addReadableValues(strings: Strings, values: Values): Values {
   const readable: Record<string, string | number | undefined> = { ...values }
   if (values.kind !== undefined) readable.wants = describeExpectedValue(strings, values)
@@ -48,17 +58,26 @@ function addReadableValues(strings: Strings, values: Values): Values {
   return readable
 }
 
-/** Programs rely on an error's code, so another wording for the same code is named by the value `textCode`. */
+/**
+ * Returns the key of the error's text. API clients rely on the code, so `textCode` can select a different wording
+ * instead.
+ */
 function chooseTextCode(error: UserError | Unavailable): string {
   const textCode = error instanceof UserError ? error.values.textCode : undefined
   return textCode?.toString() ?? error.code
 }
 
-/** In a form an argument is named by its label. The next step keeps its key, which is what people type. */
+/**
+ * Fills in the explanation, using the form's label for the argument if there is one. Hints keep the key, which users
+ * type.
+ */
 const interpolateSays = (says: string, values: Values): string =>
   interpolateUnchecked(says, { ...values, arg: values.argLabel ?? values.arg })
 
-/** The `error` of a message, in the reader's language, with Proxmox's own message. */
+/**
+ * Builds the `error` of a message in the user's language. If there are several errors, it lists them all. `fields` has
+ * the errors by argument, and `raw` has Proxmox's original message.
+ */
 export function toMessageError(
   strings: Strings,
   ownErrors: OwnErrors,
@@ -76,7 +95,8 @@ export function toMessageError(
   }
 
   const hasSeveralFaults = faults.length > 1
-  // The help explains several wrong arguments at once, but no fault of a guest.
+  // For several invalid arguments, use the general hint that points to the help. That doesn't help with errors about
+  // guests.
   const hasSeveralBadArguments = hasSeveralFaults && faults.some((fault) => fault.values.guest === undefined)
   const nextStep = hasSeveralBadArguments && button === undefined ? strings.errors['bad-argument'].hint : hint
   const described: MessageError = {
@@ -84,6 +104,7 @@ export function toMessageError(
     says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolateSays(says, values),
     hint: readHint(interpolateHint(nextStep, values)),
   }
+  // Mention if the item may only be invisible to us because a privilege is missing.
   if (values.hiddenWithout !== undefined) {
     described.says += ` ${interpolate(strings.common.mayBeHidden, { privilege: values.hiddenWithout })}`
   }
@@ -96,7 +117,7 @@ export function toMessageError(
   return described
 }
 
-/** A message that says why not: `refused` for what the person can change, `failed` for what did not answer. */
+/** Builds an error message. Its state is `refused` for a user error, and `failed` if a service was unavailable. */
 export function errorMessage(
   strings: Strings,
   ownErrors: OwnErrors,
@@ -110,7 +131,10 @@ export function errorMessage(
   }
 }
 
-/** The next step as a person reads it. `LINE   # remark` becomes a sentence, since people paste whole lines. */
+/**
+ * Formats a hint for display. A command with a trailing `  # remark` becomes the command in backticks plus the remark
+ * in parentheses, because users would otherwise paste the remark too.
+ */
 export function readHint(written: string): string {
   const [, line, remark] = /^(.*?)(?<!\s)\s{2,}# (.*)$/s.exec(written) ?? []
   return line === undefined ? written : `\`${line}\` (${remark})`

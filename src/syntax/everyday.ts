@@ -1,4 +1,7 @@
-/** Commands and groups in the order in which people need them; what is not listed follows by name. */
+/**
+ * The most frequently used commands and groups, most frequent first. This order is used in help, in autocompletion and
+ * to break ties when interpreting free text.
+ */
 const everyday = [
   'status',
   'vm list',
@@ -25,18 +28,22 @@ const everyday = [
   'cluster',
 ]
 
-/** Sorts paths of commands and names of groups so that a list begins with what people do most. */
+/**
+ * Compares command paths or group names so that the most used sort first. Unlisted ones follow by verb, then
+ * alphabetically.
+ */
 export function byFrequencyOfUse(a: string, b: string): number {
   return rankPath(a) - rankPath(b) || rankVerb(a) - rankVerb(b) || a.localeCompare(b)
 }
 
+/** Returns the position of the path or else its group in `everyday`. Unlisted ones rank last. */
 function rankPath(path: string): number {
   const group = path.split(' ')[0]!
   const rank = everyday.indexOf(everyday.includes(path) ? path : group)
   return rank === -1 ? everyday.length : rank
 }
 
-/** Within a group, these come first. */
+/** The verbs that come first within a group. */
 const everydayVerbs =
   'status list who next create start shutdown show run plan ack restore add drain reboot join apply'.split(' ')
 

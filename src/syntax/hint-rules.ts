@@ -1,20 +1,26 @@
 /**
- * Lists the refusals whose hint needs more than the general rule of repair-hint.ts, which adds the typed arguments to
- * each suggested line of the refused command. The rules hold in both languages.
+ * Special cases for turning an error's hint into a corrected command.
+ *
+ * When a command fails, its hint often suggests another command line. By default, repair-hint.ts adds the arguments
+ * that the user typed to each suggestion of the same command, so that it can be offered as a button. That isn't always
+ * right. For example, if a command can't be scheduled, the suggestion must drop `at:`. This file lists those
+ * exceptions, which apply in both languages.
  */
 
 export interface HintRule {
-  /** Typed arguments that the correction removes. */
+  /** Typed arguments to leave out of the suggestion. */
   removes?: readonly string[]
-  /** Typed arguments that stay, although the hint has a placeholder for them. */
+  /** Typed arguments to keep even though the hint has a placeholder for them. */
   keeps?: readonly string[]
-  /** Another command that takes the place of the refused one. It gets the typed arguments that it has too. */
+  /** A different command that replaces the failed one. It receives those typed arguments that it also has. */
   replacement?: string
-  /** The suggested line is a step before the refused one, so it gets no arguments although it has the same command. */
+  /**
+   * Set if the suggestion is a preparatory step. It gets none of the typed arguments, even if it uses the same command.
+   */
   isEarlierStep?: true
   /**
-   * Keeps the button from running at once. `form` is for a line whose values are only examples, and `confirmation` for
-   * one that changes more than it names.
+   * Stops the button from running the command immediately. Use `form` if its values are only examples, and
+   * `confirmation` if it changes more than the line mentions.
    */
   opens?: 'form' | 'confirmation'
 }
@@ -22,7 +28,9 @@ export interface HintRule {
 const withoutTime: HintRule = { removes: ['at'] }
 const asCopy: HintRule = { removes: ['overwrite'] }
 
-/** The keys are error codes. A rule for only one command has that command before the code. */
+/**
+ * The rules by error code. A key such as `vm rollback:not-of-day` only applies to that command, and takes precedence.
+ */
 export const hintRules: Readonly<Record<string, HintRule>> = {
   'at-acts-at-once': withoutTime,
   'at-needs-person': withoutTime,

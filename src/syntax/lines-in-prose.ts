@@ -1,33 +1,36 @@
 /**
  * Finds commands in ordinary text, such as `node wake pve2` in "To power it on: node wake pve2."
  *
- * Many of Quorum's texts name commands without any markup, but these must be recognized to be translated or offered as
- * buttons. Many command words are also plain words (`node`, `status`), so a candidate counts only if the parser accepts
- * it and its clause does not read like a report.
+ * Many of Quorum's messages mention commands without any markup, but we need to recognize them in order to translate
+ * them or offer them as buttons. Many command words are also everyday words (`node`, `status`), so we only accept a
+ * candidate if it parses as a command and its clause doesn't read like a status report.
  */
 import type { Catalogue } from './catalogue.ts'
 import { readArguments, type Token } from './parse.ts'
 
-/** A hint is about what to do next, so a word in it is more likely a command than in other text. */
+/** The kind of text. A `hint` says what to do next, so its words are more likely to be commands. */
 export type ProseKind = 'hint' | 'text'
 
 interface LineInProse {
   line: string
   start: number
-  /** It stands between a colon and the end of its clause, so that no word of it belongs to the sentence. */
+  /** Whether the command fills a whole clause after a colon, so that none of its words can belong to the sentence. */
   isSetOff: boolean
 }
 
-/** A word that can begin a command. After `quorum` it is a subcommand of the executable. */
+/** Matches a word that could start a command. A word after `quorum` is a subcommand of the CLI instead. */
 const wordPattern = /(?<=^|[\s(])(?<!\bquorum )[a-z]+(?=$|[\s.,;)])/g
+/**
+ * Matches the end of a clause: punctuation, a bracket or backtick, a separator such as ` —`, or the end of the text.
+ */
 const clauseEnd = /[.,;](?:\s|$)|[()`]| [·—→]|\s{2,}|\s*$/
-/** These words tell a report such as `cluster join failed` from a command. */
+/** Words that mark a report, such as "cluster join failed", rather than a command. */
 const reportWords = / (?:failed|aborted|timed|is|was|has)\b/
-/** As values, these are more common than as commands: `link: down`. */
+/** Commands that are more common as ordinary values, as in `link: down`. */
 const ordinaryWords = ['down', 'hello', 'language', 'quorum']
 const maxWords = 16
 
-/** The English commands in one row of prose: `To power it on: node wake pve2.` */
+/** Returns the English commands in one line of text, with their positions. */
 export function findLinesInProse(row: string, kind: ProseKind, catalogue: Catalogue): LineInProse[] {
   const found: LineInProse[] = []
   let end = 0
@@ -50,14 +53,17 @@ export function findLinesInProse(row: string, kind: ProseKind, catalogue: Catalo
   return found
 }
 
-/** A command of one word can also be a name, as in `Guests: status, web1`, so the words before it must announce a command. */
+/**
+ * Returns whether the preceding text introduces a command. We require this for one-word commands, which could also be
+ * names, as in `Guests: status, web1`.
+ */
 function isAnnounced(line: string, before: string, kind: ProseKind): boolean {
   if (/(?:\/pve|\bcomando|\bMira:|\bPara [^:.]+:) $/.test(before)) return true
   if (kind === 'hint') return /(?:^|[:.] )$/.test(before)
   return line.includes(' ') && /(?::|, o) $/.test(before)
 }
 
-/** The most words from the beginning of a clause that are a command with its arguments. */
+/** Returns the longest prefix of the clause that parses as a command with its arguments. */
 function findLongestCommand(clause: string, catalogue: Catalogue): string | undefined {
   const tokens = clause.split(' ', maxWords).map((text): Token => ({ text, quoted: false, endsQuoted: false }))
   const found = catalogue.findExact(tokens)

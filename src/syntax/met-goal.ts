@@ -1,9 +1,10 @@
 /**
- * Plans a line of a pasted block, for which a goal that is already met counts as done. That lets people paste a runbook
- * again after a failure. orders/planning.ts calls this for every plan of such a line, including the one before its job.
+ * Makes a pasted block of commands safe to run again, so that users can paste a whole runbook a second time after a
+ * failure. If a command's goal is already met, for example because the VM that it creates exists, we report it as
+ * "Already done" instead of failing, and the block continues.
  *
- * The command decides what "met" means, by `UserError.withMetGoal`, `Command.describeExisting` or
- * `Command.absentErrors`.
+ * orders/planning.ts calls this whenever it plans a line of a block, including just before the job runs. Each command
+ * defines what "met" means through `UserError.withMetGoal`, `Command.describeExisting` or `Command.absentErrors`.
  */
 
 import { quoteLine } from '../core/cards/rest-of-block.ts'
@@ -33,8 +34,9 @@ const texts = defineTexts({
 
 type Context = Parameters<Command['plan']>[0]
 
+/** Plans the command as usual, but returns an "Already done" answer if its goal is already met. */
 export async function planLineOfBlock(order: Order, command: Command, context: Context): Promise<Plan> {
-  // The present state says nothing about the time for which a line is scheduled.
+  // The current state says nothing about the time for which a command is scheduled.
   if (context.isForLater) return command.plan(context)
 
   const { catalogue, strings } = context.services
@@ -59,21 +61,27 @@ export async function planLineOfBlock(order: Order, command: Command, context: C
   }
 }
 
+/** Returns details of the met goal if the error means that there is nothing to do, and otherwise `undefined`. */
 function findMetGoal({ code, metGoal }: UserError, command: Command, { caller }: Context): MetGoal | undefined {
-  // Somebody with a role in a pool must not learn whether a guest exists outside that pool.
+  // Treat "not found" as done only for unrestricted users. One who is limited to pools must not learn what exists
+  // outside them.
   const isAbsent = caller.pools === undefined && command.absentErrors?.includes(code)
   return isAbsent ? {} : metGoal
 }
 
+/**
+ * Returns whether the existing state really satisfies the command. It doesn't if it differs in an argument that the
+ * user gave.
+ */
 function isMet({ differsIn = [], isOldCopy }: MetGoal, order: Order, catalogue: Catalogue): boolean {
   if (differsIn.some((name) => name in order.values)) return false
 
-  // An old snapshot is no precaution for a later line that destroys today's data.
+  // An old snapshot doesn't protect today's data from a later command in the block that destroys it.
   return !(isOldCopy && order.laterLines?.some((line) => mayDestroyData(findEntry(line, catalogue))))
 }
 
 function findEntry(line: string, catalogue: Catalogue): Entry | undefined {
-  // Only the command's name is needed, and removing a secret may have left a quote open.
+  // We only need the command's name, so stop at the first quote. Redacting a secret may have left a quote unclosed.
   const words = unwrapLine(line)
     .replace(/^\//, '')
     .split(/["'`“„‘«]/)[0]!

@@ -1,9 +1,10 @@
 /**
- * Reads the arguments of a command from the tokens of a line, in two stages.
+ * Parses a command's arguments from the tokens of a line, in two stages:
+ * 1. `assignArguments` determines the text of each argument. We store these texts with the user's request.
+ * 2. `convertArguments` turns the texts into values, such as `4G` into bytes, each time the request is planned.
  *
- * `assignArguments` gives each argument its text, which is what an order stores. `convertArguments` turns those texts
- * into values, such as `4G` into bytes, each time the order is planned. Between the two, a form can ask for what is
- * missing. Both report all faults of a line at once, so that a person has to correct it only once.
+ * Between the two stages, a form can ask for missing arguments. Both report all errors ("faults") in a line at once, so
+ * that the user only has to correct it once.
  */
 import { z } from 'zod'
 import type { Command } from '../core/command.ts'
@@ -19,31 +20,37 @@ export { maxLineLength, type Token, tokenize } from './tokenize.ts'
 
 /**
  * Assigns the tokens after a command's name to its arguments. `key:value`, `key=value`, `--key value` and `--key=value`
- * are the same; a token is `key<sep>value` only when the text before its first `:` or `=` is an argument of this command,
- * so that `vm:100`, URLs and volume ids stay whole.
- * @throws UserError `unknown-argument`, `twice`, `no-value`, `left-over`, with everything else that is wrong in the line
+ * are equivalent. A token is only split if the text before its first `:` or `=` is one of the command's arguments, so
+ * `vm:100`, URLs and volume IDs stay intact.
+ * @throws UserError `unknown-argument`, `twice`, `no-value` or `left-over`, along with all other errors in the line
  */
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
   const { given, faults } = readArguments(tokens, command)
 
-  // A form may still ask for what is missing, and `convertArguments` checks the values.
+  // Missing or invalid values alone aren't errors yet. A form may still ask for them, and `convertArguments` validates
+  // them.
   if (faults.length === 0) return given
 
-  // An argument with a mistyped name was given, so it is not reported as missing too.
+  // Don't also report an argument as missing if the user only mistyped its name.
   const mistypedNames = faults.map(({ values }) => values.near)
   const stillMissing = listMissingFaults(given, command).filter(({ values }) => !mistypedNames.includes(values.arg))
   refuseAll([...faults, ...listValueFaults(given, command), ...stillMissing])
   return given
 }
 
-/** `assignArguments` without refusing, for lines that are incomplete or have placeholders. */
+/**
+ * Like `assignArguments`, but returns the errors instead of throwing. For lines that are incomplete or have
+ * placeholders.
+ */
 export const readArguments = (tokens: readonly Token[], command: Command): ReadArguments =>
   new Assignment(command, tokens).read()
 
-/** An order, or what was read of a line. */
+/** Anything that has argument texts, such as a stored request or a parsed line. */
 type WithValues = Pick<GivenArguments, 'values'>
 
-/** Required arguments without a value, those included that others make necessary. */
+/**
+ * Returns the required arguments that have no value, including those that are only required because of other arguments.
+ */
 export function listMissingArguments(given: WithValues, command: Command): string[] {
   const required = command.dependentArguments?.(given.values).required ?? []
   return Object.entries(command.args.shape)
@@ -63,6 +70,9 @@ function listValueFaults({ values }: WithValues, command: Command): UserError[] 
   })
 }
 
+/**
+ * Returns the most specific error for an invalid value: too long, an ambiguous number, or otherwise what was expected.
+ */
 function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserError {
   const facts = describeArg(schema)
   const { kind, longest, min, max, options } = facts
@@ -87,15 +97,15 @@ function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserErr
   return new UserError('bad-argument', values)
 }
 
-/** Everything that is wrong with the arguments, each fault with its argument: what a form shows at its fields. */
+/** Returns an error for every invalid or missing argument. Forms show these next to their fields. */
 export const argumentFaults = (given: WithValues, command: Command): UserError[] => [
   ...listValueFaults(given, command),
   ...listMissingFaults(given, command),
 ]
 
 /**
- * Turns typed text into values.
- * @throws UserError `bad-argument`, `missing-argument`, all faults at once
+ * Validates the argument texts and converts them to typed values.
+ * @throws UserError such as `bad-argument` or `missing-argument`, with all errors at once
  */
 export function convertArguments(given: WithValues, command: Command): Record<string, unknown> {
   refuseAll(argumentFaults(given, command))
@@ -105,5 +115,5 @@ export function convertArguments(given: WithValues, command: Command): Record<st
   return schema.parse(given.values)
 }
 
-/** Zod compiles a schema when it is first used, which takes longer than parsing a line. */
+/** Caches each command's schema, because Zod compiles a schema on first use, which takes longer than parsing a line. */
 const strictSchemas = new WeakMap<Command, z.ZodObject>()

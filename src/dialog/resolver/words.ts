@@ -1,9 +1,9 @@
 /**
- * Splits a sentence into words, and finds what each of them means.
+ * The tokenizer of the natural-language resolver. It splits a chat message into words and looks up what each one means.
  *
- * A word gets a term from the lexicon (`reboot` for "bounce"), a thing if it names a value (the guest `web1`, the size
- * `4G`), or both. The longest known expression wins, and its parts may be apart, as in "turn web off". A word that is
- * still unknown is corrected if a name or a known word is a typo away.
+ * A word gets a `term` from the lexicon (`reboot` for "bounce"), a `thing` if it denotes a value (the guest `web1`, the
+ * size `4G`), or both. The longest known expression wins, and its parts may be separated, as in "turn web off". A word
+ * that is still unknown is corrected if it looks like a typo of a name or of a known word.
  */
 
 import { editDistance } from '../../core/closest-matches.ts'
@@ -24,55 +24,62 @@ import {
 import { hasTerm, isWordOf, type Lexicon, type Meaning, type Term } from './lexicon.ts'
 
 /**
- * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
- * that is called `backup` has a term and a thing.
+ * A word or multi-word expression in a sentence. Its term is `unknown` if we don't recognize it, and `value` if it only
+ * denotes a thing. A guest called `backup` has both a regular term and a thing.
  */
 export interface Word extends Meaning {
-  /** As it was typed, without punctuation. */
+  /** The word as it was typed, without surrounding punctuation. */
   text: string
-  /** In lower case, without accents and apostrophes. */
+  /** The word in lower case, without accents or apostrophes. */
   key: string
   thing?: Entity
-  /** Its term or its thing was found by correcting a typo, so it may be something else. */
+  /** Set if we found the term or thing by correcting a typo, so it may be wrong. */
   isCorrected?: true
-  /** It follows "called", so it is a name whatever it means elsewhere. */
+  /** Set if the word follows "called", which makes it a name regardless of its usual meaning. */
   isNewName?: true
-  /** Punctuation and words such as "because" begin the next clause. */
+  /** The number of the word's clause. Punctuation and words such as "because" start a new clause. */
   clause: number
-  /** Where the rest of the sentence begins, in characters. */
+  /** The character offset just after the word and its punctuation. */
   endIndex: number
 }
 
-/** A corrected word may be no typo at all, but a name that the cluster does not have yet. */
+/** Returns whether a word is unknown or was corrected. A corrected word may really be a name that doesn't exist yet. */
 export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
 
-/** No everyday word has digits or hyphens. */
+/** Returns whether an unknown word has a digit, underscore or hyphen, which ordinary words don't. */
 export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
 
-/** A version such as `24.04`, or a mistyped address. It has digits like a name, but no guest or node is called so. */
+/**
+ * Returns whether a word is a version such as `24.04` or a mistyped address. It has digits, but isn't a guest or node
+ * name.
+ */
 export const isDottedNumber = ({ text }: Word): boolean => /^v?\d+[.,:/]\d/i.test(text)
 
 export const isName = ({ thing }: Word): boolean =>
   thing?.guest !== undefined || thing?.kind === 'node' || thing?.kind === 'host'
 
-/** The words as they were typed, with a comma where others stood between them. */
+/** Formats words for quoting back to the user, with a comma wherever other words were skipped. Secrets are redacted. */
 export function quoteWords(words: readonly Word[]): string {
   const hasGap = (word: Word, next = word): boolean => next.endIndex - next.text.length - word.endIndex > ', '.length
   return redact(words.map((word, index) => (hasGap(word, words[index + 1]) ? `${word.text},` : word.text)).join(' '))
 }
 
+/** A raw token, before its meaning has been looked up. */
 type Piece = Pick<Word, 'text' | 'key' | 'endIndex'> & { endsClause: boolean }
 
-/** A longer text is no request. The limit also bounds the time that a line takes. */
+/** A longer text isn't treated as a request. The limit also bounds the time spent on one message. */
 const maxWords = 60
 const maxWordLength = 300
-/** Correcting is slow, and a line with more unknown words is about something else. */
+/**
+ * Stop correcting typos after this many unknown words. It is slow, and such a message is about something else anyway.
+ */
 const maxCorrectedWords = 8
-/** In "turn the web vm off", three words stand between the verb and its particle. */
+/** The maximum number of words between a verb and its particle. "Turn the web vm off" has three. */
 const maxParticleGap = 3
 
 const closingPunctuation = "?!.,;:…)`'”’»"
 
+/** Splits on whitespace, but keeps a quoted string together and separates joined amounts such as `4gb/2cores`. */
 const matchPieces = (sentence: string): RegExpExecArray[] => [
   ...sentence.matchAll(/[^\s"]{0,300}"[^"]*"|[a-z]{0,20}\d{1,3}[a-z]{0,5}[,/+](?=[a-z]|(?<=[a-z].)\d)|\S+/gi),
 ]
@@ -82,38 +89,45 @@ export function isTooLong(sentence: string): boolean {
   return pieces.length > maxWords || pieces.some(({ length }) => length > maxWordLength)
 }
 
-/** The terms of a command's phrase. A word that the lexicon does not know is no typo there, and is learned. */
+/** Converts a command's phrase to terms. Unknown words are added to the lexicon instead of being treated as typos. */
 export function readPhrase(phrase: string, language: Language, lexicon: Lexicon): Term[] {
-  // A number keeps the words before and after a place from being read as one expression.
+  // Replace each slot with a number, so that the words on either side can't merge into one expression.
   const sentence = phrase.replace(/\{\w+\}/g, '0')
   return readWords(sentence, lexicon, emptyInventory, (key) => lexicon.learn(key, language)).map(({ term }) => term)
 }
 
+/**
+ * Splits a sentence into words with their meanings.
+ * @param readUnknown handles a word that we don't recognize. By default it tries to correct a typo.
+ */
 export function readWords(sentence: string, lexicon: Lexicon, inventory: Inventory, readUnknown = correctTypo): Word[] {
   const unread = splitIntoPieces(sentence).flatMap((piece) => splitJoinedCommand(piece, lexicon, inventory))
   const words: Word[] = []
   let clause = 0
 
   while (unread.length > 0) {
-    const read = readNewName(words, unread[0]!, inventory) ?? readNext(unread, lexicon, inventory)
-    const mayBeTypo = read.term === 'unknown' && !read.isNewName && words.filter(isUnknown).length < maxCorrectedWords
-    const { length, ...found } = mayBeTypo ? { ...readUnknown(unread[0]!.key, lexicon, inventory), length: 1 } : read
+    const parsed = readNewName(words, unread[0]!, inventory) ?? readNext(unread, lexicon, inventory)
+    const mayBeTypo =
+      parsed.term === 'unknown' && !parsed.isNewName && words.filter(isUnknown).length < maxCorrectedWords
+    const { length, ...found } = mayBeTypo ? { ...readUnknown(unread[0]!.key, lexicon, inventory), length: 1 } : parsed
 
     const pieces = unread.splice(0, length)
     const last = pieces.at(-1)!
 
-    // After a name or an amount, the Spanish "que" gives a reason. At the start, "para" is the order to stop and no preposition.
+    // Some words depend on their position. After a name or an amount, the Spanish "que" introduces a reason.
     if (last.key === 'que' && length === 1 && endsRequest(words)) found.term = 'because'
-    // At the start, "porque" is "por qué" without its space.
+    // At the start of a message, "porque" (because) is a misspelled "por qué" (why).
     if (last.key === 'porque' && words.length === 0) found.term = 'why'
-    // One drops the memory to 4G, or a node from a group.
+    // "Drop" lowers a value if "to" or "by" follows ("drop the memory to 4G"), and otherwise removes something from a
+    // group.
     if (last.key === 'drop' && !unread.some(({ key }) => key === 'to' || key === 'by')) found.term = 'takeout'
+    // At the start, "para", "activa" and "corre" are imperatives. Look up their infinitives by appending "r".
     const isOpening = (word: Word): boolean => word.clause < clause || isWordOf('opening', word)
-    const mayBeOrder = length === 1 && ['activa', 'corre'].includes(last.key) && !sentence.includes('?')
-    const isOrder = last.key === 'para' ? words.length === 0 : mayBeOrder && words.every(isOpening)
-    if (isOrder) Object.assign(found, lexicon.find(`${last.key}r`))
+    const mayBeImperative = length === 1 && ['activa', 'corre'].includes(last.key) && !sentence.includes('?')
+    const isImperative = last.key === 'para' ? words.length === 0 : mayBeImperative && words.every(isOpening)
+    if (isImperative) Object.assign(found, lexicon.find(`${last.key}r`))
 
-    // In "a vm for my class called lab1", the request goes on after its reason.
+    // In "a vm for my class called lab1", "called" ends the reason and continues the request.
     const endsReason = found.term === 'called' && words.find((word) => word.clause === clause)?.term === 'because'
     if (found.term === 'because' || endsReason) clause += 1
     const text = pieces.map((piece) => piece.text).join(' ')
@@ -125,15 +139,16 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
   return words
 }
 
+/** Treats the piece as a new name if it follows a word such as "called". Otherwise returns `undefined`. */
 function readNewName(words: readonly Word[], piece: Piece, inventory: Inventory): ParsedWord | undefined {
   const { term, text = '' } = words.at(-1) ?? {}
-  // "As a test" and "the vm called web" name nothing new.
+  // "As a test" and "the vm called web" (an existing guest) don't introduce a new name.
   const isAnnounced = term === 'called' && !/^as$/i.test(text) && /^[a-z][\w.-]+$/.test(piece.key)
-  const isOther =
+  const isNotNewName =
     isAnnounced &&
     (['guest', 'template', 'group', 'host', 'node'].includes(findName(piece, inventory)?.kind ?? '') ||
       /^(?:the|an?|it|as|to|el|la|un|una|de|como)$/.test(piece.key))
-  return isAnnounced && !isOther ? { term: 'unknown', isNewName: true, length: 1 } : undefined
+  return isAnnounced && !isNotNewName ? { term: 'unknown', isNewName: true, length: 1 } : undefined
 }
 
 const endsRequest = (words: readonly Word[]): boolean =>
@@ -143,7 +158,7 @@ const endsRequest = (words: readonly Word[]): boolean =>
 function splitIntoPieces(sentence: string): Piece[] {
   return matchPieces(sentence).flatMap(({ 0: typed, index }) => {
     const endIndex = index + typed.length
-    // The thousands of phrases are read when the bot starts, and most of their words need no cleaning.
+    // A fast path for words that need no cleanup, since we tokenize thousands of command phrases at startup.
     if (/^(?!q$|pa$)[a-z\d]+$/.test(typed)) return { text: typed, key: typed, endIndex, endsClause: false }
 
     const clean = cleanName(typed).replace(/^[¿¡(`'“‘«]+|(?<=^\w{1,30})[/+]$/g, '')
@@ -152,12 +167,13 @@ function splitIntoPieces(sentence: string): Piece[] {
     const punctuation = clean.slice(bareLength)
 
     const text = bare.replace(/^"(.*)"$/s, '$1')
+    // Normalize the word, and expand the Spanish abbreviations "q" and "pa".
     const key = normalizeWord(text).replace(/['’]/g, '').replace(/^q$/, 'que').replace(/^pa$/, 'para')
     return /[\p{L}\d&+]/u.test(text) ? { text, key, endIndex, endsClause: /[?!.,;:…]/.test(punctuation) } : []
   })
 }
 
-/** Puts back the space that is missing in `vmlist`. */
+/** Splits a command that is missing its space, such as `vmlist`. */
 function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory): Piece[] {
   const [, group, verb] = /^(vm|ct|node|ha|ceph|job|task)([a-z]{3,})$/.exec(piece.key) ?? []
   if (group === undefined || verb === undefined || !lexicon.find(verb)) return [piece]
@@ -169,9 +185,13 @@ function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory
   ]
 }
 
+/** A word's meaning, and the number of pieces that it spans. */
 type ParsedWord = Omit<Word, 'text' | 'key' | 'clause' | 'endIndex'> & { length: number }
 
-/** Reads the word or expression that begins with the first unread piece. A verb's particle is taken out of `unread`, wherever it stands. */
+/**
+ * Parses the word or expression at the start of `unread`. If it is a verb with a separate particle, this also removes
+ * the particle from `unread`.
+ */
 function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): ParsedWord {
   const clauseEnd = unread.findIndex(({ endsClause }) => endsClause)
   const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
@@ -193,18 +213,20 @@ function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Pars
   return { ...readSingle(first, named, lexicon), length: 1 }
 }
 
-/** Also finds `vm:100`, `vm/web`, `#100` and "web's". */
+/** Looks up a name in the cluster. Also accepts forms such as `vm:100`, `vm/web`, `#100` and "web's". */
 function findName({ text }: Piece, inventory: Inventory): Entity | undefined {
   const name = text.toLowerCase().replace(/^(?:(?:vm|ct|node|pod|deployment)[:/]|#)|['’]s$/g, '')
   const vmid = /^vm(\d+)$/.exec(name)?.[1]
   return findNamed(name, inventory) ?? (vmid === undefined ? undefined : findNamed(vmid, inventory))
 }
 
-/** Before a name, "on" and "off" are prepositions: "switch the bridge on pve1". */
+/** Returns whether "on" or "off" is a preposition because a name follows, as in "switch the bridge on pve1". */
 const isPreposition = (word: string | undefined, next: string | undefined, lexicon: Lexicon): boolean =>
   (word === 'on' || word === 'off') && next !== undefined && lexicon.find(next) === undefined
 
-/** Reads "turn web off" as "turn off web". */
+/**
+ * Finds and removes a verb's particle, so that "turn web off" is read as "turn off web". Returns the combined meaning.
+ */
 function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon): Meaning | undefined {
   for (let index = 2; index <= maxParticleGap + 1 && index < keys.length; index++) {
     for (const length of [2, 1].filter((count) => index + count <= keys.length)) {
@@ -219,7 +241,7 @@ function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon
   return undefined
 }
 
-/** Reads `--memory 4096` as `memory:4096`. An option without a value is a word like any other. */
+/** Parses `--memory 4096` as `memory:4096`. Returns `undefined` for an option without a value. */
 function readOption([first, second]: readonly Piece[], inventory: Inventory): ParsedWord | undefined {
   const [, key, attached] = /^--?([a-z][\w-]+)(?:=(.+))?$/i.exec(first?.text ?? '') ?? []
   if (key === undefined) return undefined
@@ -234,10 +256,11 @@ function readOption([first, second]: readonly Piece[], inventory: Inventory): Pa
 function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): Omit<ParsedWord, 'length'> {
   const isOption = piece.key.startsWith('-')
   const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
-  // `--online` and `-a` say how, not what.
+  // Ignore flags such as `--online` or `-a`, which say how to do something rather than what. `--force` is the
+  // exception.
   if (isOption) return { term: meaning?.term === 'force' ? 'force' : 'filler' }
 
-  // A name with a digit or a hyphen, such as `local-lvm`, is not meant as a word.
+  // A name with a digit or hyphen, such as `local-lvm`, can't also be meant as an ordinary word.
   if (named && /[\d-]/.test(piece.key)) return { term: 'value', thing: named }
   if (named) return { term: 'value', ...meaning, thing: named }
 
@@ -246,7 +269,7 @@ function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): 
   return meaning ?? { term: 'unknown' }
 }
 
-/** Finds the name or the word that is one typo away, if there is one. */
+/** Corrects an unknown word to a similar name in the cluster, operating system or known word, in that order. */
 function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<ParsedWord, 'length'> {
   const mistypedName = findMistypedName(key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
