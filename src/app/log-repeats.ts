@@ -1,6 +1,9 @@
 /**
- * Logs a repeated error once a minute. Loops and queues try again at once, so one fault would write thousands of lines.
- * The first line is written immediately. After each minute the newest one follows, with a count such as `repeats: 412`.
+ * Limits a repeating error to one log line per minute. Loops and queues retry immediately, so a single failure would
+ * otherwise write thousands of lines.
+ *
+ * The first occurrence is logged right away. After each minute we log the most recent one, with a count such as
+ * `repeats: 412`.
  */
 import { findWriteRefusal } from '../engine/store/write-probe.ts'
 
@@ -14,6 +17,7 @@ interface Repeats {
 export class RepeatedErrors {
   readonly #repeatsByKey = new Map<string, Repeats>()
 
+  /** Calls `write` now, unless the entry repeats a recent error, in which case it is only counted. */
   log(fields: object, text: string | undefined, write: (fields: object) => void): void {
     const key = identifyError(fields, text)
     const repeats = key === undefined ? undefined : this.#repeatsByKey.get(key)
@@ -27,6 +31,7 @@ export class RepeatedErrors {
     if (key !== undefined) this.#countForOneInterval(key)
   }
 
+  /** Counts repeats for a minute, then logs them and starts over. Forgets the error if it didn't repeat. */
   #countForOneInterval(key: string): void {
     const repeats: Repeats = { count: 0, writeNewest: () => {} }
     this.#repeatsByKey.set(key, repeats)
@@ -41,15 +46,15 @@ export class RepeatedErrors {
   }
 }
 
-/** Lines with the same key repeat each other. A line without an error has none. */
+/** Returns a key that is the same for repeats of an error, or `undefined` if the log entry has no error. */
 function identifyError(fields: object, text: string | undefined): string | undefined {
   const { err, error = err, ...others } = fields as Record<string, unknown>
   if (error === undefined) return undefined
 
-  // A Redis that refuses writes fails every job and script alike, so their ids make no difference.
+  // When Redis rejects writes, every job and script fails in the same way, so leave their IDs out of the key.
   const refusal = findWriteRefusal(String(error))
   if (refusal) return `${text}\n${refusal}`
 
-  const names = Object.values(others).filter((value) => typeof value !== 'object')
-  return [text, error, ...names].join('\n')
+  const primitiveValues = Object.values(others).filter((value) => typeof value !== 'object')
+  return [text, error, ...primitiveValues].join('\n')
 }

@@ -1,4 +1,7 @@
-/** The log of a bot or worker. It is often on the same disk as Redis, so it must neither fill that disk nor fail with it. */
+/**
+ * Creates the pino logger for a bot or worker. The log is often on the same disk as Redis, so it must not fill that
+ * disk, and it must not crash the process when the disk is full.
+ */
 import { fstatSync, writeSync } from 'node:fs'
 import { type DestinationStream, type Logger, type LoggerOptions, pino } from 'pino'
 import type { Environment } from '../config.ts'
@@ -7,7 +10,10 @@ import { RepeatedErrors } from './log-repeats.ts'
 
 const stdoutFd = 1
 
-/** JSON lines on stdout, or readable ones if that is a terminal. Known secret fields are removed, also from errors. */
+/**
+ * Returns a logger that writes JSON to stdout, or readable lines if stdout is a terminal. Known secret fields are
+ * redacted, including in errors.
+ */
 export function openLog(environment: Environment, name: string): Logger {
   const repeats = new RepeatedErrors()
   const options: LoggerOptions = {
@@ -33,7 +39,7 @@ const logFile: DestinationStream = {
     try {
       writeSync(stdoutFd, json)
     } catch {
-      // The line is dropped. Pino's own stream would end the process that has to report the full disk.
+      // Drop the line. Pino's own stream would crash the very process that has to report the full disk.
     }
   },
 }

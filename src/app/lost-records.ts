@@ -1,8 +1,9 @@
 /**
- * Tells people when records have disappeared from Redis or were replaced by older copies.
+ * Warns users when records have disappeared from Redis or have been replaced by older copies.
  *
- * A signature proves that a record is genuine, but not that it is the newest, and a deleted record has none. The
- * monitor of `RecordCrypto` finds such losses. This file asks it every two seconds and reports what it has found.
+ * Records are signed, but a signature only proves that a record is genuine. It doesn't show that the record is the
+ * latest version, or that another one was deleted. `RecordCrypto`'s monitor detects such losses. This file polls it
+ * every two seconds and reports what it found.
  */
 import { randomUUID } from 'node:crypto'
 import type { LostRecord, RecordKind } from '../engine/store/record-monitor.ts'
@@ -10,10 +11,10 @@ import { postWarning } from './post-warning.ts'
 import { type Runtime, strings } from './runtime.ts'
 
 const checkIntervalMs = 2000
-/** Every process may notice the same loss. Within this time, each kind of record is posted once. */
+/** The minimum time between chat warnings about the same kind of record, since every process may notice the loss. */
 const noticeIntervalSeconds = 600
 
-/** Reports records that Redis has lost, in the log, the audit trail and the channels. */
+/** Starts the loop that reports lost records in the log, the audit trail and the chat channels. */
 export function watchForLostRecords(runtime: Runtime): void {
   runtime.loops.start({ name: 'lost-records', intervalMs: checkIntervalMs }, async ({ fail }) => {
     const lost = await runtime.recordCrypto.monitor.check()
@@ -29,7 +30,10 @@ async function writeAudit(lost: LostRecord[], { audit }: Runtime): Promise<void>
   await Promise.all([...results].map((result) => audit.log.append({ kind: 'lost', result })))
 }
 
-/** Names only the kinds: a record may belong to a cluster that the readers of a channel may not see. */
+/**
+ * Warns the channels. We only list the kinds of record, because a record may belong to a cluster that a channel's
+ * readers aren't allowed to see.
+ */
 async function postNotice(lost: LostRecord[], runtime: Runtime): Promise<void> {
   const kinds: RecordKind[] = []
   for (const kind of new Set(lost.map((record) => record.kind))) {

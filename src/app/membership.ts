@@ -1,21 +1,21 @@
 /**
- * Answers which groups a person is in, so that quorum.yaml can give a role to a group such as `web:*`.
+ * Looks up which groups a user is in, so that quorum.yaml can grant a role to a group such as `web:*`.
  *
- * Each chat platform knows only its own people, so the answers of all sources are joined.
+ * Each chat platform only knows its own users, so we combine the results from all platforms.
  */
 import type { Membership } from '../core/roles.ts'
 
-/** In the lab, every web user with another name is a student. */
+/** The built-in web users of the lab (Quorum on a simulated cluster). Any other web user there is a student. */
 const labUsers = ['admin', 'operator', 'viewer']
 
-/** Used in the lab if the configuration has no roles. */
+/** The lab's default roles, used if the configuration has none. */
 export const labRoles = [
   { role: 'admin' as const, who: ['web:admin'] },
   { role: 'operator' as const, who: ['web:operator', 'web:student'] },
   { role: 'viewer' as const, who: ['web:viewer'] },
 ]
 
-/** The groups of people who use the web chat. */
+/** Returns the group lookup for web chat users. */
 export function localMembership(lab: boolean): Membership {
   return {
     async groupsOf(identity) {
@@ -26,7 +26,7 @@ export function localMembership(lab: boolean): Membership {
   }
 }
 
-/** The groups of people on all platforms. Slack and Discord add theirs when they connect. */
+/** Returns a lookup that combines several platforms. Slack's and Discord's lookups are added later with `add`. */
 export function createMembership(first: Membership): Membership & { add(source: Membership): void } {
   const sources = [first]
   return {

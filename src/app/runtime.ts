@@ -1,12 +1,12 @@
 /**
- * Builds the `Runtime`: the connections, stores and settings that every bot and worker needs.
+ * Builds the `Runtime`, which holds the connections, stores and settings that every bot and worker process needs.
  *
- * The processes share no memory. They exchange lines, jobs and cards through Redis, and sign what they store with the
- * installation's key, so that write access to Redis is not enough to forge a job.
+ * The processes share no memory. They exchange user input, jobs and chat messages ("cards") through Redis. Everything
+ * they store is signed with the installation's key, so write access to Redis isn't enough to forge a job.
  *
- * A start has two steps. `connectRuntime` does not wait for Redis, so that the process can raise an alarm if Redis is
- * down. `loadStore` then waits for it and migrates its data. Each student of a class gets a runtime too, from
- * `createRuntime`.
+ * Startup has two steps. `connectRuntime` returns without waiting for Redis, so that the process can raise an alarm if
+ * Redis is down. `loadStore` then waits for Redis and migrates its data. In a class, each student also gets a runtime,
+ * built directly with `createRuntime`.
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
@@ -53,23 +53,28 @@ import { openLog } from './log.ts'
 import { migrateStore, UnreadableRecords } from './store.ts'
 import { openTeamStore, withTeam } from './team.ts'
 
-/** Every text in both languages. */
+/** The shared texts in English and Spanish. */
 export const strings = defineTexts({ en, es })
 
-let catalogueOfProcess: Promise<Catalogue> | undefined
+let cachedCatalogue: Promise<Catalogue> | undefined
 
-/** A bot and a worker in one process share the catalogue, and with it the resolver's index. */
+/**
+ * Returns the catalogue of all commands and workers. It is loaded once per process, so that a bot and a worker in the
+ * same process share it, along with its index for matching free-text requests.
+ */
 export function loadCatalogue(): Promise<Catalogue> {
-  catalogueOfProcess ??= readCatalogue()
-  return catalogueOfProcess
+  cachedCatalogue ??= readCatalogue()
+  return cachedCatalogue
 }
 
 /**
- * Loads every file of commands/ and workers/. A command is named by its path: commands/vm/create.ts is `vm create`. A kind of job is
- * named by its file alone, because stored jobs carry that name: workers/guests/vm-create.ts is `vm-create`.
+ * Imports every file in commands/ and workers/.
+ *
+ * A command is named after its path, so commands/vm/create.ts is `vm create`. A job type is named after just its file,
+ * because stored jobs refer to that name: workers/guests/vm-create.ts is `vm-create`.
  */
 async function readCatalogue(): Promise<Catalogue> {
-  // In the bundle this file brings all commands with it, which a program without a catalogue does not need.
+  // Import this lazily. In the bundle it pulls in all commands, which a program without a catalogue doesn't need.
   const { importFolder } = await import('./import-folder.ts')
 
   const commands = new Map<string, Command>()
@@ -85,50 +90,53 @@ async function readCatalogue(): Promise<Catalogue> {
   return new Catalogue({ commands, groups, workers })
 }
 
-/** What a bot and a worker both need: Redis, the key, stored jobs and cards, and who may do what. */
+/** The services that bots and workers have in common: Redis, record signing, stored jobs and cards, and permissions. */
 export interface Runtime {
-  /** Its people, roles and rotation change with `team` and `oncall rotation`, so read them each time. */
+  /** Don't cache `people`, `roles` or the on-call rotation, because `team` and `oncall rotation` can change them. */
   config: Config
   environment: Environment
   log: Logger
   recordCrypto: RecordCrypto
-  /** Redis commands on it wait until Redis is back: for queues and background work. */
+  /** The connection for queues and background work. During an outage, its commands wait until Redis is back. */
   queueRedis: Redis
-  /** Redis commands on it fail at once while Redis is away: for requests that a person waits for. */
+  /** The connection for requests that a user is waiting on. During an outage, its commands fail immediately. */
   requestRedis: Redis
   subscriber: Redis
+  /** The prefix of this installation's Redis keys. */
   prefix: string
-  /** Addresses and certificates of each cluster's nodes, by the cluster's name. */
+  /** The addresses and certificates of each cluster's nodes, by cluster name. */
   nodes: ReadonlyMap<string, KnownNodes>
   catalogue: Catalogue
   access: Access
   team: Team
   cards: CardStore
   pictures: PrivatePictures
+  /** Queues cards for delivery to the chats. */
   outbox: BullOutbox
+  /** The stored jobs and their progress. */
   runs: Runs
   locks: Locks
   expectations: Expectations
   work: OwnWork
-  /** Filled only in the worker that polls a cluster. */
+  /** The latest HA status of each cluster. It is only filled in the worker that polls that cluster. */
   polledHa: PolledHaStatus
-  /** Stored in `QUORUM_DATA`, so that changes in Redis cannot run a job again. */
+  /** The finished jobs. They are stored in `QUORUM_DATA`, so that changing Redis can't make a job run again. */
   ended: EndedJobs
-  /** Jobs that have sent something to Proxmox, stored in the same way. */
+  /** The jobs that have sent a change to Proxmox, also stored in `QUORUM_DATA`. */
   actedJobs: EndedJobs
   audit: Audit
   loops: Loops
   processReports: ProcessReports
-  /** The variables that this process was given, although only others use their secrets. */
+  /** The secrets in this process's environment that only other processes use. */
   unneededSecrets: UnneededSecret[]
-  /** A random id for this process, as the holder of leases. */
+  /** A random ID for this process, which identifies it as the holder of leases. */
   process: string
-  /** Only in the lab: the simulated clock in milliseconds, which can run faster than real time. */
+  /** The simulated time in milliseconds, which can run faster than real time. Only set in the lab (the simulator). */
   labTime?: (() => number) | undefined
   labLanguage?: LabLanguage | undefined
-  /** The time that people see on cards, in milliseconds: the simulated clock in the lab, else this host's clock. */
+  /** Returns the time to show to users, in milliseconds: simulated time in the lab, and this host's clock otherwise. */
   now(): number
-  /** Logs a bug with its stack, and returns the id that the person sees. */
+  /** Logs an unexpected error with its stack trace, and returns an ID to show to the user. */
   report(error: unknown, about: Record<string, unknown>): string
   close(): Promise<void>
 }
@@ -143,7 +151,7 @@ export interface RuntimeOptions {
   labTime?: (() => number) | undefined
 }
 
-/** A runtime whose store is loaded, for a process that needs no alarm while it waits for Redis. */
+/** Runs both startup steps, for a process that doesn't need to raise an alarm while it waits for Redis. */
 export async function openRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
   const runtime = await connectRuntime(options)
   try {
@@ -155,7 +163,7 @@ export async function openRuntime(options: RuntimeOptions & { name: string }): P
   return runtime
 }
 
-/** Does not wait for Redis. Nothing may read the stored data before `loadStore`. */
+/** Creates the runtime without waiting for Redis. Don't read any stored data until `loadStore` has finished. */
 export async function connectRuntime(options: RuntimeOptions & { name: string }): Promise<Runtime> {
   const { environment } = options
   const log = openLog(environment, options.name)
@@ -176,24 +184,28 @@ export async function connectRuntime(options: RuntimeOptions & { name: string })
   return createRuntime(options, { log, catalogue, queueRedis, requestRedis, subscriber, disconnect })
 }
 
-/** Waits for Redis, migrates its data and reads the team. @throws StoreRefused */
+/**
+ * Waits for Redis, migrates its data, and loads the team (the users and roles that were added in the chat).
+ * @throws StoreRefused
+ */
 export async function loadStore(runtime: Runtime, { labTime, key, environment }: RuntimeOptions): Promise<void> {
   const { queueRedis, subscriber, prefix, log } = runtime
   const onError = logRedisError(log)
 
   await refuseOldServer(queueRedis)
-  // Each lab begins with an empty store of its own.
+  // Skip the migration in the lab, which always starts with an empty store.
   if (!labTime) await migrateStore(runtime, { key, dataDir: environment.dataDir })
-  // This read waits for Redis, so that no stored job is refused because its requester's role is not known yet.
+  // Use the connection that waits for Redis, so that no stored job is rejected because its requester's role hasn't
+  // loaded yet.
   runtime.team.use(await openTeamStore({ ...runtime, redis: queueRedis }).read())
 
-  // A loss of data is dated by the first read after it, so that read is made at each reconnect.
+  // A data loss gets the timestamp of the first `readLossTime` call after it, so call that on every reconnect.
   queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   await readLossTime(queueRedis, prefix).catch(onError)
   showPresence(subscriber, prefix)
 }
 
-/** A runtime on connections that are open already. The labs of students share them with their bot. */
+/** Builds a runtime on existing Redis connections. Students' labs use this to share the bot's connections. */
 export function createRuntime(
   options: RuntimeOptions,
   resources: Pick<Runtime, 'log' | 'catalogue' | 'queueRedis' | 'requestRedis' | 'subscriber'> & { disconnect(): void },
@@ -202,7 +214,8 @@ export function createRuntime(
   const { log, catalogue, queueRedis, requestRedis, subscriber } = resources
   const { prefix } = config.redis
 
-  // The team is created before its stores, which need `recordCrypto`, which needs the audit trail, which needs the team.
+  // Pass callbacks to break a dependency cycle: the team's stores need `recordCrypto`, which needs the audit trail,
+  // which needs the team.
   const team = new Team(config, { read: () => teamReader.read(), update: (change) => teamWriter.update(change) })
   const access = new Access(config.roles, config.people, options.membership, {
     team,
@@ -213,10 +226,11 @@ export function createRuntime(
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
 
   const unreadable = new UnreadableRecords()
+  // Validate each record against its schema as it is read. An invalid one is reported and treated as missing.
   const recordCrypto = new RecordCrypto(options.key, reportBadSignatures({ audit, log }), (purpose, id, value) => {
-    const reading = readRecord(purpose, id, value)
-    if (reading.state !== 'unreadable') return reading.value
-    unreadable.report(reading, runtime)
+    const parsed = readRecord(purpose, id, value)
+    if (parsed.state !== 'unreadable') return parsed.value
+    unreadable.report(parsed, runtime)
     return undefined
   })
   const teamReader = openTeamStore({ redis: requestRedis, prefix, recordCrypto })
@@ -293,13 +307,17 @@ export function openJobService(runtime: Runtime, clusters: { get(name: string): 
     now: Date.now,
     taskLog: async (cluster, upid, limit) => {
       const proxmox = clusters.get(cluster)
+      // Get the line count first, so that we can fetch the last `limit` lines.
       const { total } = await proxmox.taskLog(upid, { start: 0, limit: 1 })
       return (await proxmox.taskLog(upid, { start: Math.max(0, total - limit), limit })).lines
     },
   })
 }
 
-/** Secrets that people enter for jobs. `redis`: `requestRedis` where a person waits, `queueRedis` in jobs. */
+/**
+ * Returns the store for secrets that users enter for a job. Pass `requestRedis` if a user is waiting, and `queueRedis`
+ * inside a job.
+ */
 export const openSecrets = ({ prefix, recordCrypto, outbox, config }: Runtime, redis: Redis): SecretBox =>
   new SecretBox({
     redis,

@@ -1,8 +1,9 @@
 /**
- * Declares what commands and jobs may use beyond Proxmox, as far as it belongs to no feature.
+ * Declares the services that commands and jobs can use besides Proxmox, except those that belong to a feature.
  *
- * Core passes these services on but may not import their types, so its interfaces are empty and are filled by
- * declaration merging. Each feature adds its own members in the same way, in ./features.
+ * The code in src/core passes these services around but isn't allowed to import their types. So its interfaces are
+ * empty, and we extend them here through declaration merging. Each feature in ./features adds its own members in the
+ * same way.
  */
 
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
@@ -23,51 +24,63 @@ import type { Proxmox } from '../proxmox/port.ts'
 import type { Catalogue } from '../syntax/catalogue.ts'
 
 declare module '../core/services.ts' {
-  /** src/app/wiring/dispatch-services.ts creates these. */
+  /** The services for commands, created in src/app/wiring/dispatch-services.ts. */
   interface Services {
     // The installation.
     catalogue: Catalogue
     strings: Record<Language, Strings>
     clusterNames: readonly string[]
-    /** Those that have `root:` there. */
+    /** The clusters that have a `root:` section in quorum.yaml. */
     clustersWithRootEntry: readonly string[]
-    /** The clusters are simulated, in the lab or for a student. Then nobody may make Quorum connect to another host. */
+    /**
+     * Whether the clusters are simulated (the lab or a student's). If so, users can't make Quorum contact other hosts.
+     */
     isSimulated: boolean
-    /** The hosts of the configuration, whether they are in a cluster or not. */
+    /** The hosts in quorum.yaml, whether or not they have joined a cluster. */
     hosts: readonly KnownHost[]
-    /** With several clusters: the services to replace in a plan, so that it gets no other cluster's hosts, devices and probes. */
+    /**
+     * Returns the services to override when planning a command for `cluster`, so that the command can't see another
+     * cluster's hosts, power devices or probes. Only set if there are several clusters.
+     */
     entriesOf?:
       | ((cluster: string) => Pick<Services, 'hosts' | 'refuseAmbiguousHost' | 'powerDevices' | 'drills'>)
       | undefined
-    /** For a plan whose job logs in as root on this host. @throws UserError `ambiguous-entry` */
+    /**
+     * Throws if it is unclear which cluster this host's entry belongs to. Call it when planning a job that logs in to
+     * the host as root.
+     * @throws UserError `ambiguous-entry`
+     */
     refuseAmbiguousHost?(name: string, use: 'member' | 'new-host'): void
 
-    // People.
+    // Users.
     access: Access
     team: Team
     preferences: Preferences
-    /** Lists the accounts that may have this name or ID; the caller compares. It lists none if the platform cannot be asked. */
+    /**
+     * Returns the chat accounts that might have this name or ID, for the caller to compare. The list is empty if the
+     * platform can't be queried.
+     */
     searchAccounts(platform: string, nameOrId: string): Promise<ChatAccount[]>
 
     // Jobs.
     jobs: Jobs
     work: OwnWork
     trail: AuditTrail
-    /** Says what a line of a task's log means, where that is known. */
+    /** Returns the error code for a line in a Proxmox task's log, if we recognize the line. */
     explainLine(line: string): { code: string; values?: Values } | undefined
 
-    // Questions that a worker answers, because the bot does not hold its credentials.
-    /** Measures hosts of the configuration that are in no cluster. There is no result if no worker answered in time. */
+    // Requests that are forwarded to a worker, because the bot doesn't have the necessary credentials.
+    /** Inspects configured hosts that aren't in a cluster. Returns `undefined` if no worker responds in time. */
     measureHosts(cluster: string, names: readonly string[], signal: AbortSignal): Promise<HostMeasurements | undefined>
-    /** Asks a root worker to log in on these nodes. */
+    /** Asks a root worker to check that it can log in to these nodes. */
     checkRootAccess(cluster: string, nodes: readonly string[], signal: AbortSignal): Promise<RootCheck>
     /**
-     * Lists the contents of storages with the token of a worker. To the read token Proxmox shows no backups, and gives no error:
-     * seeing one needs `VM.Backup`, which also allows restoring it.
+     * Returns a client that lists storage contents with a worker's token. Proxmox silently hides backups from the
+     * `read` token, because seeing one requires `VM.Backup`, which also allows restoring it.
      */
     volumes(cluster: string): Pick<Proxmox, 'storageContents' | 'backupConfig' | 'permissions'>
 
-    // What Quorum keeps about a cluster.
+    // Quorum's own stored data about a cluster.
     drafts: Drafts
     drains: Drains
     installs: Installs
@@ -79,9 +92,9 @@ declare module '../core/worker.ts' {
     drafts: Drafts
     drains: Drains
     expiries: {
-      /** Schedules the question in the channel of this job. */
+      /** Schedules an expiry reminder for a guest or snapshot, to be posted in this job's channel. */
       add(job: string, expiry: Expiry): Promise<void>
-      /** Drops the questions about a guest or snapshot. */
+      /** Cancels the reminders for a guest or snapshot. */
       forget(cluster: string, subject: Pick<Expiry, 'vmid' | 'snapshot'>): Promise<void>
     }
   }

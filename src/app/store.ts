@@ -1,8 +1,8 @@
 /**
- * Migrates the data in Redis when a process starts, and reports the records that cannot be read.
+ * Migrates the data in Redis at startup, and reports stored records that can't be read.
  *
- * Each record is checked against its schema when it is read. One that fails, for example because another version of
- * Quorum wrote it, is skipped, so that it does not stop the work on all others.
+ * Every record is validated against its schema when it is read. An invalid record, such as one written by a different
+ * version of Quorum, is skipped so that it doesn't block work on the others.
  */
 import { defineTexts, interpolate } from '../core/language.ts'
 import { openStore } from '../engine/store/open-store.ts'
@@ -21,10 +21,10 @@ const texts = defineTexts({
   },
 })
 
-/** Each kind is posted once in this time, whatever the number of records and processes. */
+/** The minimum time between notices about the same kind of record, across all records and processes. */
 const noticeIntervalSeconds = 24 * 3600
 
-/** Reports records that cannot be read: each once in the log, and its kind in the audit trail and the channels. */
+/** Reports unreadable records. Each record is logged once, and its kind goes to the audit trail and the chat. */
 export class UnreadableRecords {
   readonly #logged = new Set<string>()
 
@@ -49,7 +49,10 @@ async function announce(kind: string, runtime: Runtime): Promise<void> {
   }))
 }
 
-/** Migrates the data before anything reads it. @throws StoreRefused */
+/**
+ * Migrates the stored data to the current format. This must run before anything reads the data.
+ * @throws StoreRefused
+ */
 export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDir: string }): Promise<void> {
   const { queueRedis: redis, prefix, recordCrypto, log, audit, config } = runtime
   const unreadable = new UnreadableRecords()

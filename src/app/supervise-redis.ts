@@ -1,8 +1,8 @@
 /**
- * Starts the private Redis of a data folder, and starts it again whenever it has ended.
+ * Starts the private Redis server for a data folder, and restarts it whenever it exits.
  *
- * `quorum start` without REDIS_URL and `quorum class` run a Redis server of their own. No service manager knows of that
- * server, so nothing else would bring it back after a crash.
+ * `quorum class` runs its own Redis server, and so does `quorum start` if `REDIS_URL` isn't set. No service manager
+ * knows about that server, so nothing else would bring it back after a crash.
  */
 import { statfs } from 'node:fs/promises'
 import { bestEffort } from '../core/observed.ts'
@@ -17,18 +17,20 @@ import {
 import { RepeatedErrors } from './log-repeats.ts'
 
 const checkIntervalMs = 1000
+/** A disk with less free space than this counts as full. */
 const fullBelowBytes = 1024 * 1024
 
 /**
- * On a full disk even the first start is repeated, so that Quorum runs and can tell people.
- * @throws NoPrivateRedis if the first start fails for another reason
+ * Starts Redis and keeps it running until `stop` is called. If the first start fails because the disk is full, we keep
+ * retrying in the background, so that Quorum can still run and alert users.
+ * @throws NoPrivateRedis if the first start fails for any other reason
  */
 export async function superviseRedis(
   dataDir: string,
   warn: (line: string) => void,
 ): Promise<Pick<PrivateRedis, 'url' | 'stop'>> {
   const repeats = new RepeatedErrors()
-  // The later lines of a failure quote Redis' log, whose times differ at each try.
+  // Detect repeats by the first line only. The other lines quote Redis's log, whose timestamps differ on every attempt.
   const report = (text: string): void =>
     repeats.log({ error: text.split('\n')[0] }, '', (fields) =>
       warn('repeats' in fields ? `${text} (repeats: ${fields.repeats})` : text),

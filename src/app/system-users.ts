@@ -1,23 +1,26 @@
-/** Looks up users of the operating system, for messages about files that another user owns or has to read. */
+/** Looks up operating system users, for messages about files that another user owns or needs to read. */
 import { spawnSync } from 'node:child_process'
 
 const commandTimeoutMs = 10_000
 
-/** Returns the words that `id OPTION UID` prints, or none if the user has no account, as is usual in a container. */
-function askId(option: '-nu' | '-G', uid: number): string[] {
+/** Runs `id OPTION UID` and returns the words it prints, or none if the UID has no account (common in containers). */
+function runIdCommand(option: '-nu' | '-G', uid: number): string[] {
   const { status, stdout } = spawnSync('id', [option, String(uid)], { encoding: 'utf8', timeout: commandTimeoutMs })
   return status === 0 ? stdout.trim().split(' ') : []
 }
 
-/** Returns the user's name, or the number of a user without an account. `chown` accepts both. */
+/** Returns the user's name, or the UID as a string if it has no account. `chown` accepts both. */
 export function nameUser(uid: number): string {
-  return askId('-nu', uid).join(' ') || String(uid)
+  return runIdCommand('-nu', uid).join(' ') || String(uid)
 }
 
-/** Returns the id of the user who runs this process. Quorum does not run on Windows, which has none. */
+/** Returns this process's UID. `getuid` doesn't exist on Windows, but Quorum doesn't run there. */
 export const getOwnUid = (): number => process.getuid!()
 
-/** Becomes the user, opens the file, and prints the code of the error, if any. Arguments: path, user, groups. */
+/**
+ * A script that switches to a user, checks that it can read a file, and prints the error code if it can't. Its
+ * arguments are the path, the UID and the group IDs.
+ */
 const openAsUserScript = `
 const [path, uid, ...groups] = process.argv.slice(1)
 process.setgroups(groups.map(Number))
@@ -26,13 +29,13 @@ process.setuid(Number(uid))
 try { fs.accessSync(path, fs.constants.R_OK) } catch (error) { console.log(error.code) }`
 
 /**
- * Tests whether another user may read a file. A child process tries it as that user, so that groups, ACLs and the
- * folders above the file all count. Only root can change its user; anybody else gets `unknown`.
+ * Tests whether another user can read a file. A child process tries it as that user, so that groups, ACLs and parent
+ * folders are all taken into account. Only root can switch users, so anyone else gets `unknown`.
  */
 export function testReadAccess(path: string, uid: number): 'allowed' | 'denied' | 'unknown' {
   if (getOwnUid() !== 0) return 'unknown'
 
-  const accountGroups = askId('-G', uid)
+  const accountGroups = runIdCommand('-G', uid)
   const groups = accountGroups.length > 0 ? accountGroups : [String(uid)]
   const args = ['-e', openAsUserScript, path, String(uid), ...groups]
   const { status, stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', env: {}, timeout: commandTimeoutMs })

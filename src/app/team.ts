@@ -1,8 +1,9 @@
 /**
- * Connects the team, the people and roles that admins add in the chat with `team add`, to the configuration.
+ * Combines the configuration with the "team": the users and roles that admins add in the chat with `team add`.
  *
- * The team is stored in Redis and extends quorum.yaml. It changes while the process runs, so `withTeam` merges the two
- * at each read. To add somebody by name, the bot looks up their account in Slack or Discord.
+ * The team is stored in Redis and extends quorum.yaml. It can change while the process is running, so `withTeam` merges
+ * the two on every access. This file also searches Slack and Discord for accounts, so that admins can add a user by
+ * name.
  */
 import { withTimeLimit } from '../chat/time-limit.ts'
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
@@ -30,7 +31,7 @@ export function openTeamStore({
   return { read: () => hash.get('team'), update: (change) => hash.update('team', change) }
 }
 
-/** The configuration, whose `people`, `roles` and `oncall` include what was set in the chat whenever they are read. */
+/** Returns a configuration whose `people`, `roles` and `oncall` always include the latest changes made in the chat. */
 export function withTeam(config: Config, team: Team): Config {
   return {
     ...config,
@@ -46,7 +47,7 @@ export function withTeam(config: Config, team: Team): Config {
   }
 }
 
-/** Asks Slack or Discord for accounts. Only the bot has their tokens. */
+/** Returns a function that searches Slack or Discord for accounts. It only works in a process with the chat tokens. */
 export function createAccountSearch({ chat }: Config, log: Pick<Log, 'warn'>): Services['searchAccounts'] {
   return (platform, nameOrId) =>
     withTimeLimit(searchTimeoutMs, searchAccounts(chat, platform, nameOrId)).catch((error: Error) => {
@@ -55,7 +56,7 @@ export function createAccountSearch({ chat }: Config, log: Pick<Log, 'warn'>): S
     })
 }
 
-/** The SDKs take long to load, so each is imported only where its platform is connected. */
+/** Searches one platform. Its SDK is slow to load, so we only import it if the platform is configured. */
 async function searchAccounts(
   { slack, discord }: Config['chat'],
   platform: string,
@@ -71,7 +72,7 @@ async function searchAccounts(
   const access = { token: discord.token, apiUrl: discord.apiUrl }
   const servers = discord.guilds.length > 0 ? discord.guilds : (await listServers(access)).map(({ id }) => id)
 
-  // A server refuses the ID of somebody who is a member of another one only.
-  const answers = await Promise.allSettled(servers.map((server) => searchMembers(access, server, nameOrId)))
-  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
+  // Ignore failures, because a server returns an error for the ID of a user who is only a member of another server.
+  const results = await Promise.allSettled(servers.map((server) => searchMembers(access, server, nameOrId)))
+  return results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
 }

@@ -1,10 +1,16 @@
-/** Slack and Discord identify a thread by their own id of its first message, so this file maps cards to those ids. */
+/**
+ * Finds the thread under one of Quorum's chat messages (a card). We identify cards by our own keys, whereas Slack and
+ * Discord identify a thread by their ID for its first message.
+ */
 import * as discord from '../chat/discord/place.ts'
 import * as slack from '../chat/slack/place.ts'
 import { platformOf } from '../engine/messaging/outbox.ts'
 import type { Runtime } from './runtime.ts'
 
-/** In the web chat a thread is named by the key of its card, so nothing needs to be looked up there. */
+/**
+ * Returns the ID of the thread under a card, or `undefined` if the card hasn't been posted. It also returns `undefined`
+ * for the web chat, which uses the card's key as the thread ID and so needs no lookup.
+ */
 export async function findThreadBelow(key: string, { cards }: Runtime): Promise<string | undefined> {
   const card = await cards.get(key)
   if (card?.posted === undefined) return undefined

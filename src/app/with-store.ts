@@ -1,8 +1,8 @@
 /**
- * Opens Quorum's stored data for `quorum backup` and `quorum restore`.
+ * Opens Quorum's data in Redis for `quorum backup` and `quorum restore`.
  *
- * They cannot use a runtime like the bot's, which migrates the data as it starts: a backup must save what is there,
- * unchanged.
+ * These commands can't use the bot's `Runtime`, because that migrates the data at startup, and a backup must save the
+ * data unchanged.
  */
 
 import { loadConfig, readEnvironment } from '../config.ts'
@@ -23,7 +23,7 @@ const texts = defineTexts({
   },
 })
 
-/** Gives `work` the data as it is: nothing is migrated, and no key is created. */
+/** Connects to Redis, runs `work` and disconnects. It doesn't migrate the data or create a key. */
 export async function withStore(language: Language, work: (store: StoreLocation) => Promise<void>): Promise<void> {
   const { redis: address, dataDir } = readEnvironment()
   if (!address) throw new CliError(texts[language].noRedis)
@@ -41,7 +41,7 @@ export async function withStore(language: Language, work: (store: StoreLocation)
   }
 }
 
-/** Makes a name such as `quorum-backup-2026-03-01-093000.jsonl.gz`, in UTC. */
+/** Returns a file name with the current UTC time, such as `quorum-backup-2026-03-01-093000.jsonl.gz`. */
 export function datedFileName(baseName: string): string {
   return `${baseName}-${new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')}.jsonl.gz`
 }

@@ -1,11 +1,13 @@
 /**
- * The bot process, which receives lines and clicks from the chats, answers them, and delivers cards.
+ * Starts the bot process, which receives messages and button clicks from the chats, responds to them, and delivers
+ * cards (chat messages that Quorum edits as things change).
  *
- * It has the chat tokens, but no token that changes a cluster. A change becomes a job in Redis, which a worker runs.
+ * The bot has the chat tokens, but no token that can change a cluster. A change becomes a job in Redis, which a worker
+ * process runs.
  *
- * Both directions go through queues in Redis, so that a restart loses neither a stored line nor a card. The chats put
- * what they receive into the inbox, and the router passes it on to the commands or to a student's lab. Every process
- * puts its cards into the outbox, from which one sender for each platform posts or edits them.
+ * Both directions go through Redis queues, so a restart loses neither a received message nor a card. The chat adapters
+ * put what they receive into the inbox, and the router passes it to the commands or to a student's practice lab. Every
+ * process puts its cards into the outbox, and one sender per platform posts or edits them.
  */
 
 import { join } from 'node:path'
@@ -58,15 +60,15 @@ import { deliverToChats } from './store-alarm-chats.ts'
 import { openWeb } from './web.ts'
 
 export interface RunningBot {
-  /** Address of the web chat, if it is on. */
+  /** The web chat's URL, if it is enabled. */
   web?: string
-  /** Address that serves health, webhooks and one-time links. */
+  /** The URL of the listener for the health check, webhooks and one-time links. */
   http?: string
-  /** Address that serves readiness and metrics. */
+  /** The URL of the listener for readiness and metrics. */
   monitoring?: string
-  /** The students, if the course is on. */
+  /** The registry of students, if the course is enabled. */
   registry?: Registry | undefined
-  /** Only the lab has it. */
+  /** Discards the stored data about the simulated cluster. Only set in the lab. */
   forgetLab?(): Promise<void>
   close(): Promise<void>
 }
@@ -76,24 +78,40 @@ interface BotOptions {
   environment: Environment
   key: Buffer
   membership: Membership
-  /** If the port of the web chat is taken, the lab uses the next free one. */
+  /**
+   * Whether this is the lab (Quorum on a simulated cluster), which uses the next free port if the web chat's is taken.
+   */
   lab?: boolean
-  /** For tests: how much faster than real time the waits for chat platforms pass. @default 1 */
+  /** For tests: speeds up the waits for chat platforms by this factor. @default 1 */
   tempo?: number
-  /** The simulated clock, in milliseconds. */
+  /** Returns the simulated time in milliseconds. */
   labTime?: () => number
-  /** For `quorum class`: people join the web chat with these. */
+  /** For `quorum class`: the PIN and teacher key for joining the web chat. */
   classKeys?: ClassKeys
-  /** `quorum class` has loaded them, to show their faults. Otherwise they follow from the configuration. */
+  /**
+   * The lessons, if `quorum class` has already loaded them to report errors. Otherwise they come from the
+   * configuration.
+   */
   lessons?: Host['lessons']
 }
 
-/** Indexing the phrases blocks the process for 0.3 s. An exact command needs no index, so those that are waiting go first. */
+/**
+ * How long to wait before indexing the phrases for free-text requests, which blocks the process for 0.3 seconds. Exact
+ * commands don't need the index, so the delay lets any queued ones go first.
+ */
 const warmUpAfterMs = 3000
 
+/**
+ * Starts the bot in these phases:
+ * 1. Connect to Redis and wait for the stored data.
+ * 2. Create the services that commands use, and start the background loops.
+ * 3. Start processing the inbox.
+ * 4. Connect the web chat, Slack and Discord, each with its own sender.
+ * 5. Start the features and the HTTP listeners.
+ */
 export async function startBot(options: BotOptions): Promise<RunningBot> {
   const { config, environment, key, classKeys, tempo = 1, lab = false } = options
-  // What was started last is closed first.
+  // Cleanup functions, which `close` runs in reverse order.
   const closers: (() => unknown)[] = []
 
   const membership = createMembership(options.membership)
@@ -107,11 +125,11 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     role: 'bot',
     listDeliveries: deliverToChats(runtime, heldMessages),
   })
-  // The chats connect only when Redis answers.
+  // Wait for Redis before connecting the chats. The alarm warns users if it stays down.
   await alarm.startAndLoadStore()
 
-  // Stored messages are handled as soon as the inbox starts, and their authors may have roles by Slack or Discord
-  // groups.
+  // Set up the group lookups first. Stored messages are handled as soon as the inbox starts, and their authors' roles
+  // may come from Slack or Discord groups.
   const discordAccess = await openDiscordMembership(config, runtime)
   if (discordAccess) membership.add(discordAccess.membership)
   const slackClients = await openSlackClients(config, runtime)
@@ -121,7 +139,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
 
-  // Workers answer these questions, because the bot has neither root's password nor a token that sees backups.
+  // Forward these requests to workers, because the bot has neither root's password nor a token that can see backups.
   const requests = { ...runtime, redis: requestRedis, now: Date.now }
   const hostMeasurer = new HostMeasurer(requests, readers)
   const rootChecks = openRootChecks(requests)
@@ -149,10 +167,10 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   startAuditUpkeep(runtime)
   watchForLostRecords(runtime)
 
-  const ends = openAuditedJobEnds(runtime, environment.dataDir)
-  closers.push(() => ends.close())
-  // No line is handled before the ended orders are known, or a change that another host has made could be made again.
-  await ends.catchUp()
+  const jobEnds = openAuditedJobEnds(runtime, environment.dataDir)
+  closers.push(() => jobEnds.close())
+  // Learn which jobs have finished before handling any input, or we could repeat a change that another host has made.
+  await jobEnds.catchUp()
 
   const inbox = new Inbox(requestRedis, prefix, recordCrypto)
   const services = createDispatchServices({
@@ -165,7 +183,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     hostMeasurer,
     checkRootAccess: rootChecks.checkRootAccess,
     volumes: volumeLists.volumes,
-    ends,
+    ends: jobEnds,
   })
   services.clickLater = inbox.clickLater.bind(inbox)
   const context = { runtime, environment, lab, services }
@@ -179,18 +197,21 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   closers.push(router.close)
 
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
-  const people = runtime.labLanguage?.observe(router, services) ?? router
+  const inputHandler = runtime.labLanguage?.observe(router, services) ?? router
   const arrivals = openArrivals(queueRedis, prefix, recordCrypto)
-  const lines = new LineOrder(arrivals, services, (line) => people.handleLine(line))
+  const lineOrder = new LineOrder(arrivals, services, (line) => inputHandler.handleLine(line))
+  // Poll the commands that are waiting, and put an event in the inbox when a wait is over.
   runtime.loops.start(
     waitLoop,
     watchWaitingOrders(services, (end) => inbox.clicked(end)),
   )
+  // A click with `soloFrom` doesn't come from a user. It is a timer, which tells a requester who has nobody to approve
+  // that they can now confirm again.
   const dispatch = {
-    handleLine: (typed: TypedLine) => lines.handleMessage(typed),
+    handleLine: (typed: TypedLine) => lineOrder.handleMessage(typed),
     click: (clicked: Click) =>
       clicked.soloFrom === undefined
-        ? clickInTurn(clicked, arrivals, services, () => people.click(clicked))
+        ? clickInTurn(clicked, arrivals, services, () => inputHandler.click(clicked))
         : notifyOfWaitEnd(clicked, services),
   }
   const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
@@ -201,11 +222,12 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     () => inbox.close(),
   )
 
+  /** Starts delivering the outbox's cards through a platform's sender. */
   const deliver = (sender: ChatSender): void => {
     const { cards, outbox, loops } = runtime
     const present = async (card: StoredCard): Promise<Message> => {
       const message = presentCard(card, sender.platform, services)
-      // The web chat stores what it is sent, so it inserts a private picture when that is read.
+      // Don't insert private pictures for the web chat. It stores what we send it, so it inserts them on read instead.
       if (sender.platform === 'web') return message
 
       const linked = await withCardUrls(message, {
@@ -227,7 +249,7 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
     runtime,
     readers,
     inbox,
-    ends,
+    ends: jobEnds,
     deliver,
     held: heldMessages,
     lab,
@@ -237,9 +259,9 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   })
   if (web) closers.push(web.close)
 
-  const cached = withCompletionCache(readers)
+  const cachedReaders = withCompletionCache(readers)
   const note = routeNoteForm(services, router)
-  const forms = routeForms(new Forms(services, (cluster) => cached.get(cluster)!), services, router)
+  const forms = routeForms(new Forms(services, (cluster) => cachedReaders.get(cluster)!), services, router)
   const chat = { services, config, inbox, runtime, deliver, forms, note, lab, router }
 
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
@@ -271,15 +293,15 @@ export async function startBot(options: BotOptions): Promise<RunningBot> {
   return running
 }
 
-/** Adapts the message of a card to a chat, and to the language of its readers. */
+/** Adapts a card's message to a chat platform and to its readers' language. */
 function presentCard({ message, language, target }: StoredCard, platform: string, services: DispatchServices): Message {
   const readersLanguage = language ?? services.channels.languageOf(target) ?? 'en'
-  const worded = withWordedButtons(message, readersLanguage, services.catalogue)
+  const labeled = withWordedButtons(message, readersLanguage, services.catalogue)
 
-  // Programs read the web chat's API, so there the page does the abridging.
-  const shown = platform === 'web' ? withFormerLabels(worded) : forPeople(worded)
+  // Abridge the message, except for the web chat. Scripts read its API, so there the page does the abridging.
+  const shown = platform === 'web' ? withFormerLabels(labeled) : forPeople(labeled)
 
-  // Discord writes commands in its own syntax, which is English.
+  // Don't translate commands for Discord, which shows them in its own English slash command syntax.
   if (platform === 'discord') return shown
 
   return spellMessage(shown, readersLanguage, services.catalogue)

@@ -1,8 +1,8 @@
 /**
- * Starts the bot of `quorum class`, with a web chat and the course and nothing else.
+ * Starts the bot for `quorum class`, which only offers the web chat and the course.
  *
- * It reads no quorum.yaml and has no cluster of its own, so a teacher needs no Proxmox. There is no worker process
- * either: each student's simulated cluster brings its worker along, inside this process.
+ * It doesn't read quorum.yaml and has no real cluster, so a teacher doesn't need Proxmox. There is no worker process
+ * either: each student's simulated cluster runs its own worker inside this process.
  */
 import { createHmac } from 'node:crypto'
 import { type Config, type Environment, loadConfig, loadKey } from '../../config.ts'
@@ -14,8 +14,9 @@ import { type RunningBot, startBot } from './bot.ts'
 interface ClassOptions {
   environment: Environment
   listen: { host: string; port: number }
-  /** The address at which students reach this machine. */
+  /** The URL at which students reach this machine. */
   publicUrl: string
+  /** The maximum number of students. */
   size: number
   lessons: Host['lessons']
 }
@@ -45,7 +46,10 @@ export async function startClass({
   return { ...bot, ...classKeys }
 }
 
-/** The PIN and the teacher's key follow from the key in the data folder, so what the teacher has written on the board still holds after a restart. */
+/**
+ * Derives the six-digit class PIN and the teacher's key from the installation's key, so that the PIN that the teacher
+ * wrote on the board still works after a restart.
+ */
 function deriveKeys(key: Buffer): ClassKeys {
   const derive = (purpose: string): Buffer => createHmac('sha256', key).update(purpose).digest()
   return {

@@ -1,9 +1,9 @@
 /**
- * Reads what the side panel of the web chat shows of real clusters: nodes, guests, storages, running tasks and quorum
- * (whether the nodes that see each other have a majority of the votes).
+ * Provides the data for the web chat's side panel on real clusters: nodes, guests, storages, running tasks and quorum.
  *
- * Proxmox is asked only while somebody with a role looks, and all who look share one read. Each person's view is cut
- * from that read afterwards: somebody whose role is limited to resource pools gets only the guests of those pools.
+ * We only query Proxmox while a user with a role is viewing the panel, and all viewers share one snapshot. Each user's
+ * view is then filtered from that snapshot, so a user whose role is limited to resource pools only gets the guests in
+ * those pools.
  */
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
 import { computeQuorum } from '../../cluster/hosts/quorum.ts'
@@ -14,24 +14,25 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Guest, Node, Proxmox, Resources, Task } from '../../proxmox/port.ts'
 
-/** Everybody who asks within this time gets the same answer of Proxmox, or the same failure. */
+/** How long a snapshot, or the failure to get one, is reused. */
 const maxAgeMs = 5000
-/** The panel only counts further guests. */
+/** How many guests a list shows. The panel only shows a count for the rest. */
 const maxGuestsPerList = 24
 const maxTasks = 10
 
 interface Snapshot {
   resources: Resources
   quorum: PanelQuorum
+  /** The names of the nodes that are powered off on purpose. */
   spares: string[]
-  /** The panel is shown without tasks if they could not be read. */
+  /** `undefined` if the tasks couldn't be read, in which case the panel is shown without them. */
   tasks: Task[] | undefined
 }
 
 interface OverviewOptions {
   clusters: { names: readonly string[]; get(name: string): Proxmox }
   access: Pick<Access, 'roleOf' | 'poolsOf'>
-  /** The cluster that the configuration gives a channel, if any. */
+  /** Returns the cluster that a channel is assigned to in the configuration, if any. */
   clusterOf(target: string): string | undefined
   oncall?: WindowSource | undefined
   now(): number
@@ -39,25 +40,28 @@ interface OverviewOptions {
 
 export class ClusterOverviews {
   readonly #options: OverviewOptions
-  readonly #reads = new Map<string, { snapshot: Promise<Snapshot | undefined>; expiresAtMs: number }>()
+  readonly #snapshotCache = new Map<string, { snapshot: Promise<Snapshot | undefined>; expiresAtMs: number }>()
 
   constructor(options: OverviewOptions) {
     this.#options = options
   }
 
-  /** The channel's cluster, or all clusters if it has none, as far as this person's roles in the channel reach. */
+  /**
+   * Returns an overview of the channel's cluster, or of every cluster if the channel has none. Clusters in which the
+   * user has no role are left out.
+   */
   async list(identity: Identity, target: string): Promise<ClusterOverview[]> {
-    const ownCluster = this.#options.clusterOf(target)
-    const names = ownCluster === undefined ? this.#options.clusters.names : [ownCluster]
+    const channelCluster = this.#options.clusterOf(target)
+    const names = channelCluster === undefined ? this.#options.clusters.names : [channelCluster]
     const overviews = await Promise.all(names.map((name) => this.#describe(name, identity, target)))
     return overviews.filter((overview) => overview !== undefined)
   }
 
   async #describe(name: string, identity: Identity, target: string): Promise<ClusterOverview | undefined> {
     const { access } = this.#options
-    const place = { cluster: name, channel: target }
-    const seesWholeCluster = (await access.roleOf(identity, place)) !== undefined
-    const pools = seesWholeCluster ? [] : await access.poolsOf(identity, place, 'viewer')
+    const scope = { cluster: name, channel: target }
+    const seesWholeCluster = (await access.roleOf(identity, scope)) !== undefined
+    const pools = seesWholeCluster ? [] : await access.poolsOf(identity, scope, 'viewer')
     if (!seesWholeCluster && pools.length === 0) return undefined
 
     const snapshot = await this.#readShared(name)
@@ -65,20 +69,24 @@ export class ClusterOverviews {
     return seesWholeCluster ? describeCluster(name, snapshot) : describePools(name, snapshot.resources, pools)
   }
 
-  /** Reads the cluster once for everybody who asks. A cluster that does not answer gives no snapshot. */
+  /**
+   * Returns the cluster's shared snapshot, refreshing it if needed. Resolves to `undefined` if the cluster is
+   * unreachable.
+   */
   #readShared(name: string): Promise<Snapshot | undefined> {
     const { clusters, now } = this.#options
-    const cached = this.#reads.get(name)
+    const cached = this.#snapshotCache.get(name)
     if (cached && now() < cached.expiresAtMs) return cached.snapshot
 
     const snapshot = bestEffort(
       clusters.get(name).pace.within('usual', () => readSnapshot(clusters.get(name), this.#options.oncall)),
       'the panel says that the cluster does not answer',
     )
-    const read = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }
-    this.#reads.set(name, read)
+    // The entry doesn't start to age until the request has finished.
+    const entry = { snapshot, expiresAtMs: Number.POSITIVE_INFINITY }
+    this.#snapshotCache.set(name, entry)
     void snapshot.then(() => {
-      read.expiresAtMs = now() + maxAgeMs
+      entry.expiresAtMs = now() + maxAgeMs
     })
     return snapshot
   }
@@ -101,6 +109,7 @@ async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
 
   const state = cluster.quorate ? 'quorate' : 'lost'
   const { present, expected, unread } = computeQuorum(await readVotersOf(status, proxmox, {}))
+  // Leave out the vote counts if they couldn't all be read.
   return unread ? { state } : { state, votes: { present, expected } }
 }
 
@@ -113,20 +122,20 @@ function describeCluster(name: string, { resources, quorum, tasks, spares }: Sna
   return { kind: 'whole', name, quorum, nodes, tasks: runningTasks }
 }
 
-/** Like the commands, it shows a role that is limited to pools neither nodes nor storages nor tasks. */
+/** Builds the view for a role that is limited to pools. As in the commands, it has no nodes, storages or tasks. */
 function describePools(name: string, { guests, nodes }: Resources, pools: string[]): ClusterOverview {
-  const ownGuests = guests.filter(({ pool }) => pool !== undefined && pools.includes(pool))
-  return { kind: 'pools', name, pools, guests: listGuests(ownGuests, nodes) }
+  const poolGuests = guests.filter(({ pool }) => pool !== undefined && pools.includes(pool))
+  return { kind: 'pools', name, pools, guests: listGuests(poolGuests, nodes) }
 }
 
 function describeNode(node: Node, { guests, storages }: Resources, spares: readonly string[]): PanelNode {
-  const ownGuests = guests.filter((guest) => guest.node === node.name)
-  const ownStorages = storages.filter((storage) => storage.node === node.name)
+  const nodeGuests = guests.filter((guest) => guest.node === node.name)
+  const nodeStorages = storages.filter((storage) => storage.node === node.name)
   const described: PanelNode = {
     name: node.name,
     condition: node.status,
-    guests: listGuests(ownGuests, [node]),
-    storages: ownStorages.map(({ storage, type, shared, status }) => ({
+    guests: listGuests(nodeGuests, [node]),
+    storages: nodeStorages.map(({ storage, type, shared, status }) => ({
       storage,
       type,
       shared,
@@ -140,7 +149,7 @@ function describeNode(node: Node, { guests, storages }: Resources, spares: reado
   return described
 }
 
-/** A long list is cut, and guests that need attention are kept in it. */
+/** Returns the guests sorted by VMID. If the list has to be truncated, guests that need attention are kept first. */
 function listGuests(guests: Guest[], nodes: Node[]): PanelGuests {
   const onlineNodes = new Set(listUpNodes(nodes))
   const described = guests.map((guest) => describeGuest(guest, onlineNodes))
@@ -158,7 +167,7 @@ const needsAttention = ({ status, ha }: PanelGuest): boolean =>
 
 function describeGuest(guest: Guest, onlineNodes: ReadonlySet<string>): PanelGuest {
   const { vmid, kind, name, node, template, haState } = guest
-  // For up to a minute Proxmox lists the guests of a failed node as running.
+  // Don't trust the status of a guest on a failed node, because Proxmox lists it as running for up to a minute.
   const status = onlineNodes.has(node) ? guest.status : 'unknown'
   return { sid: `${kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`, vmid, name, node, status, template, ha: haState }
 }

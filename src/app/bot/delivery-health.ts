@@ -1,8 +1,8 @@
 /**
- * Reports in `/readyz` whether cards still reach Slack and Discord.
+ * Reports in `/readyz` whether Quorum's messages are still reaching Slack and Discord.
  *
- * A bot can be connected and deliver nothing, and it cannot say so in the chat. One `DeliveryMonitor` for each platform
- * watches the outbox for that.
+ * A bot can be connected and yet deliver nothing, and it can't report that in the chat. So a `DeliveryMonitor` for each
+ * platform watches the queue of outgoing messages.
  */
 import { DeliveryMonitor } from '../../engine/messaging/delivery-monitor.ts'
 import type { Runtime } from '../runtime.ts'
@@ -10,7 +10,7 @@ import type { Runtime } from '../runtime.ts'
 const checkIntervalMs = 5000
 
 export interface DeliveryHealth {
-  /** Empty while all is well, otherwise such as `{ 'delivery:slack': false, undelivered: ['slack:C0123'] }`. */
+  /** Returns `{}` if all is well, or for example `{ 'delivery:slack': false, undelivered: ['slack:C0123'] }`. */
   failingParts(): Record<string, false | string[]>
 }
 

@@ -1,9 +1,9 @@
 /**
- * Connects the bot process to Discord, and keeps trying while Discord does not answer.
+ * Connects the bot process to Discord, and keeps retrying while Discord is unreachable.
  *
- * An outage of Discord must not take the other chats with it, so the bot starts without a connection after ten seconds.
- * Discord offers only slash commands that were registered with it. That is retried separately, and `/readyz` names the
- * servers where it has failed.
+ * A Discord outage must not take down the other chats, so after ten seconds the bot starts without the connection.
+ * Discord also only offers slash commands that have been registered with it. Registration is retried separately, and
+ * `/readyz` lists the servers where it has failed.
  */
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
@@ -25,7 +25,10 @@ import { withUndeliveredReports } from './undelivered.ts'
 
 type Discord = NonNullable<Awaited<ReturnType<typeof openDiscordMembership>>>
 
-/** Opens the lookup of people's roles if Discord has a token. Only then is discord.js loaded. */
+/**
+ * Creates the lookup for users' Discord roles. Without a Discord token, returns `undefined` and doesn't load
+ * discord.js.
+ */
 export async function openDiscordMembership({ chat }: Config, { log }: Runtime) {
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
@@ -43,10 +46,10 @@ export const discordPermissions = async (access: Discord['access']) =>
 
 const minRetryDelayMs = 1000
 const maxRetryDelayMs = 300_000
-/** The bot starts without Discord if it does not connect within this time, and keeps trying. */
+/** How long startup waits for Discord. After that the bot starts anyway and keeps retrying in the background. */
 const startTimeoutMs = 10_000
 
-interface Parts {
+interface Dependencies {
   config: Config
   inbox: Inbox
   runtime: Runtime
@@ -61,9 +64,12 @@ interface Parts {
   router: Router
 }
 
-/** Receives messages from Discord and delivers cards there. A failed connection is tried again, at least every 5 min. */
+/**
+ * Starts receiving messages from Discord and delivering ours. A failed connection is retried with exponential backoff,
+ * up to five minutes apart.
+ */
 export async function openDiscord(
-  parts: Parts,
+  parts: Dependencies,
 ): Promise<{ connected(): boolean; troubles(): string[]; close(): Promise<void> }> {
   const { config, lab, runtime } = parts
   const closing = new AbortController()
@@ -85,8 +91,8 @@ export async function openDiscord(
         if (closing.signal.aborted) return discord.close()
 
         parts.deliver(withUndeliveredReports(discord.sender(createCardStyleGetter(config, lab)), runtime))
-        // Discord can refuse or delay a registration for hours, and meanwhile offers the commands of the last one.
-        // So neither the start, nor an answer, nor an alert waits for it.
+        // Let startup continue before registering the commands. Discord can reject or delay a registration for hours,
+        // and offers the previous commands in the meantime, so startup, replies and alerts don't wait for it.
         onFirstTry()
         return await keepRegistering(discord)
       } catch (error) {
@@ -110,16 +116,16 @@ export async function openDiscord(
   }
 }
 
-async function connect(parts: Parts): Promise<DiscordConnection> {
+async function connect(parts: Dependencies): Promise<DiscordConnection> {
   const { inbox, runtime, readers, preferences, account, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
   const { catalogue, access, recordCrypto, cards, log } = runtime
 
-  const cached = withCompletionCache(readers)
+  const cachedReaders = withCompletionCache(readers)
   const clusters = readers.names
   const help = argumentHelp({
     ...parts.services,
-    proxmox: (cluster) => cached.get(cluster),
+    proxmox: (cluster) => cachedReaders.get(cluster),
     languageOf: async (identity, locales) =>
       (await preferences.language(identity)) ?? access.person(identity)?.language ?? pickLanguage(...locales) ?? 'en',
   })

@@ -1,8 +1,9 @@
 /**
- * Makes Quorum forget the lab's cluster, once "Reset lab" has replaced it.
+ * Clears Quorum's data about the simulated cluster after a user has clicked "Reset lab" and the cluster has been
+ * replaced.
  *
- * Every key in Redis is deleted unless it is listed here, so a feature needs no code for a reset. The lab has killed its
- * worker before, and starts a new one afterwards. The bot runs on, so that the chat stays open.
+ * We delete every Redis key that isn't in `keptKeys`, so features don't need their own reset code. The lab kills its
+ * worker before this runs and starts a new one afterwards. The bot keeps running, so the chat stays open.
  */
 import type { Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -10,7 +11,7 @@ import { scanKeys } from '../../engine/store/scan.ts'
 import type { ProcessContext } from '../features/types.ts'
 import { type Runtime, strings } from '../runtime.ts'
 
-/** What is not about the cluster, by the first word of its keys after the prefix. */
+/** The keys that survive a reset because they aren't about the cluster, by their first word after the prefix. */
 const keptKeys = {
   chat: ['chan', 'channel', 'card', 'picture', 'lane', 'lanes', 'deliver', 'inbox'],
   people: ['team', 'languages', 'membership', 'web', 'classroom'],
@@ -20,6 +21,7 @@ const keptKeys = {
 const openStates: readonly Message['state'][] = ['waiting', 'queued', 'running']
 const maxIncidents = 500
 
+/** Resolves the open incidents, deletes the cluster's records, closes open chat messages and resets the known nodes. */
 export async function forgetLab({ runtime, services }: ProcessContext): Promise<void> {
   const text = strings[runtime.labLanguage?.read() ?? 'en'].common.labReset
   for (const { id } of await services.incidents.list({ live: true, limit: maxIncidents })) {
@@ -27,9 +29,10 @@ export async function forgetLab({ runtime, services }: ProcessContext): Promise<
   }
 
   await deleteRecords(runtime)
-  await endOpenCards(runtime)
+  await closeOpenCards(runtime)
 
-  // Hosts in no cluster each answer for themselves, so the bot must ask the first again, as the new worker will.
+  // Point the client at the first host again, as the new worker will be. Hosts that aren't in a cluster each only
+  // report on themselves.
   for (const [cluster, known] of runtime.nodes) {
     known.learn([])
     const status = services.clusters.get(cluster).clusterStatus({ prefer: services.hosts[0]!.name })
@@ -49,8 +52,8 @@ async function deleteRecords({ queueRedis, prefix, recordCrypto }: Runtime): Pro
   recordCrypto.monitor.clear()
 }
 
-/** Nothing else would ever end the cards of the deleted jobs and questions. */
-async function endOpenCards({ queueRedis, prefix, cards, outbox }: Runtime): Promise<void> {
+/** Marks the chat messages of deleted jobs and confirmations as ended by the reset. Nothing else would update them. */
+async function closeOpenCards({ queueRedis, prefix, cards, outbox }: Runtime): Promise<void> {
   for await (const { id: key } of scanKeys(queueRedis, `${prefix}:card:`, 'hash')) {
     const card = await cards.get(key)
     if (!card || card.student !== undefined || card.message.event) continue
@@ -59,6 +62,7 @@ async function endOpenCards({ queueRedis, prefix, cards, outbox }: Runtime): Pro
     const isOpen = openStates.includes(state) || actions.some(({ id }) => id === 'confirm')
     if (!isOpen) continue
 
+    // Keep the card's content, but not the fields that track its delivery.
     const { version, sent, posted, posting, wasThrottled, replaced, attached, offer, ...content } = card
     const text = strings[card.language ?? 'en'].common.labReset
     await outbox.put({ ...content, message: { title, state: 'warning', text } })

@@ -1,9 +1,9 @@
 /**
- * Tells the channels that the file of the private Redis was repaired.
+ * Tells the chat channels when the data file of Quorum's private Redis has been repaired.
  *
- * Redis appends every write to a file, whose end a power cut can damage. Quorum cuts off that end to start its Redis,
- * which may lose the last writes. No message can be stored before Redis runs, so the repair is announced afterwards, by
- * this loop.
+ * Redis appends every write to a file, and a power cut can corrupt the end of that file. Quorum truncates the corrupt
+ * part so that Redis can start, which may lose the last writes. We can't queue a message until Redis is running, so
+ * this loop announces the repair afterwards.
  */
 import { resolve } from 'node:path'
 import { defineTexts, interpolate } from '../../core/language.ts'

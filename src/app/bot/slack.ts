@@ -1,8 +1,9 @@
 /**
  * Connects the bot process to Slack, in two steps.
  *
- * The API clients are opened early, because roles can depend on Slack's user groups and stored lines are handled as
- * soon as the inbox starts. The connection that receives events is opened later, once there is an inbox to put them in.
+ * `openSlackClients` runs early, because roles can depend on Slack user groups, and queued messages are handled as soon
+ * as the inbox (the queue of user input) starts. `openSlack` opens the connection that receives events later, once
+ * there is an inbox to put them in.
  */
 import type { Config } from '../../config.ts'
 import { createCardKeys } from '../../core/cards/card-keys.ts'
@@ -17,7 +18,10 @@ import type { Runtime } from '../runtime.ts'
 import { HomeReader } from '../slack-home/home-reader.ts'
 import { withUndeliveredReports } from './undelivered.ts'
 
-/** Opens the clients if Slack has a token. Its SDK is loaded only here, because it takes longer to load than the rest of the bot. */
+/**
+ * Creates the API clients, or returns `undefined` if Slack has no token. The SDK is imported lazily, because it takes
+ * longer to load than the rest of the bot.
+ */
 export async function openSlackClients({ chat, roles, classroom }: Config, { log }: Runtime) {
   const { botToken, apiUrl } = chat.slack ?? {}
   if (!botToken) {
@@ -26,6 +30,7 @@ export async function openSlackClients({ chat, roles, classroom }: Config, { log
   }
 
   const { openClients } = await import('../../chat/slack/clients.ts')
+  // Tell the client whether any role depends on Slack's user groups or on workspace membership.
   const who = roles.flatMap((grant) => grant.who).concat(classroom?.students ?? [], classroom?.teachers ?? [])
   const groups = who.some((name) => name.startsWith('slack:group:'))
   return openClients({ botToken, apiUrl, log, names: { members: who.includes('slack:*'), groups } })
@@ -34,6 +39,7 @@ export async function openSlackClients({ chat, roles, classroom }: Config, { log
 export const slackScopes = async (client: Parameters<typeof import('../../chat/slack/scopes.ts').inspectScopes>[0]) =>
   (await import('../../chat/slack/scopes.ts')).inspectScopes(client)
 
+/** Starts receiving Slack events into the inbox, and delivering Quorum's messages to Slack. */
 export async function openSlack(parts: {
   config: Config
   inbox: Inbox

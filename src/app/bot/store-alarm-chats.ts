@@ -1,8 +1,9 @@
 /**
- * The bot's part of the alarm that Redis takes no writes: messages to channels and to the person on call.
+ * Delivers the alarm that Redis isn't accepting writes to the chat channels and the user on call.
  *
- * The outbox is in Redis, so these are posted directly, by clients that need neither Redis nor a socket to the
- * platform. The web chat keeps its messages in Redis too, so there they are held in memory until they can be stored.
+ * Messages normally go through a queue in Redis, so we post these directly, with clients that need neither Redis nor a
+ * socket connection to the platform. The web chat also keeps its messages in Redis, so its alarms are held in memory
+ * until they can be stored.
  */
 
 import type { ShownCard } from '../../chat/cards.ts'
@@ -19,15 +20,19 @@ import type { Runtime } from '../runtime.ts'
 import type { Announcement, Delivery, ListDeliveries } from '../store-alarm/announcer.ts'
 import { openSlackClients } from './slack.ts'
 
-/** A standby bot waits once to twice this long, so that it finds the message of a faster bot instead of posting it again. */
+/**
+ * A standby bot waits between one and two times this long before posting, so that it finds a faster bot's message
+ * instead of posting a duplicate.
+ */
 const standbyDelayMs = 8000
 
 interface Poster {
   post(card: ShownCard, mayBePosted: boolean, threadRoot: undefined): Promise<string>
 }
 
+/** Returns a function that lists an announcement's deliveries, one for each channel or account. */
 export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDeliveries {
-  const ownDelayMs = standbyDelayMs * (1 + Math.random())
+  const randomDelayMs = standbyDelayMs * (1 + Math.random())
   const posters = new Map<string, Promise<Poster>>()
 
   return (announcement) =>
@@ -36,14 +41,14 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
       const message = announcement.messageIn(language)
       const platform = platformOf(target)
 
-      // Every bot serves a web chat of its own.
+      // Don't delay the web chat's message, because every bot serves its own web chat.
       if (platform === 'web') {
         return { to: target, send: async () => held.add(target.slice('web:'.length), key, message, runtime.now()) }
       }
 
       return {
         to: target,
-        delayMs: announcement.turn === 'first' ? 0 : ownDelayMs,
+        delayMs: announcement.turn === 'first' ? 0 : randomDelayMs,
         async send(): Promise<string> {
           const poster = posters.get(platform) ?? openPoster(platform, runtime)
           posters.set(platform, poster)
@@ -66,7 +71,7 @@ function listRecipients({ config }: Runtime, { cluster, contacts }: Announcement
   return recipients
 }
 
-/** The SDKs take long to load, so each is imported only where its platform is configured. */
+/** Creates a sender for the platform. Its SDK is slow to load, so we only import it if the platform is configured. */
 async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   const { config, catalogue, labTime } = runtime
   const getStyle = createCardStyleGetter(config, labTime !== undefined)

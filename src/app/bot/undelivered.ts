@@ -1,8 +1,9 @@
 /**
- * Tells somebody else when Slack or Discord refuses an alert.
+ * Notifies other users when Slack or Discord rejects an alert.
  *
- * If the bot was never invited to `#ops`, for example, every alert for that channel is refused, and its readers take
- * the silence for good news. So admins get a direct message with the remedy, and the other channels get a warning.
+ * For example, if the bot was never invited to `#ops`, every alert for that channel is rejected, and its members take
+ * the silence for good news. So we send admins a direct message that explains the fix, and post a warning in the other
+ * channels.
  */
 
 import { isAnswer } from '../../core/cards/card-keys.ts'
@@ -44,12 +45,16 @@ const strings = defineTexts({
   },
 })
 
-/** Makes a sender report the alerts that their channel or recipient refuses. */
+/** Adds a hook to a sender that reports alerts which their channel or recipient rejected. */
 export const withUndeliveredReports = (sender: ChatSender, runtime: Runtime): ChatSender =>
   Object.assign(sender, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
 
-/** Admins get the title of each alert. Other channels get one warning a day without it, since they have other readers. */
+/**
+ * Reports a rejected alert. Admins get the title of each alert. Other channels get one warning a day, without the title
+ * because they have different readers.
+ */
 async function reportUndelivered(card: Card, reason: string, runtime: Runtime): Promise<void> {
+  // Only report alerts. Skip replies to a user, messages in threads, and these warnings themselves.
   const isAlert = !isAnswer(card) && !card.thread && !card.onlyTo && !card.origin && !card.key.startsWith(keyPrefix)
   if (!isAlert || card.student) return
 
@@ -59,6 +64,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
 
   const values = { target: access.nameOf(card.target), title: card.message.title }
   const remedy = access.person(card.target) ? 'person' : (platformOf(card.target) as 'slack' | 'discord')
+  // Warnings with the same `cause` and `target` get the same key, so they share one chat message.
   const warn = async (
     target: Target,
     language: Language,
@@ -92,7 +98,10 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
   }
 }
 
-/** The admins who can get a direct message and may see every cluster. The members of groups are not known. */
+/**
+ * Returns the admins who can receive a direct message and may see every cluster. Admins who have their role through a
+ * group are left out, because we don't know a group's members.
+ */
 function listReachableAdmins({ target }: Card, { config, access }: Runtime): Identity[] {
   return access
     .whoMay('admin', { channel: target, everything: true })
