@@ -1,9 +1,10 @@
 /**
- * Ways in which a guest ends or freezes without a task. `/cluster/resources` shows each after pvestatd's next update,
- * so within ten seconds. All throw a `RangeError` unless the guest runs.
+ * Injects faults that stop or freeze a simulated guest without a Proxmox task, such as a crash or a kernel panic. Every
+ * function throws a `RangeError` if the guest isn't running. A change of status appears in `/cluster/resources` after
+ * pvestatd's next update, which is within ten seconds.
  *
- * They differ mainly in what they leave in the node's journal, which is all that a client has for telling a crash from
- * an out-of-memory kill or a `poweroff` inside the guest.
+ * The faults differ mainly in what they write to the node's system journal. That log is all that a client has to
+ * distinguish a crash from an out-of-memory kill or a `poweroff` inside the guest.
  */
 import { findGuestOnNode } from '../endpoints/guests/guest-configs.ts'
 import { kill, launch, removeProcess, setQmpStatus } from '../endpoints/qemu/qemu-process.ts'
@@ -31,7 +32,7 @@ function findRunning(sim: SimCluster, vmid: number): RunningGuest {
   throw new RangeError(`No guest ${vmid} is running.`)
 }
 
-/** QEMU, or the init of a container, ends with a segmentation fault. */
+/** Crashes the VM's QEMU process, or the container's init process, with a segmentation fault. */
 export function crashGuest(sim: SimCluster, vmid: number): void {
   const { place, process } = findRunning(sim, vmid)
   const { type, pid } = process
@@ -39,7 +40,10 @@ export function crashGuest(sim: SimCluster, vmid: number): void {
   kill(place, vmid)
 }
 
-/** A VM is killed because its node has no memory left, the init of a container because of the container's own limit. */
+/**
+ * Simulates the kernel's out-of-memory killer. A VM is killed because its node has run out of memory, while a
+ * container's init process is killed because the container has reached its own limit.
+ */
 export function killGuestForMemory(sim: SimCluster, vmid: number): void {
   const { place, process } = findRunning(sim, vmid)
   writeLog(place, process.type === 'lxc' ? containerOomMessages(sim, process) : vmOomMessages(sim, process))
@@ -55,7 +59,10 @@ function vmOomMessages(sim: SimCluster, process: GuestProcess): LogMessage[] {
   ]
 }
 
-/** The processes of a container are not in the control group of its unit, so systemd sees an ordinary end. */
+/**
+ * Builds the log messages for a container that is killed for lack of memory. Its processes aren't in the control group
+ * of its systemd unit, so systemd logs an ordinary exit.
+ */
 function containerOomMessages(sim: SimCluster, process: GuestProcess): LogMessage[] {
   const limitedCgroup = `/lxc/${process.vmid}`
   const cgroup = `${limitedCgroup}/ns/init.scope`
@@ -66,14 +73,17 @@ function containerOomMessages(sim: SimCluster, process: GuestProcess): LogMessag
   ]
 }
 
-/** Somebody types `poweroff` in the guest. The node logs only the cleanup, as it does after a `kill -9`. */
+/** Simulates a user running `poweroff` in the guest. The node logs only the cleanup, as it does after a `kill -9`. */
 export function shutDownFromInside(sim: SimCluster, vmid: number): void {
   kill(findRunning(sim, vmid).place, vmid, 'shut-down')
 }
 
 const CONTAINER_RESTART_SECONDS = 4
 
-/** Somebody types `reboot` in the guest. A VM keeps its process. A container stops, and systemd starts it without a task. */
+/**
+ * Simulates a user running `reboot` in the guest. A VM keeps its QEMU process. A container stops, and systemd starts it
+ * again a few seconds later without a task.
+ */
 export function rebootFromInside(sim: SimCluster, vmid: number): void {
   const { place, process } = findRunning(sim, vmid)
   if (process.type === 'qemu') {
@@ -89,37 +99,40 @@ export function rebootFromInside(sim: SimCluster, vmid: number): void {
   })
 }
 
-/** The guest's kernel panics. Its process goes on, so nothing that Proxmox lists or logs changes. */
+/** Makes the guest's kernel panic. Its process keeps running, so nothing changes in Proxmox's lists or logs. */
 export function hangGuest(sim: SimCluster, vmid: number): void {
   findRunning(sim, vmid).process.trouble = 'panic'
 }
 
-/** The guest agent ends, and the rest of the VM goes on. */
+/** Stops the VM's guest agent, while the rest of the VM keeps running. */
 export function stopGuestAgent(sim: SimCluster, vmid: number): void {
   findRunningVm(sim, vmid).process.trouble = 'agent-stopped'
 }
 
-/** Lasts until the VM boots again. */
+/** Puts the VM's screen into an unusual state, such as asleep. Booting the VM again clears the fault. */
 export function setScreenFault(sim: SimCluster, vmid: number, fault: ScreenFault): void {
   findRunningVm(sim, vmid).process.screenFault = fault
 }
 
-/** The process ends, and the log has no line about it. */
+/** Ends the guest's process without writing anything to the log. */
 export function vanishGuest(sim: SimCluster, vmid: number): void {
   removeProcess(findRunning(sim, vmid).place, vmid)
 }
 
-/** QEMU pauses the VM after a write has failed. It logs nothing, and no storage shows why. */
+/** Pauses the VM, as QEMU does after a failed disk write. Nothing is logged, and no storage shows a cause. */
 export function freezeVm(sim: SimCluster, vmid: number): void {
   setQmpStatus(findRunningVm(sim, vmid).place, vmid, 'io-error')
 }
 
-/** KVM fails to run an instruction, and QEMU halts the VM. Its process stays. */
+/** Halts the VM, as QEMU does when KVM fails to execute an instruction. The QEMU process keeps running. */
 export function haltVm(sim: SimCluster, vmid: number): void {
   setQmpStatus(findRunningVm(sim, vmid).place, vmid, 'internal-error')
 }
 
-/** Fills the storage of the VM's first disk and returns its name. Other guests on it go on, as if they did not write. */
+/**
+ * Fills the storage of the VM's first disk, freezes the VM, and returns the storage's name. Other guests on that
+ * storage keep running, as if they weren't writing.
+ */
 export function freezeOnFullStorage(sim: SimCluster, vmid: number): string {
   const { place, process } = findRunningVm(sim, vmid)
   const [storage] = listUsedStorages(process.keys)

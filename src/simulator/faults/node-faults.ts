@@ -1,4 +1,7 @@
-/** Faults of a node that leave their own lines in its log. Power cuts, network cuts and shutdowns are in node-power.ts. */
+/**
+ * Injects faults into a simulated node: a hung network card, exhausted memory, a network split and the loss of the
+ * QDevice (an external tie-breaker for quorum). Plain power cuts, network cuts and shutdowns are in `node-power.ts`.
+ */
 
 import { MIB } from '../base/sizes.ts'
 import { cutPower, disconnect } from '../endpoints/nodes/node-power.ts'
@@ -7,7 +10,10 @@ import { CARD_HANG, oomKill } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
 import { isRunning, nodeByName, type SimCluster, type SimNode } from '../model/model.ts'
 
-/** The card sends nothing until the node boots again or `healNetwork` is called. With active HA, the node fences itself. */
+/**
+ * Hangs the node's network card, so that it sends nothing until the node reboots or `healNetwork` is called. If HA is
+ * active on the node, the node then fences (resets) itself.
+ */
 export function hangNetworkCard(sim: SimCluster, node: SimNode): void {
   if (!isRunning(node) || node.network === 'cut') return
 
@@ -19,8 +25,8 @@ export function hangNetworkCard(sim: SimCluster, node: SimNode): void {
 const KILLED_DAEMONS = ['pveproxy', 'pvedaemon', 'pvestatd']
 
 /**
- * The kernel takes all memory for itself, kills daemons in vain, and panics. A panic never reaches the journal on the disk.
- * The node stays down until `powerOn`.
+ * Simulates the kernel using up all memory: it kills the Proxmox daemons, which doesn't help, and then panics. The
+ * panic isn't logged, because a panic never reaches the journal on disk. The node stays down until `powerOn`.
  */
 export function exhaustMemory(sim: SimCluster, node: SimNode): void {
   if (!isRunning(node)) return
@@ -33,26 +39,33 @@ export function exhaustMemory(sim: SimCluster, node: SimNode): void {
   cutPower(sim, node)
 }
 
-/** The node loses the others, and all still reach the QDevice. Of a pair, that votes for the lower node ID. */
+/**
+ * Cuts a node off from the other nodes, while all of them can still reach the QDevice. In a two-node cluster the
+ * QDevice votes for the lower node ID, so the node with the higher ID is isolated, whichever `node` was passed.
+ */
 export function splitNetwork(sim: SimCluster, node: SimNode): void {
   const { nodes = [], qdevice } = node.config.corosync ?? {}
   const [highest] = nodes.toSorted((a, b) => b.nodeid - a.nodeid)
-  const loser = qdevice && nodes.length === 2 ? nodeByName(sim, highest!.name)! : node
-  if (loser.network === 'cut') return
+  const isolatedNode = qdevice && nodes.length === 2 ? nodeByName(sim, highest!.name)! : node
+  if (isolatedNode.network === 'cut') return
 
-  loser.isSplit = true
-  disconnect(sim, loser)
+  isolatedNode.isSplit = true
+  disconnect(sim, isolatedNode)
 }
 
 const QNETD_HEARTBEAT_SECONDS = 13
 
-/** The QDevice's host loses its power. The nodes keep its vote until they miss its heartbeat. */
+/**
+ * Cuts the power to the host that runs the QDevice's server (qnetd). The nodes keep counting its vote until they miss
+ * its heartbeat.
+ */
 export function cutQnetdHost({ clock }: SimCluster, node: SimNode): void {
   const server = node.config.corosync?.qdevice
   if (!server) throw new RangeError(`${node.name} is in no cluster with a QDevice.`)
 
   server.hostCutAt = clock.now()
   clock.after(QNETD_HEARTBEAT_SECONDS, () => {
+    // `hostCutAt` is cleared if the host has come back in the meantime.
     if (server.hostCutAt !== undefined) server.isConnected = false
   })
 }

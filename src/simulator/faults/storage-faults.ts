@@ -1,10 +1,14 @@
-/** Fills a storage with data that belongs to no volume. Both functions throw a `RangeError` unless the node reaches it. */
+/**
+ * Simulates a full storage by filling it with data that belongs to no volume, and frees that space again. Both exported
+ * functions throw a `RangeError` if the node can't reach the storage.
+ */
 import { getFreeBytes } from '../endpoints/storage/storage-volumes.ts'
 import { writeLog } from '../logs/journal.ts'
 import { kernel } from '../logs/kernel-messages.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { type Backing, findBacking } from '../model/storages.ts'
 
+/** Uses up all free space on the storage. For a thin LVM pool, also logs the warnings that a real node would. */
 export function fillStorage(sim: SimCluster, node: SimNode, storage: string): void {
   const backing = requireBacking(sim, node, storage)
   const freeBytes = getFreeBytes(backing)
@@ -18,7 +22,7 @@ export function fillStorage(sim: SimCluster, node: SimNode, storage: string): vo
   ])
 }
 
-/** Frees what `fillStorage` took. VMs that froze stay frozen until somebody resumes them. */
+/** Frees the space that `fillStorage` used up. VMs that froze stay frozen until a user resumes them. */
 export function freeStorage(sim: SimCluster, node: SimNode, storage: string): void {
   const backing = requireBacking(sim, node, storage)
   backing.baseUsed -= backing.fillerBytes ?? 0

@@ -1,11 +1,13 @@
 /**
- * `/storage`: the sections of storage.cfg.
+ * Simulates Proxmox's `/storage` endpoints, which list, add, change and remove the storage definitions in
+ * `storage.cfg`.
  *
- * That file is shared by the cluster, and a section only says where a storage is. Proxmox tries a new storage only on
- * the node that takes the call, so it may still fail on the others. Removing a section deletes no data.
+ * All nodes share that file, and a definition only says where a storage is. The simulated disk space behind it is a
+ * separate object, its `Backing`, so removing a definition deletes no data. Like Proxmox, we test a new storage only on
+ * the node that handles the request, so it may still fail on the others.
  *
- * One dangerous behaviour is imitated: an LVM storage with a `base` overwrites the start of that LUN (a disk of an
- * iSCSI array), even if the volume group cannot be created afterwards.
+ * We deliberately reproduce one dangerous behaviour: adding an LVM storage with a `base` overwrites the start of that
+ * LUN (a disk of an iSCSI array), even if the volume group then can't be created.
  */
 
 import { BlockList } from 'node:net'
@@ -29,18 +31,29 @@ export const routes: Routes = {
   'DELETE /storage/{storage}': remove,
 }
 
-/** Parameters that do not go into the `options` of a storage. */
-const NOT_OPTIONS = new Set(['storage', 'type', 'content', 'shared', 'nodes', 'disable', 'digest', 'delete', 'node'])
+/** Request parameters that aren't stored in a storage's `options`. */
+const NON_OPTION_PARAMS = new Set([
+  'storage',
+  'type',
+  'content',
+  'shared',
+  'nodes',
+  'disable',
+  'digest',
+  'delete',
+  'node',
+])
 
-/** Digest of storage.cfg. After the installation the file is empty, and the storage `local` has a priority. */
+/** Returns the checksum of `storage.cfg`, which clients send back with an update to detect concurrent changes. */
 function storageDigest(config: ClusterConfig): string {
   const entries = [...config.storages.values()]
+  // On a fresh installation the file is empty, and Proxmox supplies a default `local` storage that has a `priority`.
   const isFileEmpty = entries.every((entry) => entry.options.priority !== undefined)
   if (isFileEmpty) return sha1Hex('')
   return sha1Hex(JSON.stringify(entries.map((entry) => [entry, Object.entries(entry.options).sort()])))
 }
 
-const show = (config: ClusterConfig, entry: StorageEntry) => ({
+const formatStorage = (config: ClusterConfig, entry: StorageEntry) => ({
   ...entry.options,
   path: entry.type === 'nfs' ? mountPoint(entry) : entry.options.path,
   storage: entry.storage,
@@ -57,14 +70,14 @@ function list(ctx: Context): Json {
   return [...ctx.config.storages.values()]
     .filter((entry) => type === undefined || entry.type === type)
     .filter((entry) => maySeeStorage(ctx, entry.storage))
-    .map((entry) => show(ctx.config, entry))
+    .map((entry) => formatStorage(ctx.config, entry))
 }
 
 export const maySeeStorage = (ctx: Context, storage: string) =>
   ctx.can(`/storage/${storage}`, 'Datastore.Audit') || ctx.can(`/storage/${storage}`, 'Datastore.AllocateSpace')
 
 function read(ctx: Context): Json {
-  return show(ctx.config, findStorage(ctx.config, ctx.str('storage')))
+  return formatStorage(ctx.config, findStorage(ctx.config, ctx.str('storage')))
 }
 
 async function create(ctx: Context): Promise<Json> {
@@ -75,6 +88,7 @@ async function create(ctx: Context): Promise<Json> {
 
     prepareDisk(ctx, entry)
     if (isStorageOnNode(entry, ctx.node.name)) {
+      // Try to use the storage from this node, and throw the error that Proxmox would report if that fails.
       const backing = activate(ctx, entry)
       logIn(entry, backing, ctx.optStr('password'))
       checkAllowedNetwork(ctx, entry, backing)
@@ -82,7 +96,9 @@ async function create(ctx: Context): Promise<Json> {
     }
 
     storages.set(entry.storage, entry)
-    markStorageUnreported(ctx.sim, nodesWith(ctx, entry), entry.storage)
+    // A new storage has no usage statistics until its nodes have reported it.
+    markStorageUnreported(ctx.sim, listNodesWithStorage(ctx, entry), entry.storage)
+    // The file is no longer empty, so `local` stops being the built-in default (see `storageDigest`).
     const local = storages.get('local')
     if (local) delete local.options.priority
   })
@@ -95,15 +111,16 @@ function describeDeniedFolder(entry: StorageEntry): string {
   return `failed to create content directory '${contentFolder(entry, content)}' for content '${content}' - Permission denied - ${advice}`
 }
 
-const nodesWith = (ctx: Context, entry: StorageEntry): SimNode[] =>
+const listNodesWithStorage = (ctx: Context, entry: StorageEntry): SimNode[] =>
   clusterNodes(ctx.sim, ctx.node).filter((node) => isStorageOnNode(entry, node.name))
 
+/** Builds a storage definition from the request. Throws if an option is missing or doesn't suit the storage type. */
 function parseEntry(ctx: Context): StorageEntry {
   const { params } = ctx
   const type = ctx.str('type')
   const facts = typeFacts(type)
 
-  const unsupported = Object.keys(params).find((name) => !NOT_OPTIONS.has(name) && !takesProperty(type, name))
+  const unsupported = Object.keys(params).find((name) => !NON_OPTION_PARAMS.has(name) && !takesProperty(type, name))
   if (unsupported !== undefined) throw fail(`unexpected property '${unsupported}'`)
   const missing = facts.required.find((name) => params[name] === undefined)
   if (missing !== undefined) throw fail(`missing value for required option '${missing}'`)
@@ -116,14 +133,14 @@ function parseEntry(ctx: Context): StorageEntry {
     shared: ctx.flag('shared'),
     nodes: params.nodes ? ctx.list('nodes') : undefined,
     disable: ctx.flag('disable'),
-    options: optionsIn(params),
+    options: extractOptions(params),
   }
 }
 
-const optionsIn = (params: Params): StorageEntry['options'] =>
+const extractOptions = (params: Params): StorageEntry['options'] =>
   Object.fromEntries(
     Object.entries(params)
-      .filter(([name]) => !NOT_OPTIONS.has(name) && name !== 'password')
+      .filter(([name]) => !NON_OPTION_PARAMS.has(name) && name !== 'password')
       .map(([name, value]) => [name, Array.isArray(value) ? value.join(',') : value]),
   )
 
@@ -135,23 +152,25 @@ function parseContent(type: string, value: unknown): string[] {
 }
 
 /**
- * Creates what Proxmox creates for a new storage: directories, and the volume group of an LVM storage on a LUN. Shares of a
- * NAS must exist already.
+ * Sets up the disk space for a new storage. Like Proxmox, it creates directories, and the volume group of an LVM
+ * storage on a LUN. NAS shares aren't created, so they must already exist.
  */
 function prepareDisk(ctx: Context, entry: StorageEntry) {
-  const nodes = nodesWith(ctx, entry).filter(isRunning)
+  const nodes = listNodesWithStorage(ctx, entry).filter(isRunning)
+  // Only shared storages have a key. Their space is in `sim.shared`, while local space is in each `node.local`.
   const key = backingKey(entry)
 
   if (entry.type === 'dir' || entry.type === 'btrfs') {
-    const [first] = nodes
+    const [firstNode] = nodes
     if (key === undefined) for (const node of nodes) newFolder(node, entry)
-    else if (first && !ctx.sim.shared.has(key)) ctx.sim.shared.set(key, folderOn(first))
+    else if (firstNode && !ctx.sim.shared.has(key)) ctx.sim.shared.set(key, folderOn(firstNode))
     return
   }
 
   if (entry.type === 'lvm' && entry.options.base !== undefined) return makeVolumeGroup(ctx, entry)
   if (key !== undefined) return
 
+  // A local storage uses the same space as another storage on that disk, or else a matching pool of the node.
   const storageOnSameDisk = [...ctx.config.storages.values()].find((other) => isSameDisk(other, entry))
   for (const node of nodes) {
     const backing = (storageOnSameDisk && node.local.get(storageOnSameDisk.storage)) ?? findPoolBacking(node, entry)
@@ -159,6 +178,7 @@ function prepareDisk(ctx: Context, entry: StorageEntry) {
   }
 }
 
+/** Returns empty disk space the size of the thin pool or ZFS pool that the storage refers to, if the node has it. */
 function findPoolBacking({ pools = [] }: SimNode, { type, options }: StorageEntry): Backing | undefined {
   const name = type === 'lvmthin' ? `${options.vgname}/${options.thinpool}` : String(options.pool)
   const pool = pools.find(
@@ -170,9 +190,13 @@ function findPoolBacking({ pools = [] }: SimNode, { type, options }: StorageEntr
 const isSameDisk = (a: StorageEntry, b: StorageEntry) =>
   a.type === b.type && ['vgname', 'thinpool', 'pool'].every((name) => a.options[name] === b.options[name])
 
-/** LVM's own data costs a volume group one extent of its disk. */
+/** The space that LVM's metadata takes from a volume group's disk (one extent). */
 const LVM_HEADER_BYTES = 4 * MIB
 
+/**
+ * Creates a volume group on the LUN that the storage's `base` option refers to, unless the LUN already holds that
+ * group. Throws if the LUN doesn't exist, holds another group or a file system, or if the group's name is taken.
+ */
 function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
   const key = backingKey(entry) ?? ''
   const [storage, lun] = splitVolid(String(entry.options.base))
@@ -185,7 +209,8 @@ function makeVolumeGroup(ctx: Context, entry: StorageEntry) {
   if (disk.holds?.vg === vg) return
   if (disk.holds?.vg !== undefined) throw fail(`device '${device}' is already used by volume group '${disk.holds.vg}'`)
 
-  // Proxmox clears the first sector before it calls LVM. That ends a partition table, but ext4's signature is further in.
+  // Proxmox zeroes the first sector before it calls LVM. That destroys a partition table, but ext4's signature is
+  // further into the disk, so it survives and makes `pvcreate` fail.
   disk.isOverwritten = true
   if (disk.holds?.filesystem !== undefined) {
     throw fail(`pvcreate '${device}' error:   1 existing signature left on the device.`)
@@ -206,22 +231,22 @@ function update(ctx: Context): Promise<Json> {
     checkDigest(ctx, storageDigest(ctx.config))
 
     const { type } = entry
-    const options = optionsIn(ctx.params)
+    const options = extractOptions(ctx.params)
     checkChangeable(entry, options)
     const deletedNames = ctx.list('delete')
     checkDeletable(entry, deletedNames)
     const content = ctx.params.content === undefined ? undefined : parseContent(type, ctx.params.content)
 
-    const nodesBefore = nodesWith(ctx, entry)
+    const nodesBefore = listNodesWithStorage(ctx, entry)
     Object.assign(entry.options, options)
     if (content) entry.content = content
-    // Proxmox accepts `nodes` for the storage `local`, and ignores it when it reads the file.
+    // Proxmox accepts `nodes` for the `local` storage, but ignores the setting when it reads the file.
     if (ctx.params.nodes !== undefined && storage !== 'local') entry.nodes = ctx.list('nodes')
     if (ctx.params.shared !== undefined) entry.shared = ctx.flag('shared')
     if (ctx.params.disable !== undefined) entry.disable = ctx.flag('disable')
     for (const name of deletedNames) deleteProperty(entry, name)
 
-    const addedNodes = nodesWith(ctx, entry).filter((node) => !nodesBefore.includes(node))
+    const addedNodes = listNodesWithStorage(ctx, entry).filter((node) => !nodesBefore.includes(node))
     markStorageUnreported(ctx.sim, addedNodes, storage)
     return { storage, type }
   })
@@ -238,7 +263,8 @@ function checkChangeable(entry: StorageEntry, options: StorageEntry['options']) 
 
 function checkDeletable({ type }: StorageEntry, names: string[]) {
   for (const name of names) {
-    if (!NOT_OPTIONS.has(name) && !takesProperty(type, name)) throw badParams({ delete: `unknown option '${name}'` })
+    if (!NON_OPTION_PARAMS.has(name) && !takesProperty(type, name))
+      throw badParams({ delete: `unknown option '${name}'` })
     if (isFixed(type, name) || name === 'type') {
       throw badParams({ delete: `unable to delete required option '${name}'` })
     }
@@ -267,6 +293,7 @@ function remove(ctx: Context) {
   })
 }
 
+/** Throws a mount error if the NFS export is restricted to a subnet that doesn't include this node. */
 function checkAllowedNetwork({ node }: Context, { options }: StorageEntry, { allowedNetwork }: Backing): void {
   if (allowedNetwork === undefined) return
 

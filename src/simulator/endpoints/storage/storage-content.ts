@@ -1,9 +1,10 @@
 /**
- * `/nodes/{node}/storage/{storage}/content`: the volumes of a storage.
+ * Simulates the endpoints under `/nodes/{node}/storage/{storage}/content`, which list, create, update and delete the
+ * volumes of a storage: guest disks, ISO images, templates and backups.
  *
- * A volume is a guest's disk, an ISO image, a template or a backup. Deleting one is a task. As in Proxmox, it does not
- * check whether a guest still uses the volume; only a protected backup and the base of linked clones are refused.
- * Listing a Ceph pool that has too few copies hangs for 30 s and then fails.
+ * Deleting a volume runs as a task. As in Proxmox, it doesn't check whether a guest still uses the volume, and rejects
+ * only protected backups and the base images of linked clones. Listing a Ceph pool that has too few copies of its data
+ * hangs for 30 seconds and then fails.
  */
 
 import { badParams, fail } from '../../base/fault.ts'
@@ -31,8 +32,9 @@ async function list(ctx: Context): Promise<Json> {
   const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const content = ctx.optStr('content')
   const vmid = ctx.optNum('vmid')
-  // LVMPlugin.pm takes a missing group for one without volumes.
+  // Proxmox (`LVMPlugin.pm`) reports a missing volume group as empty rather than as an error.
   if (entry.type === 'lvm' && runsLvm(ctx, entry) && !findBacking(ctx.sim, ctx.node, entry)) return []
+  // For a stalled Ceph pool, wait first. `activate` then throws the timeout error.
   if (findBacking(ctx.sim, ctx.node, entry)?.condition === 'stalled') await ctx.worker.sleep(PROXY_TIMEOUT_SECONDS)
 
   const { volumes } = activate(ctx, entry)
@@ -41,10 +43,13 @@ async function list(ctx: Context): Promise<Json> {
     .filter((volume) => vmid === undefined || volume.vmid === vmid)
     .filter((volume) => !hasActiveVolume(ctx, volume))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((volume) => showVolume(entry, volume))
+    .map((volume) => formatVolume(entry, volume))
 }
 
-/** Proxmox takes an active logical volume for a multipath device, and leaves out the LUN below it. */
+/**
+ * Returns whether the volume is a LUN whose volume group has a logical volume that is active on this node. Proxmox
+ * mistakes an active logical volume for a multipath device, and omits the LUN below it from the list.
+ */
 function hasActiveVolume({ sim, node }: Context, { holds }: Volume): boolean {
   if (holds?.vg === undefined) return false
 
@@ -54,21 +59,23 @@ function hasActiveVolume({ sim, node }: Context, { holds }: Volume): boolean {
   )
 }
 
+/** Returns whether the volume is listed when the request doesn't filter by content type. */
 const isListed = (entry: StorageEntry, { content }: Volume) =>
   entry.content.includes(content) || (getLayout(entry) === 'iscsi' && content === 'images')
 
-function showVolume(entry: StorageEntry, volume: Volume) {
+function formatVolume(entry: StorageEntry, volume: Volume) {
   const { name, content, format, size, vmid, ctime, notes, parent } = volume
   const isImageFile = (content === 'images' || content === 'rootdir') && getLayout(entry) === 'file'
 
   const row: Record<string, Json | undefined> = { volid: `${entry.storage}:${name}`, content, format, size, vmid }
   const layout = getLayout(entry)
   if (layout === 'iscsi') {
+    // A LUN's name starts with its SCSI address, as in `0.0.1.scsi-…`.
     const [channel, id, lun] = name.split('.').map(Number)
     return { ...row, vmid: 0, channel, id, lun }
   }
 
-  // Proxmox passes on the text that LVM prints.
+  // For LVM, Proxmox passes on the text that the tool prints, so `ctime` is a string.
   row.ctime = layout === 'lvm' || layout === 'lvmthin' ? String(ctime) : ctime
   if (isImageFile) {
     row.used = volume.used ?? size
@@ -85,14 +92,17 @@ function showVolume(entry: StorageEntry, volume: Volume) {
 
 const guestTypeOfBackup = (name: string) => (/^backup\/(?:vzdump-lxc|ct\/)/.test(name) ? 'lxc' : 'qemu')
 
-interface Target extends VolumeName {
+interface TargetVolume extends VolumeName {
   entry: StorageEntry
   name: string
   volid: string
 }
 
-/** The volume in the path, which may be an id or a name on this storage. It need not exist. */
-function readTarget(ctx: Context): Target {
+/**
+ * Parses the `{volume}` path parameter, which is either a full ID (`local:iso/debian.iso`) or a name on this storage
+ * (`iso/debian.iso`). Doesn't check that the volume exists.
+ */
+function readTarget(ctx: Context): TargetVolume {
   const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   activate(ctx, entry)
 
@@ -127,6 +137,7 @@ async function create(ctx: Context): Promise<Json> {
   const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const vmid = ctx.optNum('vmid') ?? 0
   const filename = ctx.str('filename')
+  // A size is `4G`, `512M`, or a plain number of KiB.
   const [, digits = '0', unit = ''] = /^(\d+)([MG]?)$/.exec(ctx.str('size')) ?? []
 
   const [, suffix] = /\.(raw|qcow2|vmdk)$/.exec(filename) ?? []
@@ -155,7 +166,7 @@ async function remove(ctx: Context): Promise<Json> {
   return (await endsWithinDelay(ctx, upid)) ? null : upid
 }
 
-async function removeVolume(ctx: Context, task: TaskHandle, target: Target) {
+async function removeVolume(ctx: Context, task: TaskHandle, target: TargetVolume) {
   const { entry, volid } = target
   await task.sleep(0.3)
   await withStorageLock(ctx, entry, task, () => {
@@ -167,8 +178,11 @@ async function removeVolume(ctx: Context, task: TaskHandle, target: Target) {
   task.log(`Removed volume '${volid}'`)
 }
 
-/** A missing image file is only logged; for other volumes the task fails. */
-function reportMissing({ entry, name, content }: Target, task: TaskHandle) {
+/**
+ * Handles an attempt to delete a volume that doesn't exist. A missing disk image file is only logged, while any other
+ * missing volume fails the task.
+ */
+function reportMissing({ entry, name, content }: TargetVolume, task: TaskHandle) {
   const path = volumePath(entry, name)
   const layout = getLayout(entry)
   if (layout === 'file' && content === 'images') return task.log(`disk image '${path}' does not exist`)
@@ -179,7 +193,10 @@ function reportMissing({ entry, name, content }: Target, task: TaskHandle) {
   throw fail(`lvremove '${lv}' error:   Failed to find logical volume "${lv}"`)
 }
 
-/** With `delay` the call waits that long for the task. If it ends in time, the answer is null instead of a UPID. */
+/**
+ * Waits up to `delay` seconds (a request parameter) for the task, and returns whether it finished in time, in which
+ * case the API responds with `null` instead of the task ID. Throws if the task failed in that time.
+ */
 async function endsWithinDelay(ctx: Context, upid: string): Promise<boolean> {
   const deadline = ctx.now + (ctx.optNum('delay') ?? 0)
   while (ctx.sim.clock.now() < deadline) {
@@ -200,6 +217,7 @@ function updateAttributes(ctx: Context): null {
     throw fail(`attribute 'notes' is not supported for volume of type '${target.content}'`)
   }
 
+  // An omitted `notes` parameter keeps the notes, and an empty one clears them.
   volume.notes = (ctx.optStr('notes') ?? volume.notes) || undefined
   if (ctx.params.protected !== undefined) volume.protected = ctx.flag('protected')
   return null

@@ -1,8 +1,14 @@
 /**
- * `download-url` and `upload`. Nothing is really downloaded: the size depends on the URL only. To test errors: a host in
- * `.invalid` cannot be resolved, one in 127.0.0.0/8 refuses the connection, a path with `404` is not found, and a checksum of
- * one repeated digit does not match. A URL with `notimage` is no qcow2 image, and one with `packed` announces a
- * file in gzip format.
+ * Simulates the endpoints that download a file from a URL to a storage, upload a file, and look up a URL's metadata.
+ * Nothing is sent over the network, and a download's size is derived from a hash of its URL.
+ *
+ * Tests can trigger errors and special cases through the request:
+ * - A host that ends in `.invalid` can't be resolved.
+ * - `localhost` and hosts in 127.0.0.0/8 refuse the download's connection.
+ * - A path that contains `404` isn't found.
+ * - A checksum made of one repeated digit doesn't match.
+ * - A `.qcow2` file from a URL that contains `notimage` isn't a valid image.
+ * - A path that contains `packed` is reported as a gzip file in the metadata.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
@@ -22,7 +28,7 @@ export const routes: Routes = {
   'POST /nodes/{node}/storage/{storage}/upload': upload,
 }
 
-/** A line of wget's `--progress=dot:giga`: 32 dots of one MiB. */
+/** The amount of data per progress line. With `--progress=dot:giga`, wget prints 32 dots of 1 MiB each. */
 const BYTES_PER_LOG_LINE = 32 * MIB
 const BYTES_PER_SECOND = 110 * MIB
 const UNPACKED_SIZE_FACTOR = 2
@@ -39,7 +45,7 @@ function readIncomingFile(ctx: Context): IncomingFile {
   return incomingFile(ctx, ctx.str('content'), ctx.optStr('filename') ?? ctx.upload?.filename ?? '')
 }
 
-/** Throws if the storage does not accept such a file. */
+/** Returns where a downloaded or uploaded file will be stored. Throws if the storage doesn't accept such a file. */
 export function incomingFile(ctx: Context, content: string, filename: string): IncomingFile {
   const storage = ctx.str('storage')
   const entry = requireEnabledStorage(ctx, storage)
@@ -53,7 +59,7 @@ export function incomingFile(ctx: Context, content: string, filename: string): I
   return { entry, backing: activate(ctx, entry), name, path: volumePath(entry, name) }
 }
 
-/** Without the path that some browsers send, and with `_` for characters that are not allowed. */
+/** Strips the directory path that some browsers send, and replaces disallowed characters with `_`. */
 const normalizeFilename = (filename: string) => filename.replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
 
 function checkExtension(entry: StorageEntry, name: string) {
@@ -85,7 +91,7 @@ function download(ctx: Context): Json {
 
 const fileName = ({ name }: IncomingFile): string => name.slice(name.indexOf('/') + 1)
 
-/** The task that downloads a file. It replaces an existing one. */
+/** Starts a task that downloads the file, replacing any existing file of that name. Returns the task's ID. */
 export function startDownload(
   ctx: Context,
   file: IncomingFile,
@@ -115,23 +121,25 @@ export function startDownload(
   })
 }
 
-/** Proxmox accepts any value in the request, and checks it only in the task. */
+/**
+ * Throws if the file can't be decompressed. Proxmox accepts any value in the request, and checks it only in the task.
+ */
 function checkCompression({ name }: IncomingFile, compression: string): void {
   const [content] = name.split('/')
   if (content !== 'iso') throw fail(`decompression not supported for ${content}`)
   if (!['gz', 'lzo', 'zst', 'bz2'].includes(compression)) throw fail('no decompression method found')
 }
 
-/** The name ends with the process id of the task. */
+/** Returns the path of the partial download. It ends with the task's process ID, which the UPID holds in hex. */
 function temporaryPath({ path }: IncomingFile, { upid }: TaskHandle): string {
   const pid = Number.parseInt(upid.split(':')[2] ?? '0', 16)
   return `${path}.tmp_dwnl.${pid}`
 }
 
-/** 64 MiB to about 2 GiB. */
+/** Derives a repeatable file size from the URL, between 64 MiB and about 2 GiB. */
 const sizeOfDownload = (url: string) => 64 * MIB + (Number.parseInt(sha1Hex(url).slice(0, 8), 16) % (2 * 1024 * MIB))
 
-/** Logs what wget would print. */
+/** Simulates wget: logs what it would print, and throws its exit code if the download fails. */
 async function fetchFile(ctx: Context, task: TaskHandle, file: IncomingFile, url: string, size: number) {
   const { hostname, port, protocol, pathname } = new URL(url)
   const defaultPort = protocol === 'https:' ? '443' : '80'
@@ -167,6 +175,7 @@ async function fetchFile(ctx: Context, task: TaskHandle, file: IncomingFile, url
   task.log(`${timestamp()} (${Math.round(BYTES_PER_SECOND / 1e6)} MB/s) - '${tempPath}' saved [${size}/${size}]`)
 }
 
+/** Logs wget's progress lines at the simulated download speed. Throws if the storage runs out of space. */
 async function receive(task: TaskHandle, { backing }: IncomingFile, size: number) {
   for (let receivedBytes = 0; receivedBytes < size; receivedBytes += BYTES_PER_LOG_LINE) {
     const chunkBytes = Math.min(BYTES_PER_LOG_LINE, size - receivedBytes)
@@ -221,7 +230,10 @@ function upload(ctx: Context): Json {
   })
 }
 
-/** Proxmox sends a HEAD request. Here the URL decides whether it is a page or a file. */
+/**
+ * Returns the name, type and size of the file at a URL. Proxmox sends a HEAD request for this, while we decide from the
+ * URL alone whether it is a web page or a file.
+ */
 function urlMetadata(ctx: Context): Json {
   const url = ctx.str('url')
   const { hostname, pathname } = new URL(url)

@@ -1,11 +1,13 @@
 /**
- * `/nodes/{node}/storage/{storage}/prunebackups`: which backups the retention options keep.
+ * Simulates `/nodes/{node}/storage/{storage}/prunebackups`, which applies retention options to a storage's backups. GET
+ * previews which backups would be kept, and DELETE removes the others.
  *
- * The options apply to each guest's backups, in order from `keep-last` to `keep-yearly`, and each passes over the
- * periods that already have a kept backup. For example, `keep-last=1,keep-daily=2` keeps the newest backup, and the
- * newest of each of two earlier days. Protected backups are kept and do not count.
+ * The options are applied to each guest's backups separately, in order from `keep-last` to `keep-yearly`. Each option
+ * skips the periods that already have a kept backup. For example, `keep-last=1,keep-daily=2` keeps the newest backup,
+ * plus the newest backup of each of two earlier days. Protected backups are always kept and don't count towards any
+ * limit.
  *
- * Only backup files are handled, not the backups on a Proxmox Backup Server.
+ * Only backup files are handled, not backups on a Proxmox Backup Server.
  */
 
 import { parseProperties } from '../../base/properties.ts'
@@ -52,16 +54,24 @@ interface MarkedBackup {
   mark?: 'keep' | 'remove' | 'protected'
 }
 
-/** The period in which a time like `2026-12-17 07:26:12` is. */
+/**
+ * For each retention option, maps a time such as `2026-12-17 07:26:12` to a key that is the same for all times in the
+ * same period, such as `2026-12-17` for `keep-daily`.
+ */
 const PERIODS: Record<string, (time: string) => string> = {
   'keep-last': (time) => time,
   'keep-hourly': (time) => time.slice(0, 13),
   'keep-daily': (time) => time.slice(0, 10),
+  // Count weeks since 1970-01-01. That was a Thursday, so adding 3 days makes each week start on a Monday.
   'keep-weekly': (time) => String(Math.floor((Date.parse(time.slice(0, 10)) / 86_400_000 + 3) / 7)),
   'keep-monthly': (time) => time.slice(0, 7),
   'keep-yearly': (time) => time.slice(0, 4),
 }
 
+/**
+ * Returns the selected backups, each marked as `keep`, `remove` or `protected`. Uses the request's retention options,
+ * or else the storage's, and keeps everything if neither has any.
+ */
 function markBackups(ctx: Context): MarkedBackup[] {
   const entry = requireEnabledStorage(ctx, ctx.str('storage'))
   const options = parseProperties(ctx.optStr('prune-backups') ?? String(entry.options['prune-backups'] ?? 'keep-all=1'))
@@ -78,7 +88,7 @@ function markBackups(ctx: Context): MarkedBackup[] {
   return backups
 }
 
-/** The backups of the requested guest and type, newest first. */
+/** Returns the backups that match the request's `vmid` and `type` filters, newest first. */
 function selectBackups({ params }: Context, volumes: Volume[]): MarkedBackup[] {
   const backups: MarkedBackup[] = []
   for (const volume of volumes) {
@@ -94,7 +104,7 @@ function selectBackups({ params }: Context, volumes: Volume[]): MarkedBackup[] {
   return backups.sort((a, b) => b.volume.ctime - a.volume.ctime)
 }
 
-/** Keeps the newest backup of each of the last `count` periods that have none yet. */
+/** Marks the newest backup of a period as kept, for the `count` most recent periods that have no kept backup yet. */
 function keepNewest(backups: MarkedBackup[], count: number, periodOf: (backup: MarkedBackup) => string) {
   const covered = new Set(backups.filter(({ mark }) => mark === 'keep').map(periodOf))
   let remaining = count

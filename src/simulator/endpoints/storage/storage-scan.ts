@@ -1,9 +1,10 @@
 /**
- * `/nodes/{node}/scan` and `disks/lvm`: what can become a storage.
+ * Simulates the `/nodes/{node}/scan` and `disks/lvm` endpoints, which a client uses to find out what it could add as a
+ * storage: a server's NFS exports, SMB shares, iSCSI targets or backup datastores, and a node's own volume groups and
+ * pools.
  *
- * Before a storage is added, Proxmox can list a server's NFS exports, SMB shares, iSCSI targets or backup datastores,
- * and a node's own volume groups and pools. Nothing is sent over a network here. The servers are entries of
- * `sim.shared`, with keys such as `nfs:SERVER:EXPORT`, and an unknown one fails after a delay like an unreachable one.
+ * Nothing is sent over the network. The simulated servers are the entries of `sim.shared`, with keys such as
+ * `nfs:SERVER:EXPORT`. Scanning an unknown server fails after a delay, just like scanning an unreachable one.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -13,14 +14,18 @@ import { type Backing, findBacking, getUsedBytes } from '../../model/storages.ts
 import type { Context, Routes } from '../../requests/router.ts'
 import { routes as diskPools } from './disk-pools.ts'
 
-const EXTENT = 4 * MIB
+/** The size of an LVM extent, the unit in which a volume group allocates space. */
+const EXTENT_BYTES = 4 * MIB
 
-/** The shared storages of a server that the node can reach, with the rest of their key. */
-function findOnServer({ sim, node }: Context, kind: string, at: string): [rest: string, backing: Backing][] {
-  const start = `${kind}:${at}:`
+/**
+ * Returns what the server offers to this node, each item with its name. For example, the key `nfs:nas:/backups` yields
+ * the name `/backups`. Items that the node can't reach are omitted.
+ */
+function findOnServer({ sim, node }: Context, kind: string, server: string): [rest: string, backing: Backing][] {
+  const keyPrefix = `${kind}:${server}:`
   return [...sim.shared].flatMap(([key, backing]): [string, Backing][] => {
-    if (!key.startsWith(start) || backing.unreachable || backing.lostBy?.has(node.name)) return []
-    return [[key.slice(start.length), backing]]
+    if (!key.startsWith(keyPrefix) || backing.unreachable || backing.lostBy?.has(node.name)) return []
+    return [[key.slice(keyPrefix.length), backing]]
   })
 }
 
@@ -44,27 +49,32 @@ async function scanIscsi(ctx: Context): Promise<Json> {
   return targets.map(([target]) => ({ target, portal: `${portal}:3260` }))
 }
 
-interface Group {
+interface VolumeGroup {
   name: string
   device: string
   size: number
 }
 
-/** The volume groups of a node: on its own disk, and on the LUNs of its iSCSI storages. */
-function groupsOn(sim: SimCluster, node: SimNode, config: ClusterConfig): Group[] {
+/** Returns a node's volume groups: `pve` on its first disk, and those on the LUNs of its iSCSI storages. */
+function listVolumeGroups(sim: SimCluster, node: SimNode, config: ClusterConfig): VolumeGroup[] {
   const disk = node.hardware.disks[0]
-  const own = disk ? [{ name: 'pve', device: `${disk.devpath}3`, size: disk.size - 1024 * MIB }] : []
+  const systemGroups = disk ? [{ name: 'pve', device: `${disk.devpath}3`, size: disk.size - 1024 * MIB }] : []
   const arrays = [...config.storages.values()].filter(({ type }) => type === 'iscsi')
   const luns = arrays.flatMap((array) => findBacking(sim, node, array)?.volumes ?? [])
+  // LUNs get the device letters after the node's own disks. With two disks, the first LUN is `/dev/sdc`.
   const deviceOfLun = (i: number) => `/dev/sd${String.fromCharCode('a'.charCodeAt(0) + node.hardware.disks.length + i)}`
-  const held = luns.flatMap(({ holds, size }, i) =>
+  const lunGroups = luns.flatMap(({ holds, size }, i) =>
     holds?.vg === undefined ? [] : [{ name: holds.vg, device: deviceOfLun(i), size }],
   )
-  return [...own, ...held].map((group) => ({ ...group, size: Math.floor((group.size - MIB) / EXTENT) * EXTENT }))
+  return [...systemGroups, ...lunGroups].map((group) => ({
+    ...group,
+    size: Math.floor((group.size - MIB) / EXTENT_BYTES) * EXTENT_BYTES,
+  }))
 }
 
-function lvm(ctx: Context): Json {
-  const groups = groupsOn(ctx.sim, ctx.node, getVisibleConfig(ctx.node))
+/** Returns the node's volume groups as a tree, in which each group has its device as a child. */
+function listLvmTree(ctx: Context): Json {
+  const groups = listVolumeGroups(ctx.sim, ctx.node, getVisibleConfig(ctx.node))
   return {
     leaf: 0,
     children: groups.map(({ name, device, size }) => {
@@ -77,7 +87,7 @@ function lvm(ctx: Context): Json {
 }
 
 const scanLvm = (ctx: Context): Json =>
-  groupsOn(ctx.sim, ctx.node, getVisibleConfig(ctx.node)).map(({ name }) => ({ vg: name }))
+  listVolumeGroups(ctx.sim, ctx.node, getVisibleConfig(ctx.node)).map(({ name }) => ({ vg: name }))
 
 const scanZfs = ({ node: { pools = [] } }: Context): Json =>
   pools.flatMap(({ kind, name, total, datasets = [] }) =>
@@ -107,10 +117,10 @@ async function scanPbs(ctx: Context): Promise<Json> {
     await ctx.sim.clock.pause(8)
     throw fail(`error fetching datastores - 500 Can't connect to ${server}:8007 (No route to host)`)
   }
-  const known = stores.every(
+  const isAuthorized = stores.every(
     ([, { login }]) => !login || (login.username === ctx.str('username') && login.password === ctx.str('password')),
   )
-  if (!known) throw fail('error fetching datastores - 401 Unauthorized')
+  if (!isAuthorized) throw fail('error fetching datastores - 401 Unauthorized')
   return stores.map(([store]) => ({ store }))
 }
 
@@ -123,5 +133,5 @@ export const routes: Routes = {
   'GET /nodes/{node}/scan/lvmthin': scanThin,
   'GET /nodes/{node}/scan/cifs': scanCifs,
   'GET /nodes/{node}/scan/pbs': scanPbs,
-  'GET /nodes/{node}/disks/lvm': lvm,
+  'GET /nodes/{node}/disks/lvm': listLvmTree,
 }

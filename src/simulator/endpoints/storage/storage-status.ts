@@ -1,8 +1,9 @@
 /**
- * `/nodes/{node}/storage`: the storages as one node sees them, with their size and usage.
+ * Simulates the endpoints that report the status, size and usage of storages as one node sees them
+ * (`/nodes/{node}/storage` and `…/{storage}/status`).
  *
- * `enabled` says that the configuration allows the storage on this node, and `active` that the node can reach it. As in
- * Proxmox, an unreachable storage is no error: it is listed with all figures 0.
+ * `enabled` means that the configuration allows the storage on this node, and `active` means that the node can reach
+ * it. As in Proxmox, an unreachable storage isn't an error: it is listed with all its sizes set to 0.
  */
 import type { Json } from '../../base/reply.ts'
 import { findBacking, getUsedBytes, isStorageOnNode, type StorageEntry } from '../../model/storages.ts'
@@ -12,13 +13,14 @@ import { maySeeStorage } from './storage-config.ts'
 import { getLayout, imageFormats, isShared } from './storage-types.ts'
 
 interface Space {
+  /** 1 if the node can reach the storage, otherwise 0. The other fields are in bytes. */
   active: number
   total: number
   used: number
   avail: number
 }
 
-/** All 0 if the storage does not answer. */
+/** Returns the storage's size and usage. All fields are 0 if it isn't enabled on the node or can't be reached. */
 export function measureSpace(ctx: Pick<Context, 'sim' | 'node'>, entry: StorageEntry): Space {
   const backing = isStorageOnNode(entry, ctx.node.name) ? findBacking(ctx.sim, ctx.node, entry) : undefined
   if (!backing) return { active: 0, total: 0, used: 0, avail: 0 }
@@ -28,7 +30,7 @@ export function measureSpace(ctx: Pick<Context, 'sim' | 'node'>, entry: StorageE
   return { active: 1, total: backing.total, used, avail: backing.total - used }
 }
 
-const show = (ctx: Context, entry: StorageEntry) => ({
+const formatStatus = (ctx: Context, entry: StorageEntry) => ({
   type: entry.type,
   content: entry.content.join(','),
   shared: bit(isShared(entry)),
@@ -37,27 +39,28 @@ const show = (ctx: Context, entry: StorageEntry) => ({
 })
 
 function list(ctx: Context): Json {
-  const wanted = ctx.list('content')
-  const only = ctx.optStr('storage')
+  const contentFilter = ctx.list('content')
+  const storageFilter = ctx.optStr('storage')
   const target = ctx.optStr('target')
-  if (only !== undefined) findStorage(ctx.config, only)
+  if (storageFilter !== undefined) findStorage(ctx.config, storageFilter)
   return [...ctx.config.storages.values()]
-    .filter((entry) => only === undefined || entry.storage === only)
+    .filter((entry) => storageFilter === undefined || entry.storage === storageFilter)
     .filter((entry) => maySeeStorage(ctx, entry.storage))
-    .filter((entry) => wanted.length === 0 || wanted.some((content) => entry.content.includes(content)))
+    .filter((entry) => contentFilter.length === 0 || contentFilter.some((content) => entry.content.includes(content)))
     .filter((entry) => !ctx.flag('enabled') || isStorageOnNode(entry, ctx.node.name))
-    .filter((entry) => target === undefined || target === ctx.node.name || isOnBoth(ctx, entry, target))
+    .filter((entry) => target === undefined || target === ctx.node.name || isSharedWithTarget(ctx, entry, target))
     .map((entry) => {
-      const row = show(ctx, entry)
+      const row = formatStatus(ctx, entry)
       const used_fraction = row.total > 0 ? row.used / row.total : undefined
-      return { ...row, storage: entry.storage, used_fraction, ...formats(ctx, entry) }
+      return { ...row, storage: entry.storage, used_fraction, ...getFormatFields(ctx, entry) }
     })
 }
 
-const isOnBoth = (ctx: Context, entry: StorageEntry, target: string) =>
+const isSharedWithTarget = (ctx: Context, entry: StorageEntry, target: string) =>
   isShared(entry) && isStorageOnNode(entry, ctx.node.name) && isStorageOnNode(entry, target)
 
-function formats(ctx: Context, entry: StorageEntry) {
+/** Returns the extra fields about disk image formats, or none if the request didn't set the `format` flag. */
+function getFormatFields(ctx: Context, entry: StorageEntry) {
   if (!ctx.flag('format')) return {}
   const supported = imageFormats(entry)
   return {
@@ -68,5 +71,6 @@ function formats(ctx: Context, entry: StorageEntry) {
 
 export const routes: Routes = {
   'GET /nodes/{node}/storage': list,
-  'GET /nodes/{node}/storage/{storage}/status': (ctx) => show(ctx, requireEnabledStorage(ctx, ctx.str('storage'))),
+  'GET /nodes/{node}/storage/{storage}/status': (ctx) =>
+    formatStatus(ctx, requireEnabledStorage(ctx, ctx.str('storage'))),
 }

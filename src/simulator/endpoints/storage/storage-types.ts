@@ -1,24 +1,28 @@
 /**
- * The types of storage: properties in storage.cfg, contents, image formats, names of volumes. Source: pve-docs, chapter
- * "Proxmox VE Storage", and the API schema.
+ * Describes each Proxmox storage type for the simulator: its properties in `storage.cfg`, the content and image formats
+ * that it can hold, and how its volumes are named. Based on the API schema and the chapter "Proxmox VE Storage" of
+ * pve-docs.
  *
- * The type decides how a disk is named and what it can do. On file storage a disk is `100/vm-100-disk-0.qcow2`, and has
- * snapshots only in the format qcow2. On thin LVM, ZFS and Ceph it is `vm-100-disk-0`, and the storage itself takes the
- * snapshots. A name with `base-` belongs to a template, and a linked clone's name may begin with that of its base.
+ * The type determines a disk's name and features. On file storage a disk is called `100/vm-100-disk-0.qcow2`, and only
+ * the qcow2 format supports snapshots. On thin LVM, ZFS and Ceph it is called `vm-100-disk-0`, and the storage itself
+ * takes the snapshots. A name with `base-` belongs to a template, and a linked clone's name may start with the name of
+ * its base image.
  */
 import { fail } from '../../base/fault.ts'
 import type { StorageEntry, Volume } from '../../model/storages.ts'
 
-/** How a type stores images. It decides about error texts and used space. */
+/** The way in which a storage type stores images. It determines error messages and how used space is counted. */
 type Layout = 'file' | 'lvm' | 'lvmthin' | 'zfs' | 'rbd' | 'iscsi' | 'pbs' | 'esxi'
 
 interface TypeFacts {
   layout: Layout
+  /** The kinds of content that the type can hold. */
   contents: string[]
   defaultContent: string[]
+  /** The `storage.cfg` properties that must be given when the storage is added. */
   required: string[]
   optional: string[]
-  /** Every storage of this type is shared, whatever storage.cfg says. */
+  /** Set if every storage of this type is shared, regardless of `storage.cfg`. */
   shared?: true | undefined
 }
 
@@ -56,7 +60,7 @@ const blockType = (layout: Layout, properties: Properties): TypeFacts => ({
   ...properties,
 })
 
-/** For the types that hold no containers unless `content` says so. */
+/** Adapts a type so that by default it holds only VM disks (`images`) and no containers (`rootdir`). */
 const withImagesOnly = (facts: TypeFacts): TypeFacts => ({ ...facts, defaultContent: ['images'] })
 
 const MOUNT_OPTIONS = ['path', 'options']
@@ -144,11 +148,11 @@ export const isShared = (entry: StorageEntry) => entry.shared || typeFacts(entry
 export const takesProperty = (type: string, name: string) =>
   COMMON_OPTIONS.includes(name) || typeFacts(type).required.includes(name) || typeFacts(type).optional.includes(name)
 
-/** Whether the property cannot be changed later. */
+/** Returns whether the property can't be changed after the storage has been added. */
 export const isFixed = (type: string, name: string) =>
   typeFacts(type).required.includes(name) || ['path', 'base'].includes(name)
 
-/** The first format is the default one. */
+/** Returns the disk image formats that the storage supports, with its default format first. */
 export function imageFormats(entry: StorageEntry): string[] {
   const layout = getLayout(entry)
   if (layout === 'file') {
@@ -161,6 +165,7 @@ export function imageFormats(entry: StorageEntry): string[] {
   return ['raw']
 }
 
+/** The directory of each content type on a file storage. Guest disks are in `images`. */
 const FILE_FOLDERS: Record<string, string> = {
   iso: 'template/iso',
   vztmpl: 'template/cache',
@@ -169,18 +174,19 @@ const FILE_FOLDERS: Record<string, string> = {
   import: 'import',
 }
 
-/** Where a file storage is mounted. */
+/** Returns the directory at which a file storage is mounted. */
 export const mountPoint = (entry: StorageEntry) => String(entry.options.path ?? `/mnt/pve/${entry.storage}`)
 
 export const contentFolder = (entry: StorageEntry, content: string): string =>
   `${mountPoint(entry)}/${FILE_FOLDERS[content] ?? 'images'}`
 
-/** The path of a volume, as in `pvesm path`. */
+/** Returns the file or device path of a volume, like `pvesm path` does. */
 export function volumePath(entry: StorageEntry, name: string): string {
   const layout = getLayout(entry)
   const image = stripBaseImage(name)
 
   if (layout === 'file') {
+    // A name such as `iso/debian.iso` starts with its content type, while a disk's name starts with a VMID.
     const [, folder = '', rest = ''] = /^([a-z]+)\/(.+)$/.exec(name) ?? []
     const directory = FILE_FOLDERS[folder]
     return directory === undefined
@@ -190,20 +196,26 @@ export function volumePath(entry: StorageEntry, name: string): string {
 
   if (layout === 'zfs') return `/dev/zvol/${entry.options.pool}/${image}`
   if (layout === 'rbd') return `rbd:${entry.options.pool ?? 'rbd'}/${image}`
+  // Drop the SCSI address, such as `0.0.1.`, from the start of the LUN's name.
   if (layout === 'iscsi') return `/dev/disk/by-id/${name.replace(/^\d+\.\d+\.\d+\./, '')}`
   return `/dev/${entry.options.vgname}/${image}`
 }
 
-/** The name of a linked clone without its base: `102/base-102-disk-0.qcow2/112/vm-112-disk-0.qcow2`. */
+/**
+ * Removes the base image from a linked clone's name, and returns other names unchanged. For example:
+ * - `102/base-102-disk-0.qcow2/112/vm-112-disk-0.qcow2` becomes `112/vm-112-disk-0.qcow2`.
+ * - `base-102-disk-0/vm-112-disk-0` becomes `vm-112-disk-0`.
+ */
 export function stripBaseImage(name: string): string {
   const parts = name.split('/')
   if (parts.length === 4) return parts.slice(2).join('/')
   return parts.length === 2 && parts[0]?.startsWith('base-') ? (parts[1] ?? name) : name
 }
 
-/** The last part of a volume's name: `vm-100-disk-0.qcow2`. */
+/** Returns the last path segment of a volume's name, such as `vm-100-disk-0.qcow2`. */
 export const baseName = (name: string) => name.slice(name.lastIndexOf('/') + 1)
 
+/** What a volume's name reveals about the volume. `vmid` is the guest that owns it, if any. */
 export interface VolumeName {
   content: Volume['content']
   format: string
@@ -212,7 +224,7 @@ export interface VolumeName {
 
 const LAYOUT_NAMES_IN_ERRORS: Partial<Record<Layout, string>> = { file: 'directory', lvmthin: 'lvm', esxi: 'esxi' }
 
-/** Throws `unable to parse directory volume name 'abc'`. */
+/** Parses a volume name. Throws an error such as `unable to parse directory volume name 'abc'` if it is invalid. */
 export function parseVolumeName(entry: StorageEntry, name: string): VolumeName {
   const layout = getLayout(entry)
   const parsed = layout === 'file' ? parseFileName(name) : parseBlockName(layout, name)
@@ -221,6 +233,7 @@ export function parseVolumeName(entry: StorageEntry, name: string): VolumeName {
 }
 
 function parseFileName(name: string): VolumeName | undefined {
+  // Matches a disk such as `100/vm-100-disk-0.qcow2`, optionally preceded by the base image of a linked clone.
   const [, ownerId, format] = /^(?:\d+\/[^/]+\/)?(\d+)\/[^/]+\.(raw|qcow2|vmdk|subvol)$/.exec(name) ?? []
   if (ownerId !== undefined && format !== undefined) return { content: 'images', format, vmid: Number(ownerId) }
 
@@ -237,6 +250,7 @@ function parseFileName(name: string): VolumeName | undefined {
   }
   if (folder !== 'backup') return undefined
 
+  // Matches a backup such as `vzdump-qemu-100-2026_12_17-07_26_12.vma.zst`.
   const [, vmid, archiveFormat] =
     /^vzdump-(?:qemu|lxc)-(\d+)-.+?\.((?:vma|tar)(?:\.(?:gz|lzo|zst))?|tgz)$/.exec(file) ?? []
   return archiveFormat === undefined ? undefined : { content: 'backup', format: archiveFormat, vmid: Number(vmid) }
@@ -248,10 +262,12 @@ function parseBlockName(layout: Layout, name: string): VolumeName | undefined {
   }
 
   if (layout === 'pbs') {
+    // Matches `backup/vm/100/2026-12-17T07:26:12Z`.
     const [, vmid] = /^backup\/(?:vm|ct|host)\/(\d+)\/.+$/.exec(name) ?? []
     return vmid === undefined ? undefined : { content: 'backup', format: 'pbs-vm', vmid: Number(vmid) }
   }
 
+  // Matches `vm-100-disk-0`, or a linked clone such as `base-102-disk-0/vm-112-disk-0`.
   const [, kind, vmid] = /^(?:base-\d+-[^\s/]+\/)?(vm|base|subvol|basevol)-(\d+)-[^\s/]+$/.exec(name) ?? []
   if (kind === undefined) return undefined
 
@@ -261,7 +277,10 @@ function parseBlockName(layout: Layout, name: string): VolumeName | undefined {
 
 export type Feature = 'snapshot' | 'clone' | 'copy' | 'template' | 'resize' | 'rename'
 
-/** Whether the storage supports the feature for this volume. */
+/**
+ * Returns whether the storage supports the feature for this volume, or for its snapshot `snapname` if given. `clone`
+ * means a linked clone, and `copy` a full one.
+ */
 export function hasFeature(
   entry: StorageEntry,
   volume: { name: string; format: string },
@@ -269,6 +288,7 @@ export function hasFeature(
   snapname?: string,
 ): boolean {
   const layout = getLayout(entry)
+  // A base image is a template's disk, such as `base-102-disk-0` or `basevol-102-disk-0`.
   const isBase = /(?:^|\/)base(?:vol)?-[^/]+$/.test(volume.name)
   if (layout === 'iscsi') return feature === 'copy' && !isBase
 

@@ -1,10 +1,12 @@
 /**
- * Creates, resizes, clones and deletes volumes. Thick storages use the whole size at once, thin ones only what was
- * written. The texts are those of qemu-img, LVM, ZFS and Ceph.
+ * Creates, resizes, clones and deletes the simulator's volumes. Log lines and error messages imitate those of qemu-img,
+ * LVM, ZFS and Ceph.
  *
- * A volume is only a record with a name and a size. So a 1 TiB disk can be created on a small thin pool, while thick
- * LVM refuses it for lack of space. Creating and deleting on a shared storage take a cluster-wide lock, and so fail
- * without quorum.
+ * A volume is just a record with a name and a size. On a thick storage it takes up its whole size immediately, and on a
+ * thin storage only as much as has been written. So a 1 TiB disk can be created on a small thin pool, while thick LVM
+ * rejects it for lack of space.
+ *
+ * Creating or deleting a volume on a shared storage needs a cluster-wide lock, and therefore fails without quorum.
  */
 import { fail } from '../../base/fault.ts'
 import { GIB, MIB } from '../../base/sizes.ts'
@@ -14,6 +16,7 @@ import type { Worker } from '../../system/tasks.ts'
 import { activate, type FoundVolume, findVolume, withStorageLock } from './storage-access.ts'
 import { baseName, getLayout, imageFormats, parseVolumeName, stripBaseImage, volumePath } from './storage-types.ts'
 
+/** The size of an LVM extent. Volumes that aren't files are rounded up to a multiple of this. */
 const EXTENT_BYTES = 4 * MIB
 /** The largest file that ext4 allows. */
 const MAX_FILE_BYTES = 16 * 1024 * GIB - 4096
@@ -23,16 +26,19 @@ type Log = (line: string) => void
 interface NewVolume {
   entry: StorageEntry
   vmid: number
-  /** Bytes. */
+  /** The size in bytes. */
   size: number
-  /** Default: the default format of the storage. */
+  /** Defaults to the storage's default format. */
   format?: string | undefined
-  /** Default: the next free `vm-VMID-disk-N`. */
+  /** Defaults to the next free `vm-VMID-disk-N`. */
   name?: string | undefined
   content?: Volume['content']
 }
 
-/** Creates a volume with the storage's lock. Its id is added to `createdVolids`, so that the caller can clean up. */
+/**
+ * Creates a volume while holding the storage's lock. Appends its ID to `createdVolids`, so that the caller can clean up
+ * if a later step fails.
+ */
 export async function createVolume(
   place: NodeContext,
   worker: Worker,
@@ -45,13 +51,13 @@ export async function createVolume(
   return { entry: request.entry, backing: activate(place, request.entry), volume, volid }
 }
 
-/** Deletes a volume with the storage's lock; nothing happens if it does not exist. */
+/** Deletes a volume while holding the storage's lock. Does nothing if the volume doesn't exist. */
 export async function deleteVolume(place: NodeContext, worker: Worker, volid: string) {
   const found = findVolume(place, volid)
   if (found) await withStorageLock(place, found.entry, worker, () => freeVolume(found, worker.log))
 }
 
-/** Deletes volumes after an error. What cannot be deleted is left, and the log says so. */
+/** Deletes volumes to clean up after an error, without taking the lock. Logs and skips any that can't be deleted. */
 export function discardVolumes(place: NodeContext, volids: string[], log: Log) {
   for (const volid of volids) {
     try {
@@ -63,7 +69,7 @@ export function discardVolumes(place: NodeContext, volids: string[], log: Log) {
   }
 }
 
-/** Throws the error of the tool that creates the volume. */
+/** Adds a new volume to the storage. If that isn't possible, throws the error that the real tool would report. */
 function allocate(place: NodeContext, request: NewVolume, log: Log): Volume {
   const backing = activate(place, request.entry)
   const format = request.format ?? imageFormats(request.entry)[0] ?? 'raw'
@@ -92,12 +98,16 @@ function allocate(place: NodeContext, request: NewVolume, log: Log): Volume {
   return volume
 }
 
-/** Proxmox VE 9 turns off the automatic activation of a thin volume with a second command. */
+/**
+ * Logs LVM's output for a new volume. For a thin volume, Proxmox VE 9 runs a second command to turn off automatic
+ * activation, which adds a line.
+ */
 function logNewLogicalVolume({ sim }: NodeContext, entry: StorageEntry, name: string, log: Log): void {
   log(`  Logical volume "${name}" created.`)
   if (getLayout(entry) === 'lvmthin' && isPve9(sim)) log(`  Logical volume ${entry.options.vgname}/${name} changed.`)
 }
 
+/** Estimates the space that an empty qcow2 image of this size takes up. */
 const qcow2MetadataBytes = (size: number) => 327_680 + Math.floor(size / 16_384)
 
 function existsError(entry: StorageEntry, name: string): string {
@@ -106,7 +116,7 @@ function existsError(entry: StorageEntry, name: string): string {
   return `lvcreate '${vg}/${name}' error:   Logical Volume "${name}" already exists in volume group "${vg}"`
 }
 
-/** Whether volumes use only the space that was written. */
+/** Returns whether the storage is thin-provisioned, so that its volumes take up only the space that was written. */
 export const isThin = (entry: StorageEntry) => {
   const layout = getLayout(entry)
   return ['file', 'lvmthin', 'rbd'].includes(layout) || (layout === 'zfs' && Number(entry.options.sparse ?? 0) === 1)
@@ -120,9 +130,9 @@ const describeQcow2 = (size: string) =>
 const describeLinkedQcow2 = (size: number, backingFile: string) =>
   `fmt=qcow2 cluster_size=131072 extended_l2=on preallocation=metadata compression_type=zlib size=${size} backing_file=${backingFile} backing_fmt=qcow2 lazy_refcounts=off refcount_bits=16`
 
-/** Logs the line of `qemu-img create`. */
+/** Logs the line that `qemu-img create` prints. */
 function logFormat(entry: StorageEntry, name: string, format: string, size: number, log: Log) {
-  // A number would be printed with an exponent if it is very large.
+  // Use a `BigInt`, because a very large number would be printed with an exponent.
   const digits = BigInt(size).toString()
   if (format === 'subvol') return
 
@@ -131,6 +141,7 @@ function logFormat(entry: StorageEntry, name: string, format: string, size: numb
   log(`Formatting '${volumePath(entry, name)}', ${options}`)
 }
 
+/** Throws the storage tool's error if a new volume doesn't fit. A thin storage accepts more than its free space. */
 function checkSpace(entry: StorageEntry, backing: Backing, name: string, size: number) {
   const layout = getLayout(entry)
   const free = getFreeBytes(backing)
@@ -174,6 +185,7 @@ function checkSpace(entry: StorageEntry, backing: Backing, name: string, size: n
   }
 }
 
+/** Returns a name for the guest's next disk, using the lowest disk number that is free on this storage. */
 function nextFreeName(backing: Backing, entry: StorageEntry, vmid: number, format: string): string {
   const diskName = new RegExp(`^(?:vm|base|subvol|basevol)-${vmid}-disk-(\\d+)`)
   const usedNumbers = new Set(backing.volumes.map(({ name }) => diskName.exec(baseName(name))?.[1]))
@@ -184,13 +196,13 @@ function nextFreeName(backing: Backing, entry: StorageEntry, vmid: number, forma
   return imageName(entry, vmid, `${kind}-${vmid}-disk-${number}`, format)
 }
 
-/** The volume's full name for an image called `stem` on this type of storage. */
+/** Returns the full volume name for an image called `stem`, such as `100/vm-100-disk-0.raw` on a file storage. */
 export function imageName(entry: StorageEntry, vmid: number, stem: string, format: string): string {
   if (getLayout(entry) === 'file') return `${vmid}/${stem}.${format}`
   return format === 'qcow2' ? `${stem}.qcow2` : stem
 }
 
-/** Throws if the volume is the base of linked clones. */
+/** Removes the volume from its storage. Throws if linked clones still use it as their base image. */
 export function freeVolume({ backing, entry, volume, volid }: FoundVolume, log: Log) {
   if (backing.volumes.some((other) => other.parent === volume.name)) {
     throw fail(`base volume '${volid}' is still in use by linked cloned`)
@@ -201,7 +213,7 @@ export function freeVolume({ backing, entry, volume, volid }: FoundVolume, log: 
   }
 }
 
-/** Gives the volume the next free name of another guest. */
+/** Reassigns the volume to the guest `vmid`, and renames it to that guest's next free disk name. */
 export function renameVolume({ entry, backing, volume }: FoundVolume, vmid: number) {
   volume.name = nextFreeName(backing, entry, vmid, volume.format)
   volume.vmid = vmid
@@ -237,15 +249,19 @@ export function resizeVolume({ entry, backing, volume }: FoundVolume, size: numb
   volume.size = layout === 'file' ? size : Math.ceil(size / EXTENT_BYTES) * EXTENT_BYTES
 }
 
-/** Turns a volume into the base of linked clones; returns its new name. */
+/**
+ * Turns a volume into a base image for linked clones by renaming `vm-…` to `base-…`, or `subvol-…` to `basevol-…`.
+ * Returns the new name.
+ */
 export function makeBase({ entry, volume }: FoundVolume): string {
   const stem = baseName(volume.name)
   volume.name = volume.name.slice(0, -stem.length) + stem.replace(/^vm-/, 'base-').replace(/^subvol-/, 'basevol-')
+  // Throws if the new name is invalid.
   parseVolumeName(entry, volume.name)
   return volume.name
 }
 
-/** A linked clone uses no space until it is written to. */
+/** Creates a linked clone of a volume for the guest `vmid`. It takes up almost no space until it is written to. */
 export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number, log: Log): Volume {
   const { entry, backing, volume } = found
   const layout = getLayout(entry)
@@ -268,7 +284,7 @@ export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number,
     vmid,
     ctime: Math.floor(place.sim.clock.now()),
   }
-  // A thin volume keeps its data without its base, so Proxmox does not track that.
+  // A thin LVM clone keeps its data even if its base is deleted, so Proxmox doesn't track that dependency.
   if (layout !== 'lvmthin') clone.parent = volume.name
   backing.volumes.push(clone)
   return clone

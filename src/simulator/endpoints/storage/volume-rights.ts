@@ -1,8 +1,10 @@
 /**
- * Who may see a volume. Source: `check_volume_access` in Storage.pm of pve-storage.
+ * Decides which volumes an API caller may access in the simulator. Based on `check_volume_access` in `Storage.pm` of
+ * pve-storage.
  *
- * A call about one volume fails without these privileges, while the list of a storage just leaves the volume out. So an
- * auditor sees ISO images, container templates and files to import, but no disks, backups, snippets or LUNs.
+ * A request for a single volume fails without the necessary privileges, while a storage's content list just omits the
+ * volume. For example, a read-only auditor sees ISO images, container templates and files to import, but no disks,
+ * backups, snippets or LUNs.
  */
 import { fail } from '../../base/fault.ts'
 import type { Volume } from '../../model/storages.ts'
@@ -10,15 +12,18 @@ import type { Context } from '../../requests/router.ts'
 
 type NamedVolume = Pick<Volume, 'name' | 'content' | 'vmid'>
 
-/** One of the privileges is needed on the path. */
+/** A requirement is met if the caller has at least one of the privileges on the path. */
 type Requirement = [path: string, ...privileges: string[]]
 
-/** What a caller without `Datastore.Allocate` needs. */
+/**
+ * Returns all requirements that a caller without `Datastore.Allocate` must meet to access the volume, or
+ * `'nothing-suffices'` if no other privilege grants access.
+ */
 function listRequirements(storage: string, { content, vmid }: NamedVolume): Requirement[] | 'nothing-suffices' {
   const path = `/storage/${storage}`
   if (['iso', 'vztmpl', 'import'].includes(content)) return [[path, 'Datastore.AllocateSpace', 'Datastore.Audit']]
 
-  // Snippets and LUNs belong to no guest.
+  // Snippets and LUNs don't belong to a guest, so no privilege on a guest can grant access to them.
   if (!vmid) return 'nothing-suffices'
   if (content === 'backup')
     return [
