@@ -1,19 +1,23 @@
 /**
- * Cuts the network to a storage server, and connects it again.
+ * Simulates losing and restoring the network connection to a storage server.
  *
- * pvestatd leaves an inactive storage out of its reports, so the cluster's list keeps the last figures until they expire.
- * A node that is asked tries the server, and waits for it in vain. A backing that is only marked as `unreachable` is
- * different: its server has been gone for long, and refuses connections at once.
+ * After a cut, pvestatd (Proxmox's statistics daemon) omits the inactive storage from its reports, so the cluster's
+ * resource list keeps the last values until they expire. A node that is queried directly tries the server and waits for
+ * a timeout. This differs from only marking a `Backing` as `unreachable`, which simulates a server that has been gone
+ * for a long time and refuses connections immediately.
  */
 import { measureSpace } from '../endpoints/storage/storage-status.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
 import { type Backing, findArrayBelow, runsLvm } from '../model/storages.ts'
 import { stallStatistics } from './stalled-statistics.ts'
 
-/** open-iscsi needs 10 s to notice the loss, and then holds all I/O for its `replacement_timeout` of 120 s. */
+/**
+ * How long LVM commands hang after a LUN is lost. open-iscsi takes 10 s to notice the loss, and then blocks all I/O for
+ * its `replacement_timeout` of 120 s.
+ */
 const LVM_HANG_SECONDS = 130
 
-/** Changes the network between a storage and one node, or without `nodeName` all nodes. */
+/** Cuts or restores the connection between a storage and the node `nodeName`, or all nodes if that is omitted. */
 export function setStorageNetwork(sim: SimCluster, backing: Backing, network: 'up' | 'cut', nodeName?: string): void {
   const measureStorages = (node: SimNode) =>
     [...node.config.storages.values()].map((entry) => ({ node, entry, before: measureSpace({ sim, node }, entry) }))
@@ -21,7 +25,8 @@ export function setStorageNetwork(sim: SimCluster, backing: Backing, network: 'u
 
   markBacking(backing, network, nodeName)
 
-  // A volume group on a LUN is lost with that LUN, so every storage is measured again.
+  // Remember the last values of each storage that just became inactive. Check every storage, because losing a LUN also
+  // takes down the volume group on it.
   for (const { node, entry, before } of storages) {
     node.cutStorages ??= new Map()
     const lastReport = { at: sim.clock.now(), used: before.used, total: before.total }
@@ -31,6 +36,7 @@ export function setStorageNetwork(sim: SimCluster, backing: Backing, network: 'u
   for (const node of sim.nodes) updateLvmHang(sim, node)
 }
 
+/** Starts the node's LVM hang if it has lost a LUN that holds a volume group, and ends it once no such LUN is lost. */
 function updateLvmHang(sim: SimCluster, node: SimNode): void {
   const entries = [...node.config.storages.values()]
   const arrays = entries.filter(({ type }) => type === 'lvm').flatMap((group) => findArrayBelow(sim, node, group) ?? [])

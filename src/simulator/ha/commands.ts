@@ -1,37 +1,37 @@
 /**
- * The queue `crm_commands`: requests of the API and of ha-manager, which the cluster resource manager reads once a
- * round.
+ * Processes `crm_commands`, the queue of requests that the API and `ha-manager` send to the simulated HA master (the
+ * cluster resource manager, CRM). The master reads the queue once per round.
  *
- * A command is a line such as `migrate vm:100 pve2`. The API has answered long before it is read, so the caller never
- * learns of a refusal. A move or stop is only noted in the service's `cmd` here; service-states.ts carries it out. A
- * "service" is a guest that high availability manages, and the LRM is its agent on each node.
+ * A command is a string such as `migrate vm:100 pve2`, where `vm:100` is the ID (`sid`) of a service, meaning a guest
+ * that HA manages. The API responds long before the command is read, so the caller never learns that it was rejected. A
+ * move or stop is only recorded in the service's `cmd` field here, and `service-states.ts` carries it out.
  */
 import type { HaManagerStatus } from '../model/ha.ts'
 import { isDisarmed, startArming, startDisarming } from './disarm.ts'
 import type { Round } from './service-states.ts'
 
-/** Empties the queue. Errors are only logged, as in Proxmox. */
+/** Executes and removes all queued commands. As in Proxmox, errors are only logged. */
 export function readCommands(round: Round) {
   for (const command of round.config.commands.splice(0)) execute(round, command)
 }
 
 function execute(round: Round, command: string) {
-  const [verb = '', first = '', second = ''] = command.trim().split(/\s+/)
+  const [verb = '', firstArg = '', secondArg = ''] = command.trim().split(/\s+/)
 
   switch (verb) {
     case 'migrate':
     case 'relocate':
-      return requestMove(round, verb, first, second)
+      return requestMove(round, verb, firstArg, secondArg)
     case 'stop':
-      return requestStop(round, command, first, second)
+      return requestStop(round, command, firstArg, secondArg)
     case 'node-maintenance':
-      return setMaintenance(round, command, { node: second, enable: first === 'enable' })
+      return setMaintenance(round, command, { node: secondArg, enable: firstArg === 'enable' })
     case 'enable-node-maintenance':
-      return setMaintenance(round, command, { node: first, enable: true })
+      return setMaintenance(round, command, { node: firstArg, enable: true })
     case 'disable-node-maintenance':
-      return setMaintenance(round, command, { node: first, enable: false })
+      return setMaintenance(round, command, { node: firstArg, enable: false })
     case 'disarm-ha':
-      return startDisarming(round, first === 'ignore' ? 'ignore' : 'freeze')
+      return startDisarming(round, firstArg === 'ignore' ? 'ignore' : 'freeze')
     case 'arm-ha':
       return startArming(round)
     default:
@@ -39,18 +39,21 @@ function execute(round: Round, command: string) {
   }
 }
 
-/** Also moves the services that a rule keeps together with this one. */
+/**
+ * Requests a move of the service, and of the services that a rule keeps together with it. Logs an error instead if the
+ * target is offline, or has a service that must be kept apart from this one.
+ */
 function requestMove({ nodes, services, rules, env }: Round, verb: string, sid: string, target: string) {
-  const refuse = (reason: string) => env.log('err', `crm command error - ${reason}: ${verb} ${sid} ${target}`)
+  const logRejection = (reason: string) => env.log('err', `crm command error - ${reason}: ${verb} ${sid} ${target}`)
   const service = services[sid]
-  if (!service) return refuse('no such service')
-  if (!nodes.isOnline(target)) return refuse('node not online')
+  if (!service) return logRejection('no such service')
+  if (!nodes.isOnline(target)) return logRejection('node not online')
   if (service.node === target) return env.log('info', `ignore crm command - service already on target node: ${sid}`)
 
   const isOnTarget = (otherSid: string) => services[otherSid]?.node === target || services[otherSid]?.target === target
   const conflictingSid = rules.apart(sid).find(isOnTarget)
   if (conflictingSid !== undefined) {
-    return refuse(`service '${conflictingSid}' on node '${target}' in negative affinity with it`)
+    return logRejection(`service '${conflictingSid}' on node '${target}' in negative affinity with it`)
   }
 
   for (const movedSid of [sid, ...rules.together(sid)]) {
@@ -82,6 +85,6 @@ function setMaintenance(round: Round, command: string, { node, enable }: { node:
   manager.node_request = { ...manager.node_request, [node]: request }
 }
 
-/** Whether the CRM has asked the node's LRM to enter maintenance. */
+/** Returns whether the master has asked the node to enter maintenance mode. */
 export const isMaintenanceRequested = (manager: HaManagerStatus, node: string) =>
   manager.node_request?.[node]?.maintenance === 1

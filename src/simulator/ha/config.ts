@@ -1,4 +1,7 @@
-/** Values and digests of the files in /etc/pve/ha, and the removal of a resource from rules.cfg. */
+/**
+ * Helpers for the simulated HA configuration in `/etc/pve/ha`: computing each file's digest (the checksum used to
+ * detect concurrent changes), parsing option values, and removing a guest from `rules.cfg`.
+ */
 
 import { splitList } from '../base/properties.ts'
 import { sha1Hex } from '../base/random.ts'
@@ -18,19 +21,19 @@ export const resourcesDigest = ({ ha }: HasHa) => digestOf(ha.resources.values()
 export const rulesDigest = ({ ha }: HasHa) => digestOf(ha.rules.values())
 export const groupsDigest = ({ ha }: HasHa) => digestOf(ha.groups)
 
-/** Removes a resource from all rules. A rule without resources is deleted. */
+/** Removes a resource, such as `vm:100`, from all rules. Deletes any rule that has no resources left. */
 export function dropFromRules(ha: HaConfig, sid: string) {
   for (const [rule, { keys }] of ha.rules) {
-    const left = splitList(keys.resources).filter((other) => other !== sid)
-    if (left.length === 0) ha.rules.delete(rule)
-    else keys.resources = left.join(',')
+    const remainingSids = splitList(keys.resources).filter((other) => other !== sid)
+    if (remainingSids.length === 0) ha.rules.delete(rule)
+    else keys.resources = remainingSids.join(',')
   }
 }
 
-/** Reads a boolean option such as `strict`, which the API's schema has limited to 0 and 1. */
+/** Returns whether a boolean option such as `strict` is set. The API's schema only allows 0 and 1. */
 export const isOn = (value: unknown) => value !== undefined && value !== null && Number(value) !== 0
 
-/** `pve1:3,pve2`: node → priority (default 0). */
+/** Parses a node list such as `pve1:3,pve2` into a map from node name to priority, which defaults to 0. */
 export function parseNodes(value: unknown): Map<string, number> {
   return new Map(
     splitList(value).map((entry) => {

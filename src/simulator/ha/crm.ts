@@ -1,24 +1,24 @@
 /**
- * The cluster resource manager (pve-ha-crm) of one node. Only the one with the manager lock is master.
+ * Simulates `pve-ha-crm`, the cluster resource manager (CRM) daemon that runs on every node. The CRM that holds the
+ * cluster-wide manager lock is the master, and decides where HA guests run (see `manager.ts`). The others wait in the
+ * state `slave`.
  *
- * Every node runs one, which tries each round to take or renew the lock if it has quorum and something to manage. The
- * master decides where the guests under high availability run (manager.ts); the others wait as `slave`. If the master's
- * node dies, its lock expires after two minutes and another takes over.
- *
- * A master that loses quorum steps down here and closes its watchdog.
+ * In each round, a CRM that has quorum and something to manage tries to acquire or renew the lock. If the master's node
+ * dies, its lock expires after two minutes and another CRM takes over. In this simulation, a master that loses quorum
+ * steps down and closes its watchdog.
  */
 import { isDisarmed } from './disarm.ts'
 import type { HaEnvironment } from './environment.ts'
 import { createManager, type Manager } from './manager.ts'
 
-/** A master without resources gives up its lock after this many rounds (15 minutes). */
+/** A master with nothing to manage releases its lock after this many rounds (15 minutes). */
 const IDLE_ROUNDS = 90
 
 export interface Crm {
-  /** `wait_for_quorum` also while there is nothing to manage. */
+  /** The state is also `wait_for_quorum` while the node has quorum but there is nothing to manage. */
   readonly state: 'wait_for_quorum' | 'slave' | 'master'
   round(): void
-  /** Ends the daemon and releases its lock, so that another CRM can become master. */
+  /** Stops the daemon and releases its lock, so that another CRM can become master. */
   stop(): void
 }
 
@@ -44,6 +44,7 @@ export function createCrm(env: HaEnvironment): Crm {
     return hasServices || commands.length > 0 || hasNodeInMaintenance || isDisarmed(status)
   }
 
+  /** Runs one round as master, and steps down if there has been nothing to do for `IDLE_ROUNDS`. */
   function manage() {
     if (env.config().manager.disarm?.state === 'disarmed') env.closeWatchdog('crm')
     else env.touchWatchdog('crm')

@@ -1,15 +1,17 @@
 /**
- * `disarm-ha`: the LRMs release their locks and watchdogs, and services are frozen or ignored until `arm-ha`.
+ * Simulates the `disarm-ha` and `arm-ha` commands, which switch HA off and on for the whole cluster.
  *
- * An LRM is the agent of high availability (HA) on a node, and a service is a guest that HA manages. While its watchdog
- * is open, a node that loses quorum resets itself, so disarming makes work on the network safe.
+ * A node whose HA watchdog is open resets itself when it loses quorum, so admins disarm HA before they work on the
+ * network. Each node's HA agent (the LRM) then releases its lock and its watchdog. Depending on the mode, the guests
+ * that HA manages (its services) are frozen or ignored until `arm-ha`.
  *
- * It has two stages. `disarming` lasts until all moves and recoveries have ended and every online LRM has confirmed;
- * only then is the state `disarmed`.
+ * Disarming has two stages. The state is `disarming` until all moves and recoveries have finished and every online LRM
+ * has confirmed, and then becomes `disarmed`.
  */
 import type { HaManagerStatus, HaService } from '../model/ha.ts'
 import { enterState, FREEZABLE, type Round } from './service-states.ts'
 
+/** Returns whether HA is in either stage, `disarming` or `disarmed`. */
 export const isDisarmed = (manager: HaManagerStatus) => manager.disarm !== undefined
 
 export function startDisarming({ config, env }: Round, mode: 'freeze' | 'ignore') {
@@ -19,20 +21,23 @@ export function startDisarming({ config, env }: Round, mode: 'freeze' | 'ignore'
 
 export function startArming({ config: { manager }, services, env }: Round) {
   if (!manager.disarm) return env.log('notice', 'ignoring arm-ha: not disarmed')
-  // In the mode `ignore`, users may have moved guests.
+  // In `ignore` mode, users may have moved guests in the meantime, so look up each guest's current node.
   if (manager.disarm.mode === 'ignore') {
     for (const [sid, service] of Object.entries(services)) service.node = env.guest(sid)?.node ?? service.node
   }
   delete manager.disarm
 }
 
-/** HA is disarmed only when no service is in one of these states. */
+/** The states of a service that is being moved or recovered. Disarming waits until no service is in one of them. */
 const UNSETTLED = new Set(['fence', 'recovery', 'migrate', 'relocate'])
 
-/** Whether the manager still processes a service. */
+/** Returns whether the master should process a service. After `disarm-ha`, it only finishes moves and recoveries. */
 export const isManaged = ({ config }: Round, { state }: HaService) => !config.manager.disarm || UNSETTLED.has(state)
 
-/** Freezes the services when none is unsettled. HA is disarmed when the LRMs of all online nodes have confirmed it. */
+/**
+ * Advances disarming by one round. Once no service is being moved or recovered, it freezes the services, or clears
+ * their pending requests in `ignore` mode. Disarming is complete when the LRMs of all online nodes have confirmed.
+ */
 export function continueDisarming(round: Round) {
   const { manager } = round.config
   if (manager.disarm?.state !== 'disarming') return

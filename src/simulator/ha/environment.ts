@@ -1,26 +1,29 @@
 /**
- * What the HA daemons of one node can read and do, like Proxmox's `PVE::HA::Env`. node-environment.ts implements it for
- * the simulated nodes; the tests implement it to replay recorded scenarios.
+ * The interface through which a node's simulated HA daemons read and change the world, like Proxmox's `PVE::HA::Env`.
+ * `node-environment.ts` implements it for the simulated nodes, and tests implement it to replay recorded scenarios.
  *
- * High availability (HA) has two daemons. The cluster resource manager (CRM), on the node that is master, writes the
- * wanted state of each guest. The local resource manager (LRM) on each node carries it out and reports an exit code. A
- * `sid` such as `vm:100` names a guest.
+ * HA has two daemons. The cluster resource manager (CRM) on the master node writes the desired state of each guest. The
+ * local resource manager (LRM) on each node brings its guests into that state and reports an exit code. A guest is
+ * identified by a service ID (`sid`) such as `vm:100`.
  */
 import type { GuestType } from '../model/guests.ts'
 import type { HaConfig } from '../model/ha.ts'
 
-/** The exit codes in lrm_status. */
+/** The exit codes that an LRM reports in its `lrm_status` file. */
 export const RESULT = { success: 0, error: 1, wrongNode: 3 } as const
 
 export type ShutdownPolicy = 'conditional' | 'freeze' | 'failover' | 'migrate'
 
-/** The settings of datacenter.cfg for HA. */
+/** The HA settings from `datacenter.cfg`. */
 export interface HaSettings {
   shutdownPolicy: ShutdownPolicy
   rebalanceOnStart: boolean
-  /** How many requests an LRM works on at a time, if that is set. */
+  /** The maximum number of requests that an LRM works on at a time, if configured. */
   maxWorkers?: number
-  /** The schedulers `static` and `dynamic` compare nodes by this load. Without it, `basic` counts their guests. */
+  /**
+   * Returns the load by which the `static` and `dynamic` schedulers compare nodes. Undefined for the `basic` scheduler,
+   * which counts guests instead.
+   */
   loadOf?: (node: string) => number
 }
 
@@ -31,47 +34,50 @@ export type GuestAction =
 
 export interface HaEnvironment {
   readonly node: string
-  /** Whole seconds of simulated time. */
+  /** Returns the simulated time in whole seconds. */
   now(): number
-  /** /etc/pve/ha as this node reads it. With quorum the daemons change it in place. */
+  /** Returns the contents of `/etc/pve/ha` as this node sees them. With quorum, the daemons modify them in place. */
   config(): HaConfig
   settings(): HaSettings
   quorate(): boolean
-  /** The nodes of corosync.conf, and whether this node sees them online. */
+  /** Returns the nodes in `corosync.conf`, each with whether this node sees it as online. */
   members(): Map<string, boolean>
-  /** Without it, groups never become rules. */
+  /** Returns whether the node runs Proxmox VE 9. If omitted, HA groups are never converted to rules. */
   runsPve9?(node: string): boolean
 
-  /** Takes or renews the lock of the master. That fails without quorum, and while another node has it. */
+  /** Acquires or renews the master's lock. Returns `false` without quorum, or while another node holds it. */
   takeManagerLock(): boolean
   releaseManagerLock(): void
-  /** An LRM renews its own agent lock. The master can take that of a node only when the node is dead. */
+  /**
+   * Acquires or renews a node's agent lock, and returns whether that succeeded. An LRM keeps renewing the lock of its
+   * own node, so the master can only acquire it when that node is dead.
+   */
   takeAgentLock(node: string): boolean
   releaseAgentLock(): void
 
-  /** Opens or updates the watchdog, which resets the node if it is not updated every minute. */
+  /** Opens or updates the watchdog, which resets the node if it goes a minute without an update. */
   touchWatchdog(daemon: 'crm' | 'lrm'): void
   closeWatchdog(daemon: 'crm' | 'lrm'): void
 
-  /** The node in whose folder the guest's configuration is, and its lock. */
+  /** Returns the guest's type, its lock, and the node whose directory holds its configuration file. */
   guest(sid: string): { node: string; type: GuestType; lock?: string } | undefined
-  /** Moves the configuration of a guest whose node is fenced. */
+  /** Moves the configuration file of a guest whose node has been fenced to the node `target`. */
   steal(sid: string, target: string): void
   unlock(sid: string): void
 
   /**
-   * Returns the node of each running guest of the cluster, by sid, so that guests outside HA count as load. The map is
-   * empty for managers before 5.1.2, which count only their own services.
+   * Returns the node of every running guest in the cluster, by `sid`, so that guests outside HA also count as load. The
+   * map is empty for HA managers before 5.1.2, which count only the guests that they manage.
    */
   runningGuests(): Map<string, string>
-  /** Whether a guest's process runs on this node. */
+  /** Returns whether the guest's process is running on this node. */
   isRunning(sid: string): boolean
-  /** Resolves with whether the action succeeded. */
+  /** Starts, stops or migrates a guest, and resolves to whether that succeeded. */
   act(sid: string, action: GuestAction): Promise<boolean>
 
-  /** Sends the notification that a node is fenced, or that the fencing is confirmed. */
+  /** Sends a notification that the fencing of a node has begun (`fence`) or has been confirmed (`fenced`). */
   notify(what: 'fence' | 'fenced', node: string): void
   log(level: 'info' | 'notice' | 'warning' | 'err', text: string): void
-  /** A new id for a request to an LRM. */
+  /** Returns a new ID for a request to an LRM. */
   uid(): string
 }

@@ -1,9 +1,10 @@
 /**
- * Contradictions between HA rules, with Proxmox's texts. A new rule with one is refused, an existing one is ignored.
+ * Finds HA rules that are invalid or contradict each other, and reports them with Proxmox's own messages. The simulator
+ * rejects a new rule with such a fault, and ignores an existing one.
  *
- * High availability (HA) has node affinity rules, which tie guests ("resources") to nodes, and resource affinity rules,
- * which keep guests together (positive) or apart (negative). For example, four guests cannot be kept apart on three
- * nodes, and two guests cannot be both together and apart. A contradiction between rules is reported for each of them.
+ * Node affinity rules tie guests ("resources") to nodes. Resource affinity rules keep guests together (positive) or
+ * apart (negative). For example, four guests can't be kept apart on three nodes, and two guests can't be both together
+ * and apart. A contradiction is reported for each rule involved.
  */
 
 import { splitList } from '../base/properties.ts'
@@ -13,6 +14,7 @@ import { findPreferredNodes, isOn, parseNodes } from './config.ts'
 interface NodeRule {
   rule: string
   resources: Set<string>
+  /** The priority of each node that the rule prefers. */
   nodes: Map<string, number>
 }
 
@@ -22,12 +24,12 @@ interface ResourceRule {
   isPositive: boolean
 }
 
-/** The faults of each rule: by its name, and then by the key that is at fault. Disabled rules have none. */
+/** The error messages by rule name, and then by the offending option. Valid and disabled rules have no entry. */
 type RuleFaults = Map<string, Record<string, string[]>>
 
 type AddFault = (rule: string, text: string, key?: 'resources' | 'nodes') => void
 
-/** `clusterNodes` are all nodes of the cluster, online or not. */
+/** Checks all enabled rules and returns their faults. `clusterNodes` lists all nodes, whether online or not. */
 export function ruleFaults(rules: Iterable<HaRule>, clusterNodes: string[]): RuleFaults {
   const enabled = [...rules].filter(({ keys }) => !isOn(keys.disable))
   const nodeRules = enabled
@@ -62,7 +64,7 @@ export function ruleFaults(rules: Iterable<HaRule>, clusterNodes: string[]): Rul
     if (needsMoreNodes) addFault(rule, 'rule defines more resources than available nodes')
   }
   findOppositeRules(resourceRules, addFault)
-  findPriorities(resourceRules, nodeRules, addFault)
+  findMixedPriorities(resourceRules, nodeRules, addFault)
   findSeparatedResources(resourceRules, nodeRules, addFault)
   findTooFewNodes(resourceRules, nodeRules, addFault)
   return faults
@@ -82,6 +84,7 @@ function findResourcesInTwoNodeRules(nodeRules: NodeRule[], addFault: AddFault) 
   }
 }
 
+/** Reports negative node rules (lists of nodes to avoid) that exclude every node or specify priorities. */
 function findInvalidAvoidedNodes(rules: HaRule[], clusterNodes: string[], addFault: AddFault) {
   for (const { rule, type, keys } of rules) {
     if (type !== 'node-affinity' || keys.affinity !== 'negative') continue
@@ -95,7 +98,10 @@ function findInvalidAvoidedNodes(rules: HaRule[], clusterNodes: string[], addFau
   }
 }
 
-/** Positive rules that share a guest count as one: with A and B together, and B and C together, A cannot avoid C. */
+/**
+ * Reports rules that keep the same guests both together and apart. Positive rules that share a guest are treated as
+ * one: if A and B are together, and so are B and C, then A can't be kept apart from C.
+ */
 function findOppositeRules(resourceRules: ResourceRule[], addFault: AddFault) {
   for (const group of groupOverlappingRules(resourceRules.filter(({ isPositive }) => isPositive))) {
     const keptTogether = new Set(group.flatMap(({ resources }) => [...resources]))
@@ -108,7 +114,8 @@ function findOppositeRules(resourceRules: ResourceRule[], addFault: AddFault) {
   }
 }
 
-function findPriorities(resourceRules: ResourceRule[], nodeRules: NodeRule[], addFault: AddFault) {
+/** Reports resource rules whose guests are also in a node rule that gives its nodes different priorities. */
+function findMixedPriorities(resourceRules: ResourceRule[], nodeRules: NodeRule[], addFault: AddFault) {
   for (const resourceRule of resourceRules) {
     const relatedNodeRules = nodeRules.filter((other) => overlaps(resourceRule, other))
     if (!relatedNodeRules.some(({ nodes }) => new Set(nodes.values()).size > 1)) continue
@@ -120,6 +127,7 @@ function findPriorities(resourceRules: ResourceRule[], nodeRules: NodeRule[], ad
   }
 }
 
+/** Reports guests that must stay together but are spread over several node rules. */
 function findSeparatedResources(resourceRules: ResourceRule[], nodeRules: NodeRule[], addFault: AddFault) {
   for (const group of groupOverlappingRules(resourceRules.filter(({ isPositive }) => isPositive))) {
     const relatedNodeRules = nodeRules.filter((other) => group.some((resourceRule) => overlaps(resourceRule, other)))
@@ -132,14 +140,15 @@ function findSeparatedResources(resourceRules: ResourceRule[], nodeRules: NodeRu
   }
 }
 
+/** Reports guests that must be kept apart, but whose node rules list fewer nodes than there are such guests. */
 function findTooFewNodes(resourceRules: ResourceRule[], nodeRules: NodeRule[], addFault: AddFault) {
   for (const resourceRule of resourceRules.filter(({ isPositive }) => !isPositive)) {
     const relatedNodeRules = nodeRules.filter((other) => overlaps(resourceRule, other))
-    const restricted = new Set(
+    const restrictedSids = new Set(
       relatedNodeRules.flatMap(({ resources }) => intersect(resourceRule.resources, resources)),
     )
     const nodes = new Set(relatedNodeRules.flatMap((other) => [...other.nodes.keys()]))
-    if (nodes.size >= restricted.size) continue
+    if (nodes.size >= restrictedSids.size) continue
 
     addFault(resourceRule.rule, 'two or more resources are restricted to less nodes than available to the resources')
     const text =
@@ -149,8 +158,8 @@ function findTooFewNodes(resourceRules: ResourceRule[], nodeRules: NodeRule[], a
 }
 
 /**
- * Groups the rules that have resources in common. Like Proxmox, it takes the rules in the order of their first
- * resource, and adds each to the first group that it overlaps. So a rule that bridges two groups does not unite them.
+ * Groups the rules that have resources in common. Like Proxmox, it sorts the rules by their first resource and adds
+ * each to the first group that it overlaps. So a rule that overlaps two groups doesn't merge them.
  */
 export function groupOverlappingRules<Rule extends { resources: Set<string> }>(rules: Rule[]): Rule[][] {
   const firstSid = ({ resources }: Rule) => [...resources].sort()[0] ?? ''

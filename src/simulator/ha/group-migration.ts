@@ -1,10 +1,10 @@
 /**
- * How HA groups become node affinity rules during the upgrade from Proxmox VE 8 to 9. It follows Groups.pm and
- * Manager.pm of pve-ha-manager 5.2.0.
+ * Simulates how HA groups are converted to node affinity rules during the upgrade from Proxmox VE 8 to 9. Based on
+ * `Groups.pm` and `Manager.pm` of pve-ha-manager 5.2.0.
  *
- * While groups exist, version 9 lists each one that has guests as the rule `ha-group-NAME`. About once a minute the
- * master checks whether all nodes are online and upgraded. It then stores those rules, moves `nofailback` to the
- * guests, and deletes all groups, the empty ones too.
+ * As long as groups exist, version 9 lists each group that has guests as a rule called `ha-group-NAME`. About once a
+ * minute, the HA master checks whether all nodes are online and upgraded. If so, it stores those rules, moves the
+ * `nofailback` option to the guests, and deletes all groups, including empty ones.
  */
 import type { ConfigKeys } from '../model/guests.ts'
 import type { HaConfig, HaRule } from '../model/ha.ts'
@@ -15,6 +15,7 @@ import { needsAgent } from './lrm.ts'
 const ROUNDS_BEFORE_FIRST_TRY = 3
 const ROUNDS_BETWEEN_TRIES = 6
 
+/** Returns the stored rules plus a generated rule for each group that has guests. Doesn't change the configuration. */
 export function withGroupsAsRules({ rules, groups, resources }: HaConfig): Map<string, HaRule> {
   const allRules = new Map(rules)
   for (const [group, { nodes = '', restricted, comment }] of groups) {
@@ -43,7 +44,7 @@ export function migrateGroups(config: HaConfig): void {
   config.groups.clear()
 }
 
-/** Returns what a master calls in each of its rounds. */
+/** Returns a function for the master to call in every round. It tries the conversion every few rounds. */
 export function createGroupMigration(env: HaEnvironment): () => void {
   let roundsLeft = ROUNDS_BEFORE_FIRST_TRY
 
@@ -65,6 +66,7 @@ export function createGroupMigration(env: HaEnvironment): () => void {
   }
 }
 
+/** Returns whether the node is online and its HA agent (LRM) is either working normally or has nothing to do. */
 function isInService({ manager, lrm }: HaConfig, node: string): boolean {
   const status = lrm.get(node)
   if (manager.node_status[node] !== 'online' || status?.mode !== 'active') return false

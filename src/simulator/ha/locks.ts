@@ -1,8 +1,9 @@
 /**
- * The locks in /etc/pve/priv/lock. A lock that its owner has not renewed for two minutes can be taken by others.
+ * Simulates the cluster-wide locks in `/etc/pve/priv/lock`. If the owner of a lock hasn't renewed it for two minutes,
+ * anyone else can acquire it.
  *
- * High availability uses them to elect its master and to prove that a node is dead. A node that cannot renew its lock
- * is reset by its watchdog after one minute, so whoever gets the lock after two can safely start its guests.
+ * HA uses these locks to elect its master and to prove that a node is dead. A node that can't renew its lock is reset
+ * by its watchdog after one minute, so whoever acquires the lock after two minutes can safely start that node's guests.
  */
 
 const LOCK_SECONDS = 120
@@ -13,7 +14,12 @@ interface Lock {
 }
 
 export interface Locks {
-  /** `watchedSince`: since when the caller can see the locks; it must have watched one for the whole two minutes. */
+  /**
+   * Acquires or renews a lock. Returns `false` if another owner holds it and it hasn't expired. Times are in seconds.
+   *
+   * @param watchedSince The time from which the caller could see the locks. It can only take over a lock that it has
+   *   seen go unrenewed for the full two minutes.
+   */
   take(name: string, owner: string, now: number, watchedSince?: number): boolean
   release(name: string, owner: string): void
 }

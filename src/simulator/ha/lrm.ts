@@ -1,13 +1,13 @@
 /**
- * The local resource manager (pve-ha-lrm) of one node: starts, stops and moves the node's services as the CRM's status
- * requests it, while it has the node's agent lock.
+ * Simulates `pve-ha-lrm`, the local resource manager (LRM) daemon that runs on every node. It starts, stops and moves
+ * the node's HA guests ("services") as the cluster's HA master requests, but only while it holds the node's agent lock.
  *
- * The CRM is the cluster-wide manager of high availability, and a service is a guest that it manages. The lock and the
- * watchdog together keep a guest from running twice. An LRM that loses quorum can renew neither, so its node is reset
- * after 60 s, before the CRM can take the lock at 120 s. An idle LRM holds neither, so its node is not reset.
+ * The lock and the watchdog together prevent a guest from running twice. An LRM that loses quorum can renew neither, so
+ * its node is reset after 60 s, before the master can acquire the lock at 120 s. An idle LRM holds neither, so its node
+ * isn't reset.
  *
- * `state` says whether the daemon has the lock. `mode` tells the CRM what the node intends: for example, `restart`
- * makes it freeze the services instead of recovering them elsewhere.
+ * `state` says whether the daemon holds the lock. `mode` tells the master what the node intends to do. For example,
+ * `restart` makes the master freeze the services instead of recovering them on other nodes.
  */
 import type { HaLrmStatus, HaService } from '../model/ha.ts'
 import { isMaintenanceRequested } from './commands.ts'
@@ -17,7 +17,7 @@ import { createWork } from './work.ts'
 
 type LrmState = 'wait_for_agent_lock' | 'active' | 'lost_agent_lock' | 'maintenance'
 type LrmMode = 'active' | 'restart' | 'shutdown' | 'maintenance' | 'disarm'
-/** Why the daemon ends. `restart`: only the daemon, such as after an update of its package. */
+/** Why the daemon is exiting. `restart` means that only the daemon restarts, for example after a package update. */
 export type ExitReason = 'shutdown' | 'reboot' | 'restart'
 
 /** An LRM without services releases its lock after this many rounds (10 minutes). */
@@ -26,20 +26,21 @@ const IDLE_ROUNDS = 60
 export interface Lrm {
   readonly state: LrmState
   readonly mode: LrmMode
-  /** Runs one round, and returns whether the daemon still runs. It ends some rounds after `leave`. */
+  /** Runs one round, and returns `false` once the daemon has exited. */
   round(): boolean
-  leave(how: ExitReason): void
+  /** Asks the daemon to exit. It may need several more rounds to stop or hand over its services first. */
+  leave(reason: ExitReason): void
 }
 
 export function createLrm(env: HaEnvironment): Lrm {
   let state: LrmState = 'wait_for_agent_lock'
   let mode: LrmMode = 'active'
-  let leaving: ExitReason | undefined
+  let exitReason: ExitReason | undefined
   let idleRounds = 0
   const work = createWork(env, () => writeStatus())
 
   const allServices = () => Object.entries(env.config().manager.service_status ?? {})
-  const ownServices = () => allServices().filter(([, service]) => service.node === env.node)
+  const localServices = () => allServices().filter(([, service]) => service.node === env.node)
   const hasServices = () => allServices().some(([, service]) => needsAgent(service, env.node))
   const isIdle = () => !hasServices() && work.open() === 0
   const mayWork = () => env.quorate() && env.config().manager.node_status[env.node] !== 'fence'
@@ -47,7 +48,7 @@ export function createLrm(env: HaEnvironment): Lrm {
   function enter(next: LrmState) {
     if (next === state) return
     if (next === 'lost_agent_lock' && !env.quorate()) {
-      // The quote is not closed in Proxmox either.
+      // The real message also lacks the closing quote.
       env.log('err', `lost lock 'ha_agent_${env.node}_lock - cfs lock update failed - Permission denied`)
     }
     env.log('info', `status change ${state} => ${next}`)
@@ -68,9 +69,10 @@ export function createLrm(env: HaEnvironment): Lrm {
   function updateMode() {
     const { manager } = env.config()
     if (isMaintenanceRequested(manager, env.node)) mode = 'maintenance'
-    else if (leaving === undefined) mode = isDisarmed(manager) ? 'disarm' : 'active'
+    else if (exitReason === undefined) mode = isDisarmed(manager) ? 'disarm' : 'active'
   }
 
+  /** Acquires, renews or releases the agent lock, and processes the services if the lock is held. */
   function updateState() {
     if (state === 'wait_for_agent_lock' || state === 'lost_agent_lock') {
       const wantsLock = mayWork() && mode !== 'disarm' && hasServices()
@@ -79,6 +81,7 @@ export function createLrm(env: HaEnvironment): Lrm {
     }
 
     if (state === 'active' && mode === 'maintenance') enter('maintenance')
+    // A node in maintenance releases its lock and watchdog as soon as it has no active services or requests left.
     if (state === 'maintenance' && isIdle() && mode !== 'active') {
       return mode === 'maintenance' ? releaseLock() : releaseAndWait()
     }
@@ -91,26 +94,29 @@ export function createLrm(env: HaEnvironment): Lrm {
   function processServices() {
     env.touchWatchdog('lrm')
 
-    const isEnding = leaving !== undefined && mode !== 'maintenance'
-    if (isEnding || mode === 'disarm') work.proceed()
-    else work.round(ownServices())
+    // When exiting or disarming, only finish the queued requests. Otherwise, also queue new ones.
+    const isExiting = exitReason !== undefined && mode !== 'maintenance'
+    if (isExiting || mode === 'disarm') work.proceed()
+    else work.round(localServices())
 
-    // A stopped service also keeps the LRM active, and with it the watchdog.
-    idleRounds = isIdle() && ownServices().length === 0 ? idleRounds + 1 : 0
+    // Even a stopped service keeps the LRM active, and therefore keeps the watchdog open.
+    idleRounds = isIdle() && localServices().length === 0 ? idleRounds + 1 : 0
     if (idleRounds >= IDLE_ROUNDS || (mode === 'disarm' && work.open() === 0)) releaseAndWait()
   }
 
-  /** Whether all services are stopped, frozen or moved, so that the daemon can end. */
-  function canEnd() {
-    if (leaving === undefined) return false
-    // Without the lock it stops nothing. So guests that are frozen run until their node goes off.
+  /**
+   * Returns whether the daemon has been asked to exit and can do so, because its services are stopped, frozen or moved.
+   */
+  function canExit() {
+    if (exitReason === undefined) return false
+    // Without the lock, the LRM stops nothing. Frozen guests therefore keep running until their node powers off.
     if (state === 'wait_for_agent_lock') return true
-    // With active services it keeps its watchdog, which then resets the node.
+    // If there are active services, keep the watchdog open so that it resets the node.
     if (state === 'lost_agent_lock') return !hasServices()
 
     if (work.open() > 0) return false
     if (mode === 'restart' || mode === 'maintenance') return !hasServices()
-    return ownServices().every(([sid]) => !env.isRunning(sid))
+    return localServices().every(([sid]) => !env.isRunning(sid))
   }
 
   function writeStatus() {
@@ -130,20 +136,20 @@ export function createLrm(env: HaEnvironment): Lrm {
       updateMode()
       updateState()
       writeStatus()
-      if (!canEnd()) return true
+      if (!canExit()) return true
 
       releaseLock()
       env.log('info', 'server stopped')
       return false
     },
-    leave(how) {
-      leaving = how
+    leave(reason) {
+      exitReason = reason
       const { shutdownPolicy } = env.settings()
-      if (how !== 'restart') env.log('info', `got shutdown request with shutdown policy '${shutdownPolicy}'`)
-      if (!isMaintenanceRequested(env.config().manager, env.node)) mode = chooseShutdownMode(how, shutdownPolicy)
+      if (reason !== 'restart') env.log('info', `got shutdown request with shutdown policy '${shutdownPolicy}'`)
+      if (!isMaintenanceRequested(env.config().manager, env.node)) mode = chooseShutdownMode(reason, shutdownPolicy)
 
-      const stopsServices = how !== 'restart' && mode !== 'maintenance'
-      if (stopsServices) for (const [sid] of ownServices()) work.stop(sid)
+      const stopsServices = reason !== 'restart' && mode !== 'maintenance'
+      if (stopsServices) for (const [sid] of localServices()) work.stop(sid)
 
       const status = env.config().lrm.get(env.node)
       if (env.quorate() && status) env.config().lrm.set(env.node, { ...status, mode })
@@ -151,16 +157,19 @@ export function createLrm(env: HaEnvironment): Lrm {
   }
 }
 
-function chooseShutdownMode(how: ExitReason, policy: ShutdownPolicy): LrmMode {
-  if (how === 'restart') return 'restart'
+/**
+ * Returns the mode to report while exiting. The default policy, `conditional`, freezes the services only for a reboot.
+ */
+function chooseShutdownMode(reason: ExitReason, policy: ShutdownPolicy): LrmMode {
+  if (reason === 'restart') return 'restart'
   if (policy === 'migrate') return 'maintenance'
   if (policy === 'freeze') return 'restart'
   if (policy === 'failover') return 'shutdown'
-  return how === 'reboot' ? 'restart' : 'shutdown'
+  return reason === 'reboot' ? 'restart' : 'shutdown'
 }
 
 const INACTIVE_STATES = new Set(['stopped', 'freeze', 'error'])
 
-/** Whether the LRM of the node has work with a service, which is on the node or moves to it. */
-export const needsAgent = ({ state, node, target }: HaService, here: string) =>
-  !INACTIVE_STATES.has(state) && (node === here || target === here)
+/** Returns whether the node's LRM has work to do for a service, which must be active and on or moving to that node. */
+export const needsAgent = ({ state, node, target }: HaService, lrmNode: string) =>
+  !INACTIVE_STATES.has(state) && (node === lrmNode || target === lrmNode)

@@ -1,12 +1,13 @@
 /**
- * One round of the master: updates the nodes, reads commands, and processes services until no state changes.
+ * Simulates the HA master, the one daemon in the cluster that decides where HA guests ("services") run. In each round
+ * it updates the node states, reads the queued commands, and then processes the services until no state changes any
+ * more.
  *
- * The master is the one cluster resource manager of high availability (HA) that is in charge, and a service is a guest
- * that HA manages. It never starts or stops a guest itself. It writes each service's state and node, and the agent on
- * that node reports an exit code under the `uid` of the request.
+ * The master never starts or stops a guest itself. It writes each service's state and node, and the agent on that node
+ * reports an exit code under the request's `uid`.
  *
- * Several transitions can happen in one round, as in Proxmox. So a client that polls sees a guest go from `fence`
- * straight to `started` on another node, and sees `recovery` only while no node can take the guest.
+ * As in Proxmox, a service can go through several transitions in one round. A client that polls therefore sees a guest
+ * go from `fence` straight to `started` on another node, and sees `recovery` only while no node can accept the guest.
  */
 
 import type { HaConfig } from '../model/ha.ts'
@@ -22,7 +23,7 @@ export interface Manager {
   round(): void
 }
 
-/** Each new master creates one. */
+/** Creates the manager for a node that has just become master. */
 export function createManager(env: HaEnvironment): Manager {
   const nodes = createNodeStatus(env)
   const tryGroupMigration = createGroupMigration(env)
@@ -60,13 +61,16 @@ function startRound(env: HaEnvironment, nodes: NodeStatus): Round {
   }
 }
 
-/** The exit codes that the nodes have reported, by the uid of the request. */
+/** Returns the exit codes that the nodes have reported, keyed by the request's `uid`. */
 function collectExitCodes({ lrm }: HaConfig): Map<string, number> {
   const results = [...lrm.values()].flatMap((status) => Object.entries(status.results))
   return new Map(results.map(([uid, result]) => [uid, result.exit_code]))
 }
 
-/** Adds new resources, and removes services without a resource or with the state `ignored`. */
+/**
+ * Syncs the services with the configured HA resources: adds a service for each new resource, and removes those whose
+ * resource has been deleted or set to `ignored`.
+ */
 function updateServices({ config, services, env }: Round) {
   for (const [sid, resource] of [...config.resources].sort(bySid)) {
     const guest = env.guest(sid)
@@ -88,7 +92,7 @@ function updateServices({ config, services, env }: Round) {
 
 const bySid = ([a]: [string, unknown], [b]: [string, unknown]) => (a < b ? -1 : 1)
 
-/** More than a service has states, so that an endless cycle ends with the round. */
+/** Limits the passes per round in case the transitions form a cycle. It is more than the number of service states. */
 const MAX_PASSES = 50
 
 function processServices(round: Round) {
@@ -103,8 +107,8 @@ function processServices(round: Round) {
 }
 
 /**
- * Fences nodes with services in the state `fence`, and nodes whose fencing had begun. Returns whether any service can now
- * be recovered.
+ * Tries to fence (confirm as dead) each node that has services in the `fence` state or is already being fenced. Moves
+ * the services of confirmed nodes to `recovery`, and returns whether there were any.
  */
 function fenceNodes(round: Round): boolean {
   const { nodes, services, config } = round

@@ -1,32 +1,38 @@
 /**
- * The states of the nodes in the status of the HA manager: `online`, `maintenance`, `unknown`, `fence`, `gone`.
+ * Tracks each node's state for the simulated HA master: `online`, `maintenance`, `unknown`, `fence` or `gone`.
  *
- * High availability (HA) has no state "offline", because a silent node may still run its guests. Such a node is
- * `unknown`. If it has guests under HA, it goes to `fence` after 60 s, and stays there until the manager gets the
- * node's own lock. That proves that its watchdog has reset it. The node is then `unknown` again, and its guests can
+ * There is no "offline" state, because a node that doesn't respond may still be running its guests. Such a node is
+ * `unknown`. If it has HA guests, it changes to `fence` after 60 s, and stays there until the master acquires that
+ * node's own lock, which proves that its watchdog has reset it. The node then returns to `unknown`, and its guests can
  * start elsewhere.
  */
 import type { HaEnvironment } from './environment.ts'
 
 /** How long a node may be offline before its services are fenced. */
 const FENCE_DELAY_SECONDS = 60
-/** How long a node that left the cluster stays in the status. */
+/** How long a node that has been removed from the cluster remains in the status as `gone`. */
 const REMOVE_AFTER_SECONDS = 3600
 
 export interface NodeStatus {
   state(node: string): string | undefined
   isOnline(node: string): boolean
-  /** Online nodes, sorted. */
+  /** Returns the names of the online nodes, sorted. */
   online(): string[]
-  /** Offline for longer than the fence delay. */
+  /** Returns whether the node has been offline for at least the fence delay. */
   isLost(node: string): boolean
-  /** `members` says whether each node is online, and `modes` has the last mode of its local resource manager. */
+  /**
+   * Updates all states. `members` says whether each node is online, and `modes` has the mode that its HA agent last
+   * reported.
+   */
   update(members: Map<string, boolean>, modes: Map<string, string>): void
-  /** Returns whether the node's agent lock could be taken, so that the node is certainly dead. */
+  /** Starts or continues fencing a node. Returns whether its lock could be acquired, which proves that it is dead. */
   fence(node: string): boolean
 }
 
-/** Only the present master knows `lastOnline`, so a new one waits for the whole fence delay. */
+/**
+ * Creates the tracker for one master. The times at which nodes were last online are kept only in memory, so a new
+ * master waits for the full fence delay again.
+ */
 export function createNodeStatus(env: HaEnvironment): NodeStatus {
   const lastOnline = new Map<string, number>()
   const states = () => env.config().manager.node_status
@@ -50,6 +56,7 @@ export function createNodeStatus(env: HaEnvironment): NodeStatus {
 
   function updateOffline(node: string, mode: string | undefined) {
     const current = state(node)
+    // A node that goes offline during maintenance stays in `maintenance`.
     if (current === 'online' || (current === 'maintenance' && mode !== 'maintenance')) setState(node, 'unknown')
   }
 

@@ -1,12 +1,13 @@
 /**
- * Node and resource affinity: rules.cfg, or before 9.0 groups.cfg, which is read as such rules.
+ * Works out which placement rules apply to each HA guest ("service") in the simulator. They come from `rules.cfg`, or
+ * before Proxmox VE 9.0 from `groups.cfg`, whose groups are treated as node affinity rules.
  *
- * A node affinity gives a guest's preferred nodes with priorities, or the nodes to avoid if it is negative. If it is
+ * A node affinity lists a guest's preferred nodes with priorities, or the nodes to avoid if it is negative. If it is
  * strict, only the preferred nodes are allowed. A resource affinity keeps guests together (positive) or apart
  * (negative).
  *
- * Rules imply further ones. If A must be with B, and B apart from C, then A is apart from C too, and A shares the node
- * affinity of B. Proxmox takes only this one step: if C must be with D, nothing keeps A and D apart.
+ * Rules imply further rules. If A must be with B, and B must be apart from C, then A is also kept apart from C, and A
+ * shares B's node affinity. Proxmox infers only this one step: if C must be with D, nothing keeps A and D apart.
  */
 
 import { splitList } from '../base/properties.ts'
@@ -16,16 +17,17 @@ import { findPreferredNodes, isOn, parseNodes } from './config.ts'
 import { groupOverlappingRules, ruleFaults } from './feasibility.ts'
 
 export interface NodeAffinity {
-  /** Node → priority (default 0). */
+  /** The priority of each preferred node, which defaults to 0. */
   nodes: Map<string, number>
   strict: boolean
 }
 
 export interface Rules {
-  /** A service without a node affinity may run on any node. */
+  /** Returns the service's node affinity, or `undefined` if it may run on any node. */
   affinity(sid: string): NodeAffinity | undefined
-  /** The services that must be on the same node, and those that must not. */
+  /** Returns the services that must be on the same node as this one. */
   together(sid: string): string[]
+  /** Returns the services that must not be on the same node as this one. */
   apart(sid: string): string[]
 }
 
@@ -33,7 +35,7 @@ interface ResourceAffinity {
   resources: Set<string>
 }
 
-/** Without the rules that contradict others. Adds what the remaining ones imply. */
+/** Returns the effective rules. Skips disabled and contradictory rules, and adds those that the others imply. */
 export function readRules(config: HaConfig): Rules {
   const clusterNodes = Object.keys(config.manager.node_status)
   const faults = ruleFaults(config.rules.values(), clusterNodes)
@@ -60,7 +62,10 @@ export function readRules(config: HaConfig): Rules {
   }
 }
 
-/** Returns a pair for each service of a positive rule and each service that any of them must be apart from. */
+/**
+ * Returns the separations that a positive rule implies. If one of its services must be apart from another service, so
+ * must all of them. Each result is a pair of services.
+ */
 function findImpliedSeparations({ resources }: ResourceAffinity, negative: ResourceAffinity[]): ResourceAffinity[] {
   const companions = [...resources]
   const avoided = companions.flatMap((sid) => findPartners(negative, sid))
@@ -83,13 +88,13 @@ const mergeRules = (group: ResourceAffinity[]): ResourceAffinity => ({
   resources: new Set(group.flatMap(({ resources }) => [...resources])),
 })
 
-/** Services that must be together share the node affinity of the first one that has any. */
+/** Gives all services that must stay together the same node affinity: that of the first one that has any. */
 function shareAffinity(affinities: Map<string, NodeAffinity>, resources: Set<string>) {
   const affinity = [...resources].flatMap((sid) => affinities.get(sid) ?? [])[0]
   if (affinity) for (const sid of resources) affinities.set(sid, affinity)
 }
 
-/** The other services that share one of these rules with `sid`. */
+/** Returns the other services that appear together with `sid` in any of the rules, sorted. */
 function findPartners(rules: ResourceAffinity[], sid: string): string[] {
   const members = rules.filter(({ resources }) => resources.has(sid)).flatMap(({ resources }) => [...resources])
   return [...new Set(members)].filter((other) => other !== sid).sort()

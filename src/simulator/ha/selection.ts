@@ -1,12 +1,14 @@
 /**
- * Selects the node for a service, which is a guest under high availability (HA): by its rules, then by the nodes' load.
+ * Selects the node on which a simulated HA guest ("service") should run, first by its rules and then by load:
  *
- * The candidates are the online nodes with the highest priority. Those with a guest that the service must avoid are
- * dropped, and guests that it must stay with narrow the rest to one. The service stays where it is if that is among
- * them, and otherwise goes to the least used one.
+ * 1. Start with the online nodes that have the highest priority.
+ * 2. Drop the nodes that have a guest from which the service must be kept apart.
+ * 3. If some of the rest have "companions" (guests that it must stay with), keep only the node with the most.
+ * 4. Stay on the current node if it is still a candidate, and otherwise pick the least used one.
  *
- * For example, with `pve1:2,pve2:1` a guest on pve2 moves as soon as pve1 is online, unless its `failback` is off. If
- * its start fails on pve1, HA has no node for it: a lower priority is only used while all higher ones are offline.
+ * For example, with the priorities `pve1:2,pve2:1`, a guest on pve2 moves as soon as pve1 is online, unless its
+ * `failback` is off. If it then fails to start on pve1, HA finds no other node, because a lower priority is only used
+ * while all nodes with a higher one are offline.
  */
 import type { HaService } from '../model/ha.ts'
 import type { NodeAffinity, Rules } from './rules.ts'
@@ -14,17 +16,19 @@ import type { NodeAffinity, Rules } from './rules.ts'
 export type Services = Record<string, HaService>
 
 /**
- * Why HA looks for a node. With `stay` it moves the service only if it has to, with `least-used` the present node has
- * no advantage, and with `try-next` it skips the nodes on which the start has failed.
+ * How to choose among the allowed nodes:
+ * - `stay`: move the service only if necessary.
+ * - `least-used`: give the current node no advantage.
+ * - `try-next`: skip the nodes on which the service has failed to start.
  */
 export type Preference = 'stay' | 'least-used' | 'try-next'
 
 export interface Placement {
   services: Services
   rules: Rules
-  /** The nodes that can take services, sorted. A node in maintenance is not among them. */
+  /** The nodes that can accept services, sorted. Excludes nodes in maintenance. */
   online: string[]
-  /** Returns the load of each online node. It is called only if there are nodes to compare. */
+  /** Returns the load of each online node. Only called if there are several candidates to compare. */
   measureLoad(): Map<string, number>
 }
 
@@ -36,7 +40,7 @@ interface Choice {
   failback: boolean
 }
 
-/** The priority of the nodes that a rule does not list, if the rule is not strict. */
+/** The priority of the nodes that a non-strict rule doesn't list. It ranks them below all listed nodes. */
 const UNLISTED_PRIORITY = -1
 
 /** Returns the node on which the service should run, or undefined if there is none. */
@@ -45,10 +49,10 @@ export function selectNode(placement: Placement, { sid, service, preference, fai
   const priorities = findAllowedNodes(rules.affinity(sid), online)
   const findNodesOf = (other: string) => findOccupiedNodes(services[other]).filter((node) => online.includes(node))
   const forbiddenNodes = rules.apart(sid).flatMap(findNodesOf)
-  // A companion that moves counts only on its target, or the service would follow it back to the source.
+  // Count a moving companion only on its target, or the service would follow it back to its source node.
   const companionNodes = rules.together(sid).flatMap((other) => findNodesOf(other).slice(-1))
 
-  // Without failback a service neither returns to a better node nor follows its companions.
+  // With failback off, a service neither returns to a higher-priority node nor follows its companions.
   const mustSeparate = forbiddenNodes.includes(service.node) && !companionNodes.includes(service.node)
   const mayStay = priorities.has(service.node) && !mustSeparate
   if (preference === 'stay' && !failback && mayStay) return service.node
@@ -60,8 +64,9 @@ export function selectNode(placement: Placement, { sid, service, preference, fai
     .filter((node) => !triedNodes.includes(node) && !forbiddenNodes.includes(node))
   const candidates = narrowToCompanions(usableNodes, companionNodes)
 
-  const fallback = service.maintenance_node
-  if (fallback !== undefined && candidates.includes(fallback)) return fallback
+  // If the service left a node because of maintenance, return to that node when possible.
+  const originalNode = service.maintenance_node
+  if (originalNode !== undefined && candidates.includes(originalNode)) return originalNode
   if (preference === 'stay' && candidates.includes(service.node)) return service.node
   if (candidates.length < 2) return candidates[0]
 
@@ -70,8 +75,8 @@ export function selectNode(placement: Placement, { sid, service, preference, fai
 }
 
 /**
- * Counts the guests on each node, which is the load for the scheduler `basic`. `runningGuests` has the node of each
- * running guest by its sid, and adds those that are outside HA.
+ * Counts the guests on each node, which is how the `basic` scheduler measures load. `runningGuests` maps the `sid` of
+ * each running guest to its node, so that guests outside HA are counted too.
  */
 export function countGuests(services: Services, runningGuests: Map<string, string>): Map<string, number> {
   const usedNodes = Object.values(services).flatMap(findOccupiedNodes)
@@ -83,9 +88,11 @@ export function countGuests(services: Services, runningGuests: Map<string, strin
 }
 
 /**
- * Returns the nodes on which a service counts, both as load and for the rules of other services: while it moves, its
- * source and then its target. A stopped service counts nowhere. One that HA has just recovered does count until the
- * node confirms that it is stopped, because its state is `request_stop`.
+ * Returns the nodes that a service occupies, both for measuring load and for the rules of other services. A moving
+ * service occupies its source and its target, in that order, and a stopped service occupies no node.
+ *
+ * A stopped service that HA has just recovered is in the state `request_stop`, so it does occupy its new node until
+ * that node confirms that it is stopped.
  */
 function findOccupiedNodes(service: HaService | undefined): string[] {
   if (!service) return []
@@ -102,9 +109,7 @@ function findAllowedNodes(affinity: NodeAffinity | undefined, online: string[]):
   return new Map(allowedNodes.map((node) => [node, affinity?.nodes.get(node) ?? UNLISTED_PRIORITY]))
 }
 
-/**
- * Keeps only the node with the most companions, the first by name in a tie. Keeps all nodes if none has a companion.
- */
+/** Returns only the node with the most companions (the first by name in a tie), or all nodes if none has any. */
 function narrowToCompanions(nodes: string[], companionNodes: string[]): string[] {
   const countCompanions = (node: string) => companionNodes.filter((other) => other === node).length
   const sharedNodes = nodes.filter((node) => companionNodes.includes(node))

@@ -1,15 +1,15 @@
 /**
- * The states of an HA service and the transitions between them. The cluster resource manager (CRM) checks them once a
- * round, and again within the round until no state changes. The local resource manager (LRM) of a node carries out each
- * state.
+ * The state machine for a simulated HA service, which is a guest that HA manages, identified by a `sid` such as
+ * `vm:100`. The states are those of Proxmox's `PVE::HA::Manager`:
  *
  *     (new) → request_start → started ⇄ migrate, relocate        started → error → (disabled) → stopped
  *     (new) → request_stop → stopped → request_start             any, if its node is lost → fence → recovery → started
  *     started, stopped, request_stop ⇄ freeze (its node restarts, or HA is disarmed)
  *
- * A service is a guest under high availability (HA), named by a `sid` such as `vm:100`. Each state is a request to the
- * LRM with a new `uid`, and the CRM waits for the exit code under that uid. To "fence" a node is to make sure that it
- * is dead before its guests start elsewhere. The states are those of Proxmox's `PVE::HA::Manager`.
+ * The HA master runs these transitions in every round, and repeats them until no state changes. Each state acts as a
+ * request, with a new `uid`, to the agent on the service's node (the local resource manager, LRM). The master then
+ * waits for the LRM to report an exit code under that `uid`. To "fence" a node is to make sure that it is dead before
+ * its guests start elsewhere.
  */
 import type { HaConfig, HaResource, HaService } from '../model/ha.ts'
 import { type HaEnvironment, type HaSettings, RESULT } from './environment.ts'
@@ -17,6 +17,7 @@ import type { NodeStatus } from './node-status.ts'
 import type { Rules } from './rules.ts'
 import { countGuests, type Preference, type Services, selectNode } from './selection.ts'
 
+/** Everything that the master reads and changes during one round. */
 export interface Round {
   env: HaEnvironment
   config: HaConfig
@@ -24,20 +25,27 @@ export interface Round {
   nodes: NodeStatus
   rules: Rules
   services: Services
-  /** The last modes of the LRMs, by node. */
+  /** The mode that each node's LRM last reported. */
   modes: Map<string, string>
-  /** The exit codes of requests to LRMs, by uid. */
+  /** The exit codes of finished requests to LRMs, by `uid`. */
   results: Map<string, number>
 }
 
+/** Handles a service in one particular state. `resource` is the user's HA configuration for that guest. */
 type Transition = (round: Round, sid: string, service: HaService, resource: HaResource | undefined) => void
 
+/**
+ * Returns the state that the user has configured. It defaults to `started`, and is `disabled` if there is no resource.
+ */
 export const requestedState = (resource: HaResource | undefined) => {
   const state = String(resource?.keys.state ?? (resource ? 'started' : 'disabled'))
   return state === 'enabled' ? 'started' : state
 }
 
-/** Changes the state of a service. The new uid makes results for the old state invalid. */
+/**
+ * Puts a service into a new state with a new `uid`, so that exit codes for the previous state no longer apply. Only its
+ * node, `failed_nodes` and `maintenance_node` carry over.
+ */
 export function enterState(round: Round, sid: string, state: string, extra: Partial<HaService> = {}) {
   const previous = round.services[sid]
   const service: HaService = { state, node: previous?.node ?? '', uid: round.env.uid() }
@@ -50,16 +58,17 @@ export function enterState(round: Round, sid: string, state: string, extra: Part
   round.env.log('info', `service '${sid}': state changed from '${previous?.state ?? 'none'}' to '${state}'${move}`)
 }
 
-/** The exit code of the present request; undefined until the LRM has finished it. */
+/** Returns the exit code of the service's current request, or `undefined` until the LRM has finished it. */
 const findExitCode = (round: Round, service: HaService) => round.results.get(service.uid)
 
+/** Returns a service to the state that the user has configured, after a move, a recovery or a freeze. */
 const resume = (round: Round, sid: string, resource: HaResource | undefined, extra: Partial<HaService> = {}) =>
   enterState(round, sid, requestedState(resource) === 'started' ? 'started' : 'request_stop', extra)
 
 function findNode(round: Round, sid: string, service: HaService, preference: Preference): string | undefined {
   const { services, rules } = round
   const online = round.nodes.online()
-  const failback = failsBack(round, round.config.resources.get(sid))
+  const failback = isFailbackEnabled(round, round.config.resources.get(sid))
   const placement = { services, rules, online, measureLoad: () => measureLoad(round) }
   return selectNode(placement, { sid, service, preference, failback })
 }
@@ -69,13 +78,14 @@ function measureLoad({ env, nodes, services, settings: { loadOf } }: Round): Map
   return new Map(nodes.online().map((node) => [node, loadOf(node)]))
 }
 
-function failsBack({ config }: Round, resource: HaResource | undefined) {
+/** Returns whether the service moves back to a higher-priority node. If it has a group, the group's setting applies. */
+function isFailbackEnabled({ config }: Round, resource: HaResource | undefined) {
   const group = config.groups.get(String(resource?.keys.group ?? ''))
   if (group) return Number(group.nofailback ?? 0) === 0
   return Number(resource?.keys.failback ?? 1) !== 0
 }
 
-/** Returns whether the service has to wait because its node is offline. Fences the service if the node is lost. */
+/** Returns whether the service must wait because its node is offline. Enters `fence` if that has lasted too long. */
 function waitForOfflineNode(round: Round, sid: string, service: HaService): boolean {
   const { nodes } = round
   const state = nodes.state(service.node)
@@ -84,7 +94,7 @@ function waitForOfflineNode(round: Round, sid: string, service: HaService): bool
   return true
 }
 
-/** Executes a requested `migrate` or `relocate`, and returns whether the service is moving now. */
+/** Begins a requested `migrate` or `relocate`, if any, and returns whether the service is now moving. */
 function executeMove(round: Round, sid: string, service: HaService): boolean {
   const [command, target] = service.cmd ?? []
   if ((command !== 'migrate' && command !== 'relocate') || typeof target !== 'string') return false
@@ -118,7 +128,10 @@ const requestStop: Transition = (round, sid, service) => {
   else enterError(round, sid, `service '${sid}' stop failed (exit code ${result})`)
 }
 
-/** Returns whether the service was fenced. A node that is offline for a short time may still finish the request. */
+/**
+ * Enters `fence` if the node has been offline for too long, and returns whether it did. A node that is only briefly
+ * offline may still finish the request.
+ */
 function fenceIfNodeLost(round: Round, sid: string, service: HaService): boolean {
   if (!round.nodes.isLost(service.node)) return false
   enterState(round, sid, 'fence')
@@ -139,8 +152,8 @@ const requestStart: Transition = (round, sid, service) => {
   enterState(round, sid, 'started')
 }
 
-/** For migrate, relocate and the move before a first start. */
-const moving: Transition = (round, sid, service, resource) => {
+/** Handles `migrate`, `relocate` and `request_start_balance` (the move to a less used node before a start). */
+const handleMoving: Transition = (round, sid, service, resource) => {
   if (fenceIfNodeLost(round, sid, service)) return
 
   const result = findExitCode(round, service)
@@ -162,8 +175,13 @@ const stopped: Transition = (round, sid, service, resource) => {
   if (requestedState(resource) === 'started') enterState(round, sid, 'request_start')
 }
 
+/**
+ * Handles a service that should be running. In order, it waits for an offline node, carries out a requested stop or
+ * move, evaluates the last start attempt, and moves the service if it belongs on another node.
+ */
 const started: Transition = (round, sid, service, resource) => {
   if (waitForOfflineNode(round, sid, service)) return
+  // Remember a node in maintenance, so that the service can return to it afterwards.
   if (round.nodes.state(service.node) === 'maintenance') service.maintenance_node = service.node
   if (requestedState(resource) !== 'started') return enterState(round, sid, 'request_stop')
   if (executeMove(round, sid, service) || executeStop(round, sid, service)) return
@@ -182,12 +200,14 @@ const started: Transition = (round, sid, service, resource) => {
   if (outcome === 'try-other-node') {
     round.env.log('warning', `service '${sid}': all nodes tried, retry start on current node`)
   }
+  // Issue a new request, so that the LRM checks the guest again and starts it if it isn't running.
   if (outcome !== 'pending') service.uid = round.env.uid()
 }
 
-/** What came of the last request to the LRM to start a service. With `error` the service has entered that state. */
+/** The outcome of the last start request to the LRM. `error` means that the service has entered the `error` state. */
 type StartOutcome = 'pending' | 'running' | 'try-other-node' | 'error'
 
+/** Records the exit code of a start request. After a failure, up to `max_relocate` more attempts are allowed. */
 function recordStartResult(
   round: Round,
   sid: string,
@@ -215,16 +235,16 @@ function recordStartResult(
 }
 
 function moveTo(round: Round, sid: string, service: HaService, target: string) {
-  // HA remembers a node in maintenance only for the move away from it. Any later move ends the plan to return there.
+  // Keep `maintenance_node` only for the move away from that node. Any later move cancels the plan to return there.
   if (service.maintenance_node !== service.node) delete service.maintenance_node
 
-  // Containers cannot be migrated live, so they are relocated.
+  // Containers can't be migrated live, so they are relocated (stopped, moved and restarted).
   const verb = round.env.guest(sid)?.type === 'lxc' ? 'relocate' : 'migrate'
   round.env.log('info', `${verb} service '${sid}' to node '${target}'`)
   enterState(round, sid, verb, { target })
 }
 
-/** Locks of tasks that ended with the node. */
+/** Guest locks that a recovery removes, because the tasks that held them died with the node. */
 const STALE_LOCKS = new Set([
   'backup',
   'mounted',
@@ -237,6 +257,7 @@ const STALE_LOCKS = new Set([
   'suspended',
 ])
 
+/** Moves a service off its fenced node. If no node can accept it, it stays in `recovery` and is retried next round. */
 const recovery: Transition = (round, sid, service, resource) => {
   if (requestedState(resource) === 'disabled') return enterState(round, sid, 'stopped')
   const { env } = round
@@ -253,29 +274,29 @@ const recovery: Transition = (round, sid, service, resource) => {
   resume(round, sid, resource, { node: target })
 }
 
-/** Only the requested state `disabled` ends the state `error`. */
-const inError: Transition = (round, sid, service, resource) => {
+/** A service leaves the `error` state only when the user sets it to `disabled`. */
+const handleError: Transition = (round, sid, service, resource) => {
   if (requestedState(resource) !== 'disabled') return
   delete service.failed_nodes
   enterState(round, sid, 'stopped')
 }
 
-const frozen: Transition = (round, sid, service, resource) => {
+const handleFrozen: Transition = (round, sid, service, resource) => {
   if (round.modes.get(service.node) === 'active') resume(round, sid, resource)
 }
 
-/** By state. Services in the state `fence` wait until the CRM has fenced their node. */
+/** The handler for each state. `fence` has none, because such a service waits until the master has fenced its node. */
 const TRANSITIONS: Record<string, Transition> = {
   request_start: requestStart,
-  request_start_balance: moving,
+  request_start_balance: handleMoving,
   request_stop: requestStop,
   started,
   stopped,
-  migrate: moving,
-  relocate: moving,
+  migrate: handleMoving,
+  relocate: handleMoving,
   recovery,
-  error: inError,
-  freeze: frozen,
+  error: handleError,
+  freeze: handleFrozen,
 }
 
 /** States that change to `freeze` while the node restarts or HA is disarmed. */

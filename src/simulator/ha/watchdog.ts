@@ -1,4 +1,7 @@
-/** A node's watchdog. Each daemon that has opened it must update it every minute, or the node is reset. */
+/**
+ * Simulates a node's HA watchdog. Once a daemon has opened it with `touch`, that daemon must keep touching it, or close
+ * it. If a minute passes without a touch, the watchdog expires and the node is reset.
+ */
 import type { Clock } from '../base/clock.ts'
 
 const TIMEOUT_SECONDS = 60

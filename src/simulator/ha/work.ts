@@ -1,25 +1,29 @@
 /**
- * The workers of one LRM: at most `max_workers` at a time and one for each service.
+ * The work queue of a node's simulated HA agent (the local resource manager, LRM). It runs at most `max_workers`
+ * requests at a time, and at most one per guest.
  *
- * The LRM is the agent of high availability on a node. Each round it turns the state that the cluster's manager (CRM)
- * wants for each guest ("service") into a request. A worker compares that with the guest, and starts, stops or moves it
- * if needed. This is also how a crashed guest comes back: the next request for `started` finds it stopped.
+ * In each round, the state that the HA master wants for each guest ("service") becomes a request. A worker compares
+ * that state with the guest, and starts, stops or moves the guest if needed. This is also how a crashed guest is
+ * restarted: the next `started` request finds it stopped.
  *
- * The exit code goes back to the CRM under the request's `uid`. A failed start is first tried again on this node,
- * `max_restart` times, without the CRM learning of it.
+ * The exit code is reported to the master under the request's `uid`. A failed start is first retried on this node, up
+ * to `max_restart` times, without the master learning of it.
  */
 import type { HaLrmStatus, HaService } from '../model/ha.ts'
 import { type GuestAction, type HaEnvironment, RESULT } from './environment.ts'
 
 const DEFAULT_MAX_WORKERS = 4
-/** An LRM starts workers once a second, for eight seconds of a round. That is simulated only for the stops of a shutdown. */
+/**
+ * How many requests each worker can begin per round. A real LRM starts workers once a second for eight seconds of a
+ * round. We simulate this limit only for the stops during a node shutdown.
+ */
 const STARTS_PER_WORKER = 8
-/** Default time limit for a stop, in seconds. */
-const STOP_TIMEOUT = 60
+/** The default timeout for stopping a guest. */
+const STOP_TIMEOUT_SECONDS = 60
 
 interface Request {
   sid: string
-  /** Absent for a stop at the node's shutdown, whose result the CRM does not need. */
+  /** Undefined for a stop during a node shutdown, because the master doesn't need its result. */
   uid?: string
   state: string
   target?: string | undefined
@@ -27,18 +31,18 @@ interface Request {
 }
 
 interface Work {
-  /** Adds a request for each service that needs one, and starts workers. */
+  /** Queues a request for each service that needs one, and starts workers. */
   round(services: [string, HaService][]): void
-  /** Requests a stop because the node shuts down. */
+  /** Queues a stop because the node is shutting down. */
   stop(sid: string): void
-  /** Starts workers for waiting requests without new ones. */
+  /** Starts workers for the queued requests without adding new ones. */
   proceed(): void
-  /** The number of waiting and running requests. */
+  /** Returns the number of queued and running requests. */
   open(): number
   results(): HaLrmStatus['results']
 }
 
-/** Calls `onEnd` after each request. */
+/** Creates the work queue. `onEnd` is called each time a worker finishes a request. */
 export function createWork(env: HaEnvironment, onEnd: () => void): Work {
   const waiting = new Map<string, Request>()
   const running = new Set<string>()
@@ -46,7 +50,7 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
   let results: HaLrmStatus['results'] = {}
   let stopsInRound = 0
 
-  /** Only the last result of each service is kept. */
+  /** Stores a request's exit code for the master, replacing the previous result for that service. */
   function storeResult(request: Request, code: number) {
     if (request.uid === undefined) return
     const others = Object.entries(results).filter(([, { sid }]) => sid !== request.sid)
@@ -54,14 +58,14 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
     results = { ...Object.fromEntries(others), [request.uid]: result }
   }
 
-  /** Whether the LRM itself tries a failed start again, without a result for the CRM. */
+  /** Returns whether a failed start should be retried locally instead of being reported, and counts the retry. */
   function canRetry({ sid, state }: Request, code: number): boolean {
-    const done = retries.get(sid) ?? 0
-    const allowed = Number(env.config().resources.get(sid)?.keys.max_restart ?? 1)
-    const again = state === 'started' && code === RESULT.error && done < allowed
-    if (again) retries.set(sid, done + 1)
+    const retryCount = retries.get(sid) ?? 0
+    const maxRetries = Number(env.config().resources.get(sid)?.keys.max_restart ?? 1)
+    const shouldRetry = state === 'started' && code === RESULT.error && retryCount < maxRetries
+    if (shouldRetry) retries.set(sid, retryCount + 1)
     else retries.delete(sid)
-    return again
+    return shouldRetry
   }
 
   async function execute(request: Request) {
@@ -100,14 +104,16 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
       for (const [sid, service] of services) {
         const request = requestFor(sid, service)
         if (!request || running.has(sid) || waiting.get(sid)?.uid === request.uid) continue
+        // Skip a request that already has a result, except for `stopped`, which is enforced in every round.
         if (request.state !== 'stopped' && results[service.uid]) continue
+        // Don't replace a stop that was queued for the node's shutdown.
         if (waiting.get(sid) && waiting.get(sid)?.uid === undefined) continue
         waiting.set(sid, request)
       }
       proceed()
     },
     stop(sid) {
-      waiting.set(sid, { sid, state: 'stopped', timeoutSeconds: STOP_TIMEOUT })
+      waiting.set(sid, { sid, state: 'stopped', timeoutSeconds: STOP_TIMEOUT_SECONDS })
     },
     proceed,
     open: () => waiting.size + running.size,
@@ -115,43 +121,44 @@ export function createWork(env: HaEnvironment, onEnd: () => void): Work {
   }
 }
 
-const IDLE = new Set(['freeze', 'fence', 'recovery', 'request_start'])
+/** The service states in which the LRM has nothing to do. */
+const IDLE_STATES = new Set(['freeze', 'fence', 'recovery', 'request_start'])
 
 function requestFor(sid: string, service: HaService): Request | undefined {
-  if (IDLE.has(service.state)) return undefined
+  if (IDLE_STATES.has(service.state)) return undefined
   return {
     sid,
     uid: service.uid,
     state: service.state,
     target: service.target,
-    timeoutSeconds: service.timeout === undefined ? STOP_TIMEOUT : Number(service.timeout),
+    timeoutSeconds: service.timeout === undefined ? STOP_TIMEOUT_SECONDS : Number(service.timeout),
   }
 }
 
-/** Does what the state of the service requires, and returns an exit code. */
+/** Brings the guest into the requested state, and returns an exit code. */
 async function perform(env: HaEnvironment, request: Request): Promise<number> {
   const { sid, state } = request
   if (env.guest(sid)?.node !== env.node) return RESULT.wrongNode
   if (state === 'error') return RESULT.success
-  if (state === 'started') return env.isRunning(sid) ? RESULT.success : outcome(env, sid, { do: 'start' })
+  if (state === 'started') return env.isRunning(sid) ? RESULT.success : runAction(env, sid, { do: 'start' })
   if (state === 'stopped' || state === 'request_stop') return stop(env, request)
   return move(env, request)
 }
 
-const outcome = async (env: HaEnvironment, sid: string, action: GuestAction) =>
+const runAction = async (env: HaEnvironment, sid: string, action: GuestAction) =>
   (await env.act(sid, action)) ? RESULT.success : RESULT.error
 
 const stop = (env: HaEnvironment, { sid, timeoutSeconds }: Request) =>
-  env.isRunning(sid) ? outcome(env, sid, { do: 'stop', timeoutSeconds }) : RESULT.success
+  env.isRunning(sid) ? runAction(env, sid, { do: 'stop', timeoutSeconds }) : RESULT.success
 
 async function move(env: HaEnvironment, request: Request): Promise<number> {
   const { sid, state, target } = request
   if (target === undefined) return RESULT.error
   if (target === env.node) return RESULT.success
-  // HA shuts a container down even if it was asked to migrate it.
+  // Only a running VM is migrated live. HA shuts down a container even if it was asked to migrate it.
   const online = env.isRunning(sid) && state === 'migrate' && env.guest(sid)?.type === 'qemu'
   if (env.isRunning(sid) && !online) {
-    if (!(await env.act(sid, { do: 'stop', timeoutSeconds: STOP_TIMEOUT }))) return RESULT.error
+    if (!(await env.act(sid, { do: 'stop', timeoutSeconds: STOP_TIMEOUT_SECONDS }))) return RESULT.error
   }
-  return outcome(env, sid, { do: 'migrate', target, online })
+  return runAction(env, sid, { do: 'migrate', target, online })
 }

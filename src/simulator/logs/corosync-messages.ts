@@ -1,11 +1,13 @@
 /**
- * What corosync, its transport knet, and pmxcfs log on each node when the members of the cluster change.
+ * Writes the log lines that a real node would show when the cluster's membership changes. They come from corosync
+ * (which tracks the members by passing a token between them), its network transport knet, and pmxcfs (the shared file
+ * system at `/etc/pve`).
  *
- * Corosync tracks the members by passing a token between them, and pmxcfs is the shared file system /etc/pve. A node
- * that shuts down signs off, while one that fails is noticed by a lost token. The others' logs show which it was.
+ * A node that shuts down announces that it is leaving, while a node that fails is detected through a lost token. So the
+ * logs of the remaining nodes show which of the two happened.
  *
- * The simulator changes the membership in one step, so the lines of the timeouts before it are written then, dated
- * back.
+ * The simulator changes the membership in a single step. The timeout messages that would precede the change are
+ * therefore written at the same moment, with backdated timestamps.
  */
 import {
   clusterNodes,
@@ -19,15 +21,16 @@ import {
 import { daemonPid, type LogMessage, writeLog } from './journal.ts'
 import { datedAt } from './system-messages.ts'
 
+/** The cluster as one node sees it. */
 interface View {
   members: SimNode[]
   isQuorate: boolean
 }
 
-/** Seconds before the new membership. */
-const NOTICED_EARLIER = { link: 6, tokenWarning: 5, tokenLoss: 4 }
+/** How many seconds before the membership change each message is dated. */
+const BACKDATE_SECONDS = { link: 6, tokenWarning: 5, tokenLoss: 4 }
 
-/** Runs `change`, which alters the membership of `node`, and lets every node log what it has seen of that. */
+/** Runs `change`, which alters the membership of `node`. Then logs on each running node what changed from its view. */
 export function logMembershipChange(sim: SimCluster, node: SimNode, change: () => void): void {
   const viewers = clusterNodes(sim, node).filter(isRunning)
   const viewsBefore = viewers.map((viewer) => readView(sim, viewer))
@@ -87,18 +90,19 @@ const linkDown = (host: SimNode): LogMessage[] => [
   corosync('KNET', `host: host: ${host.nodeid} has no active links`),
 ]
 
-/** The others write the same lines whether a node has lost its power or its network. */
+/** Builds the messages about a lost token. They are the same whether a node has lost its power or its network. */
 function tokenLoss({ sim, node }: NodeContext, failed: SimNode[]): LogMessage[] {
   const now = sim.clock.now()
+  // Corosync's token timeout is 3 s, plus 650 ms for each node beyond the second.
   const tokenMs = 3000 + 650 * Math.max(0, clusterNodes(sim, node).length - 2)
   const timeouts = `token timed out (${tokenMs}ms), waiting ${Math.round(tokenMs * 1.2)}ms for consensus.`
   const warning = corosync('TOTEM', `Token has not been received in ${Math.floor(tokenMs * 0.75)} ms`)
   const loss = corosync('TOTEM', `A processor failed, forming new configuration: ${timeouts}`)
 
   return [
-    ...datedAt(now - NOTICED_EARLIER.link, failed.flatMap(linkDown)),
-    { ...warning, time: now - NOTICED_EARLIER.tokenWarning },
-    { ...loss, time: now - NOTICED_EARLIER.tokenLoss },
+    ...datedAt(now - BACKDATE_SECONDS.link, failed.flatMap(linkDown)),
+    { ...warning, time: now - BACKDATE_SECONDS.tokenWarning },
+    { ...loss, time: now - BACKDATE_SECONDS.tokenLoss },
   ]
 }
 
