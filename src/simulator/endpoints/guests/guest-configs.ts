@@ -1,11 +1,13 @@
 /**
- * Guests' configuration files: finds, checks, changes and deletes them.
+ * Helpers that the simulated Proxmox endpoints use to find, check, edit and delete a guest's configuration. They throw
+ * the same error messages as Proxmox.
  *
- * Each guest has one file in /etc/pve, the file system that all nodes share. The folder that holds the file decides
- * which node the guest is on, so other nodes answer that it does not exist. Without quorum /etc/pve is read-only.
+ * In Proxmox, each guest has one configuration file in `/etc/pve`, the file system that all nodes share. The file's
+ * folder determines which node the guest is on, so every other node reports that it doesn't exist. Without quorum,
+ * `/etc/pve` is read-only.
  *
- * The `lock` here is a key in that file, such as `backup`, which makes other calls refuse. It differs from the file
- * locks of guest-locks.ts, for which calls wait.
+ * "Lock" here means the `lock` key in that file, such as `lock: backup`, which makes other requests fail. The file
+ * locks in `guest-locks.ts` are a separate mechanism, and make requests wait instead.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -25,31 +27,34 @@ export function findGuestOnNode({ node }: Pick<NodeContext, 'node'>, vmid: numbe
   return guest?.node === node.name ? guest : undefined
 }
 
-/** Throws `Configuration file '…' does not exist`. */
-export function findGuest(place: Pick<NodeContext, 'node'>, vmid: number, type: GuestType = 'qemu'): GuestConfig {
-  const guest = findGuestOnNode(place, vmid)
-  if (guest?.type !== type) throw fail(`Configuration file '${configPath(place.node.name, type, vmid)}' does not exist`)
+/** Returns the guest, or throws `Configuration file '…' does not exist` if this node has no such guest of this type. */
+export function findGuest(context: Pick<NodeContext, 'node'>, vmid: number, type: GuestType = 'qemu'): GuestConfig {
+  const guest = findGuestOnNode(context, vmid)
+  if (guest?.type !== type)
+    throw fail(`Configuration file '${configPath(context.node.name, type, vmid)}' does not exist`)
   return guest
 }
 
-/** Like `findGuest`, with the text of the calls that need to know whether the VM runs. */
-export function requireGuest(place: NodeContext, vmid: number): GuestConfig {
-  const guest = findGuestOnNode(place, vmid)
+/**
+ * Like `findGuest` for a VM, but with the error message that Proxmox uses when it needs to know if the VM is running.
+ */
+export function requireGuest(context: NodeContext, vmid: number): GuestConfig {
+  const guest = findGuestOnNode(context, vmid)
   if (guest?.type !== 'qemu') {
-    throw fail(`unable to find configuration file for VM ${vmid} on node '${place.node.name}'`)
+    throw fail(`unable to find configuration file for VM ${vmid} on node '${context.node.name}'`)
   }
   return guest
 }
 
-/** Throws unless the VM runs on this node. */
-export function requireRunning(place: NodeContext, vmid: number) {
-  requireGuest(place, vmid)
-  const process = place.node.processes.get(vmid)
+/** Returns the VM's process. Throws unless the VM is running on this node. */
+export function requireRunning(context: NodeContext, vmid: number) {
+  requireGuest(context, vmid)
+  const process = context.node.processes.get(vmid)
   if (!process) throw fail(`VM ${vmid} not running`)
   return process
 }
 
-/** Throws `VM is locked (backup)`. */
+/** Throws an error such as `VM is locked (backup)` if the configuration has a `lock`. */
 export function checkLock({ type, lock }: GuestConfig) {
   if (lock !== undefined) throw fail(`${type === 'lxc' ? 'CT' : 'VM'} is locked (${lock})`)
 }
@@ -58,49 +63,51 @@ export function checkProtection(guest: GuestConfig, action: string) {
   if (Number(guest.keys.protection ?? 0) === 1) throw fail(`${action} - protection mode enabled`)
 }
 
-/** Throws if the caller sent the digest of an older configuration. */
+/** Throws if the request has a `digest` that doesn't match the current configuration. */
 export function checkGuestDigest(ctx: Context, guest: GuestConfig) {
   const digest = ctx.optStr('digest')
   if (digest === undefined || digest === guestDigest(guest)) return
   throw fail('checksum mismatch (file change by other user?)')
 }
 
-export function checkWritable(place: NodeContext, vmid: number) {
-  if (isQuorate(place.sim, place.node)) return
-  const path = `/etc/pve/${configPath(place.node.name, 'qemu', vmid)}.tmp.${takePid(place.node)}`
+/** Throws if `/etc/pve` is read-only because the node has no quorum. */
+export function checkWritable(context: NodeContext, vmid: number) {
+  if (isQuorate(context.sim, context.node)) return
+  const path = `/etc/pve/${configPath(context.node.name, 'qemu', vmid)}.tmp.${takePid(context.node)}`
   throw fail(`unable to open file '${path}' - Permission denied`)
 }
 
-/** Changes a guest's configuration. Throws if it no longer exists or /etc/pve cannot be written. */
-export function editGuest<T>(place: NodeContext, vmid: number, change: (guest: GuestConfig) => T): T {
-  const guest = findGuest(place, vmid, findGuestOnNode(place, vmid)?.type)
-  checkWritable(place, vmid)
+/** Calls `change` on the guest's configuration. Throws if the guest isn't on this node or `/etc/pve` is read-only. */
+export function editGuest<T>(context: NodeContext, vmid: number, change: (guest: GuestConfig) => T): T {
+  const guest = findGuest(context, vmid, findGuestOnNode(context, vmid)?.type)
+  checkWritable(context, vmid)
 
-  const { clock } = place.sim
+  const { clock } = context.sim
   const nameBefore = currentName(guest)
   const oldName = reportedName(guest, clock)
 
   const result = change(guest)
+  // The resource list only picks up a new name after a delay, so remember the name that it shows for now.
   if (currentName(guest) !== nameBefore) guest.renamed = { oldName, at: clock.now() }
   return result
 }
 
-/** Runs `work` while the configuration has the key `lock`, which other calls respect. */
-export async function whileLocked<T>(place: NodeContext, vmid: number, lock: string, work: () => Promise<T>) {
-  editGuest(place, vmid, (guest) => {
+/** Sets the guest's `lock` key while `work` runs, so that other requests leave the guest alone. */
+export async function whileLocked<T>(context: NodeContext, vmid: number, lock: string, work: () => Promise<T>) {
+  editGuest(context, vmid, (guest) => {
     guest.lock = lock
   })
   try {
     return await work()
   } finally {
-    unlock(place, vmid)
+    unlock(context, vmid)
   }
 }
 
-/** Removes the `lock`, if the guest is still here and /etc/pve can be written. */
-export function unlock(place: NodeContext, vmid: number) {
-  const guest = findGuestOnNode(place, vmid)
-  if (guest && isQuorate(place.sim, place.node)) delete guest.lock
+/** Removes the `lock` key. Does nothing if the guest is no longer on this node or `/etc/pve` is read-only. */
+export function unlock(context: NodeContext, vmid: number) {
+  const guest = findGuestOnNode(context, vmid)
+  if (guest && isQuorate(context.sim, context.node)) delete guest.lock
 }
 
 export function findSnapshot(guest: GuestConfig, name: string): GuestSnapshot {
@@ -109,22 +116,22 @@ export function findSnapshot(guest: GuestConfig, name: string): GuestSnapshot {
   return snapshot
 }
 
-const sorted = (keys: Record<string, unknown>) => Object.entries(keys).sort(([a], [b]) => (a < b ? -1 : 1))
+const sortedEntries = (keys: Record<string, unknown>) => Object.entries(keys).sort(([a], [b]) => (a < b ? -1 : 1))
 
-/** The digest of the whole configuration file. */
+/** Returns a hash of the whole configuration, including pending changes and snapshots. */
 export const guestDigest = (guest: GuestConfig) =>
   sha1Hex(
     JSON.stringify([
-      sorted(guest.keys),
-      sorted(guest.pending),
-      guest.snapshots.map((snapshot) => [snapshot, sorted(snapshot.keys)]),
+      sortedEntries(guest.keys),
+      sortedEntries(guest.pending),
+      guest.snapshots.map((snapshot) => [snapshot, sortedEntries(snapshot.keys)]),
       [guest.lock, guest.template, guest.parent],
     ]),
   )
 
 export const hasTag = ({ tags }: ConfigKeys, tag: string) => splitList(tags).includes(tag)
 
-/** A new guest's configuration, which also reserves the VMID. */
+/** Adds the configuration of a new, still locked guest. This also reserves its VMID. */
 export function addGuest(
   { sim, node }: NodeContext,
   vmid: number,
@@ -145,10 +152,10 @@ export function addGuest(
   })
 }
 
-/** Deletes a configuration, its ACL and its pool membership. Nothing happens if /etc/pve cannot be written. */
-export function deleteGuestConfig(place: NodeContext, vmid: number) {
-  if (!isQuorate(place.sim, place.node)) return
-  const { config } = place.node
+/** Deletes a guest's configuration, permissions and pool membership. Does nothing if `/etc/pve` is read-only. */
+export function deleteGuestConfig(context: NodeContext, vmid: number) {
+  if (!isQuorate(context.sim, context.node)) return
+  const { config } = context.node
   config.guests.delete(vmid)
   config.access.acl = config.access.acl.filter((entry) => entry.path !== `/vms/${vmid}`)
   for (const pool of config.access.pools.values()) pool.vmids.delete(vmid)

@@ -1,9 +1,10 @@
 /**
- * Deletes VMs and containers. A lock and linked clones are reported in the task, other obstacles at once.
+ * Simulates the endpoints that delete a VM or container, together with the volumes that it owns.
  *
- * Proxmox refuses a guest that runs or is protected, and without `purge` one under high availability (HA). It deletes
- * only the volumes that the guest owns. The checks run again in the task, because the guest may have changed while the
- * task waited for its file lock.
+ * The request itself fails if the guest is running, protected, or under high availability (HA) without `purge`.
+ * Otherwise it starts a task, which repeats these checks because the guest may have changed while the task waited for
+ * its file lock. Two more problems are only reported by the task: a `lock` in the configuration, and linked clones that
+ * still use the guest's disks.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -24,11 +25,11 @@ import { checkLock, checkProtection, checkWritable, deleteGuestConfig, findGuest
 import { withGuestLock } from './guest-locks.ts'
 
 export const routes: Routes = {
-  'DELETE /nodes/{node}/qemu/{vmid}': (ctx) => remove(ctx, 'qemu'),
-  'DELETE /nodes/{node}/lxc/{vmid}': (ctx) => remove(ctx, 'lxc'),
+  'DELETE /nodes/{node}/qemu/{vmid}': (ctx) => startDeletion(ctx, 'qemu'),
+  'DELETE /nodes/{node}/lxc/{vmid}': (ctx) => startDeletion(ctx, 'lxc'),
 }
 
-function remove(ctx: Context, type: GuestType): Json {
+function startDeletion(ctx: Context, type: GuestType): Json {
   checkRootOnly(ctx, 'skiplock')
   requireRemovable(ctx, type)
 
@@ -68,7 +69,7 @@ async function destroy(ctx: Context, type: GuestType, task: TaskHandle) {
   deleteGuestConfig(ctx, vmid)
 }
 
-/** Throws before any volume is deleted. */
+/** Throws if a linked clone is based on one of the guest's disks. Call this before deleting any volume. */
 function checkLinkedClones(ctx: Context, guest: GuestConfig) {
   for (const { drive } of listDisks(guest.keys)) {
     const found = findVolume(ctx, drive.file)
@@ -78,14 +79,14 @@ function checkLinkedClones(ctx: Context, guest: GuestConfig) {
   }
 }
 
-/** Disks, unused disks and saved memory. */
+/** Returns the IDs of the volumes that the guest owns: attached disks, unused disks and saved memory states. */
 function listOwnVolumes(ctx: Context, { vmid, keys, snapshots }: GuestConfig): string[] {
   const disks = [...listDisks(keys), ...listUnusedDisks(keys)].map(({ drive }) => drive.file)
   const states = [keys, ...snapshots.map((snapshot) => snapshot.keys)].flatMap(({ vmstate }) => vmstate ?? [])
   return [...new Set([...disks, ...states.map(String)])].flatMap((volid) => findOwnedVolume(ctx, vmid, volid) ?? [])
 }
 
-/** Deletes volumes with the VM's number that are in no configuration. */
+/** Deletes the remaining disk images that have the guest's VMID, even though its configuration doesn't list them. */
 async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
   for (const entry of ctx.config.storages.values()) {
     if (!isStorageOnNode(entry, ctx.node.name) || !entry.content.includes('images')) continue
@@ -95,14 +96,14 @@ async function deleteUnreferenced(ctx: Context, task: TaskHandle) {
   }
 }
 
-/** Removes the guest from backup jobs, replication and HA. */
+/** Removes the guest from backup jobs, replication jobs and the HA configuration. */
 function purge({ config, vmid }: Context, guest: GuestConfig, task: TaskHandle) {
   const name = guestName(guest)
   task.log(`purging ${name} from related configurations..`)
 
   for (const job of config.backupJobs.values()) {
-    const others = splitList(job.vmid).filter((id) => id !== String(vmid))
-    if (job.vmid !== undefined) job.vmid = others.join(',')
+    const otherVmids = splitList(job.vmid).filter((id) => id !== String(vmid))
+    if (job.vmid !== undefined) job.vmid = otherVmids.join(',')
   }
   for (const [id, job] of config.replication ?? []) if (job.guest === vmid) config.replication?.delete(id)
 

@@ -1,10 +1,12 @@
 /**
- * File locks of a node: only one task at a time works on a guest, but several clones of it can run together. Recorded
- * in test/recordings/race.jsonl.gz.
+ * Simulates the file locks that allow only one task at a time to work on a guest. Clones of a guest can run in
+ * parallel, because they share the lock. Based on `test/recordings/race.jsonl.gz`.
  *
- * For example, a stop that is sent while a shutdown waits for the guest logs `trying to acquire lock...`, and fails
- * with `got timeout` if the shutdown takes ten more seconds. These locks exist only on the node. The key `lock` in a
- * guest's configuration is another mechanism, in guest-configs.ts.
+ * For example, if a stop is requested while a shutdown is still waiting for the guest, the stop task logs
+ * `trying to acquire lock...`. It fails with `got timeout` if the shutdown takes another ten seconds.
+ *
+ * These locks are local to a node. The `lock` key in a guest's configuration is a separate mechanism (see
+ * `guest-configs.ts`).
  */
 import { fail } from '../../base/fault.ts'
 import type { NodeContext, SimNode } from '../../model/model.ts'
@@ -15,31 +17,37 @@ const POLL_SECONDS = 0.25
 
 interface LockRequest {
   path: string
-  /** Several tasks can hold a lock together if all of them ask for a shared one. */
+  /** Several tasks can hold a lock at the same time if they all request it as shared. */
   shared: boolean
   waitSeconds?: number | undefined
 }
 
 type Release = () => void
 
-/** Waits up to ten seconds for the lock, and logs that it waits. */
+/**
+ * Calls `run` while holding the guest's file lock. If the lock is busy, logs that and waits for up to `waitSeconds`
+ * (ten by default) before throwing.
+ */
 export async function withGuestLock<T>(
-  place: Pick<NodeContext, 'node'>,
+  context: Pick<NodeContext, 'node'>,
   vmid: number,
   worker: Worker,
   run: () => Promise<T> | T,
   { shared = false, waitSeconds }: { shared?: boolean; waitSeconds?: number } = {},
 ): Promise<T> {
-  return withLock(place.node, { path: `/var/lock/qemu-server/lock-${vmid}.conf`, shared, waitSeconds }, worker, run)
+  return withLock(context.node, { path: `/var/lock/qemu-server/lock-${vmid}.conf`, shared, waitSeconds }, worker, run)
 }
 
-/** A second migration of the same guest waits for this lock. For other tasks the guest has the `lock` in its configuration. */
+/**
+ * Calls `run` while holding the guest's migration lock, so that a second migration has to wait. Other tasks are kept
+ * away by the `lock` key in the guest's configuration instead.
+ */
 export const withMigrationLock = <T>(
-  place: Pick<NodeContext, 'node'>,
+  context: Pick<NodeContext, 'node'>,
   vmid: number,
   worker: Worker,
   run: () => Promise<T>,
-) => withLock(place.node, { path: `/var/lock/pve-manager/pve-migrate-${vmid}`, shared: false }, worker, run)
+) => withLock(context.node, { path: `/var/lock/pve-manager/pve-migrate-${vmid}`, shared: false }, worker, run)
 
 async function withLock<T>(node: SimNode, request: LockRequest, worker: Worker, run: () => Promise<T> | T): Promise<T> {
   const release = await acquire(node, request, worker)

@@ -1,8 +1,9 @@
 /**
- * Files and programs in a running VM, as the guest agent shows them. A VM knows `cat`, `uname` and a little of `sh`.
+ * Simulates running programs and accessing files inside a VM through the QEMU guest agent.
  *
- * As with the real agent, `exec` returns only a process id, and the client polls `exec-status` for the result. Nothing
- * is executed: the output is made up. Files are kept in memory, and are lost when the VM's process ends.
+ * As with the real agent, `exec` only returns a process ID, and the client polls `exec-status` for the result. Nothing
+ * is really executed: we imitate `cat`, `uname` and a small part of `sh`. Files are kept in memory and are lost when
+ * the VM's process ends.
  */
 import { fail, PveFault } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -17,6 +18,7 @@ interface ProgramResult {
 
 interface GuestSystem {
   files: Map<string, string>
+  /** The results that haven't been fetched yet, by process ID. `endsAt` is in simulated seconds. */
   programs: Map<number, ProgramResult & { endsAt: number }>
   lastPid: number
 }
@@ -38,7 +40,7 @@ const PROGRAMS: Record<string, (args: string[], input: string, hostname: string)
   sh: ([, script = '']) => runScript(script),
 }
 
-/** Knows `echo TEXT`, `echo TEXT >&2` and `exit N`. */
+/** Interprets a shell script of commands separated by `;`. Supports `echo TEXT`, `echo TEXT >&2` and `exit N`. */
 function runScript(script: string): ProgramResult {
   const result: ProgramResult = { exitCode: 0 }
   for (const command of script.split(';')) {
@@ -52,9 +54,10 @@ function runScript(script: string): ProgramResult {
   return result
 }
 
-/** The agent ends the connection if there is no such program. */
+/** Starts a program and returns its process ID. If the program doesn't exist, the agent drops the connection. */
 export async function exec(ctx: Context, process: GuestProcess): Promise<Json> {
   const [path = '', ...args] = [ctx.params.command ?? ''].flat().map(String)
+  // Reduce both `/bin/busybox cat` and `/bin/cat` to the program name `cat`.
   const words = path.endsWith('/busybox') ? args : [path.replace(/^.*\//, ''), ...args]
   const program = PROGRAMS[words[0] ?? '']
 
@@ -67,12 +70,12 @@ export async function exec(ctx: Context, process: GuestProcess): Promise<Json> {
 
   const input = ctx.optStr('input-data')
   const result = program(words.slice(1), input ?? '', String(process.keys.name ?? 'localhost'))
-  // Only programs that read their input need a moment.
+  // A program that is given input takes a moment. All others finish immediately.
   system.programs.set(system.lastPid, { ...result, endsAt: ctx.now + (input === undefined ? 0 : 0.2) })
   return { pid: system.lastPid }
 }
 
-/** The result of a program can be read only once. */
+/** Returns whether a program has exited and, if so, its result. The result can only be fetched once. */
 export function execStatus(ctx: Context, process: GuestProcess): Json {
   const { programs } = getSystem(process)
   const pid = Number(ctx.params.pid)

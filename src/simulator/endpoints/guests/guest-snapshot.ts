@@ -1,11 +1,13 @@
 /**
- * Snapshots of VMs and containers. Except for reserved names, errors are reported in the task
- * (daily/snapshot.jsonl.gz).
+ * Simulates the snapshot endpoints for VMs and containers, based on the recording `daily/snapshot.jsonl.gz`. Creating,
+ * deleting and rolling back run as tasks, and their errors are reported by the task. The exception is a reserved
+ * snapshot name, which fails the request itself.
  *
- * A snapshot stores a copy of the configuration and names its parent, so the snapshots form a tree. The list has an
- * extra entry `current` for the present state. With `vmstate`, the snapshot of a running VM includes its memory.
+ * A snapshot stores a copy of the configuration and the name of its parent, so snapshots form a tree. The list has an
+ * extra entry, `current`, for the guest's present state. With `vmstate`, a snapshot of a running VM includes its
+ * memory.
  *
- * Disks have no contents here, so a rollback restores only the configuration and the sizes of the disks.
+ * Simulated disks have no contents, so a rollback only restores the configuration and the disk sizes.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -31,7 +33,8 @@ const routesFor = (type: GuestType): Routes => {
   const path = `/nodes/{node}/${type}/{vmid}/snapshot`
   const prefix = type === 'lxc' ? 'vz' : 'qm'
 
-  // Only the beginning needs the file lock. Then the key `lock` protects the configuration.
+  // Builds a handler that runs an action in a task. The file lock is only needed at the start. After that, the `lock`
+  // key protects the configuration.
   const taskFor = (name: string, run: SnapshotAction) => (ctx: Context) =>
     ctx.task(prefix + name, ctx.vmid, async (task) => {
       const guest = await withGuestLock(ctx, ctx.vmid, task, () => findGuest(ctx, ctx.vmid, type))
@@ -41,13 +44,13 @@ const routesFor = (type: GuestType): Routes => {
   const requestedSnapshot = (ctx: Context) => findSnapshot(findGuest(ctx, ctx.vmid, type), ctx.str('snapname'))
 
   return {
-    [`GET ${path}`]: (ctx) => list(ctx, findGuest(ctx, ctx.vmid, type)),
+    [`GET ${path}`]: (ctx) => listSnapshots(ctx, findGuest(ctx, ctx.vmid, type)),
     [`POST ${path}`](ctx) {
       const name = ctx.str('snapname')
       if (name === 'current' || name === 'pending') throw fail(`unable to use snapshot name '${name}' (reserved name)`)
-      return taskFor('snapshot', take)(ctx)
+      return taskFor('snapshot', createSnapshot)(ctx)
     },
-    [`DELETE ${path}/{snapname}`]: taskFor('delsnapshot', remove),
+    [`DELETE ${path}/{snapname}`]: taskFor('delsnapshot', deleteSnapshot),
     [`POST ${path}/{snapname}/rollback`]: taskFor('rollback', rollback),
     [`GET ${path}/{snapname}/config`]: (ctx) => showSnapshot(ctx, requestedSnapshot(ctx)),
     [`PUT ${path}/{snapname}/config`]: (ctx) =>
@@ -61,7 +64,7 @@ const routesFor = (type: GuestType): Routes => {
 
 export const routes: Routes = { ...routesFor('qemu'), ...routesFor('lxc') }
 
-function list(ctx: Context, guest: GuestConfig): Json {
+function listSnapshots(ctx: Context, guest: GuestConfig): Json {
   const snapshots = guest.snapshots.map(({ name, description = '', snaptime, vmstate, parent, snapstate }) => ({
     name,
     description,
@@ -81,7 +84,7 @@ function list(ctx: Context, guest: GuestConfig): Json {
   return [...snapshots, current]
 }
 
-async function take(ctx: Context, guest: GuestConfig, task: TaskHandle) {
+async function createSnapshot(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   const { vmid } = ctx
   const name = ctx.str('snapname')
   if (guest.template) throw fail(`you can't take a snapshot if it's a template`)
@@ -126,7 +129,7 @@ async function take(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   })
 }
 
-/** With saved memory the VM runs afterwards, otherwise it is off. */
+/** Restores a snapshot. The guest ends up stopped, unless the snapshot includes memory or the request has `start`. */
 async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   const { vmid } = ctx
   if (guest.template) throw fail(`you can't rollback if it's a template`)
@@ -160,16 +163,16 @@ async function rollback(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   }
 }
 
-/** ZFS can only go back to the newest snapshot of a disk. */
-function checkNewest(place: NodeContext, guest: GuestConfig, snapshot: GuestSnapshot) {
+/** Throws if a disk is on ZFS and the snapshot isn't the newest, because ZFS can only roll back to the newest one. */
+function checkNewest(context: NodeContext, guest: GuestConfig, snapshot: GuestSnapshot) {
   for (const { drive } of listDisks(snapshot.keys)) {
-    const found = findVolume(place, drive.file)
+    const found = findVolume(context, drive.file)
     if (found?.entry.type !== 'zfspool' || guest.snapshots.at(-1) === snapshot) continue
     throw fail(`can't rollback, '${snapshot.name}' is not most recent snapshot on '${drive.file}'`)
   }
 }
 
-async function remove(ctx: Context, guest: GuestConfig, task: TaskHandle) {
+async function deleteSnapshot(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   const snapshot = findSnapshot(guest, ctx.str('snapname'))
   if (!ctx.flag('force')) checkLock(guest)
   await whileLocked(ctx, ctx.vmid, 'snapshot-delete', async () => {
@@ -179,7 +182,7 @@ async function remove(ctx: Context, guest: GuestConfig, task: TaskHandle) {
   })
 }
 
-/** Snapshots after the removed one get its parent. */
+/** Removes a snapshot from the tree. Its children, which may include the guest's current state, move to its parent. */
 function removeSnapshot(guest: GuestConfig, { name, parent }: GuestSnapshot) {
   guest.snapshots = guest.snapshots.filter((other) => other.name !== name)
   for (const child of [...guest.snapshots, guest]) if (child.parent === name) child.parent = parent

@@ -1,9 +1,11 @@
 /**
- * POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots.
+ * Simulates two guest endpoints: `template` converts a guest to a template, and `feature` reports whether it can be
+ * cloned, copied or snapshotted.
  *
- * Converting a guest to a template renames its volumes from `vm-…` to `base-…`, which makes them the base of linked
- * clones. Proxmox refuses a guest that runs or has snapshots. A feature depends on the type of storage and the format
- * of each disk; storage-types.ts has those rules.
+ * The conversion renames the guest's volumes from `vm-…` to `base-…`, so that linked clones can be based on them.
+ * Proxmox rejects it if the guest is running or has snapshots.
+ *
+ * Support for a feature depends on each disk's storage type and format. Those rules are in `storage-types.ts`.
  */
 
 import { badParams, fail } from '../../base/fault.ts'
@@ -19,35 +21,35 @@ import { withGuestLock } from './guest-locks.ts'
 
 export const routes: Routes = {
   'POST /nodes/{node}/qemu/{vmid}/template'(ctx) {
-    const guest = check(ctx, 'qemu')
+    const guest = requireConvertible(ctx, 'qemu')
     const disk = ctx.optStr('disk')
     if (disk !== undefined && guest.keys[disk] === undefined) throw badParams({ disk: `disk '${disk}' does not exist` })
-    return convert(ctx, 'qemu', disk)
+    return startConversion(ctx, 'qemu', disk)
   },
   'POST /nodes/{node}/lxc/{vmid}/template'(ctx) {
-    check(ctx, 'lxc')
-    // For a container, Proxmox starts a task but does not return its id.
-    convert(ctx, 'lxc')
+    requireConvertible(ctx, 'lxc')
+    // For a container, Proxmox starts a task but doesn't return its ID.
+    startConversion(ctx, 'lxc')
   },
-  'GET /nodes/{node}/qemu/{vmid}/feature': (ctx) => feature(ctx, 'qemu'),
-  'GET /nodes/{node}/lxc/{vmid}/feature': (ctx) => ({ hasFeature: feature(ctx, 'lxc').hasFeature }),
+  'GET /nodes/{node}/qemu/{vmid}/feature': (ctx) => queryFeature(ctx, 'qemu'),
+  'GET /nodes/{node}/lxc/{vmid}/feature': (ctx) => ({ hasFeature: queryFeature(ctx, 'lxc').hasFeature }),
 }
 
-function check(ctx: Context, type: GuestType): GuestConfig {
+function requireConvertible(ctx: Context, type: GuestType): GuestConfig {
   const guest = findGuest(ctx, ctx.vmid, type)
   checkLock(guest)
-  const [name, short] = type === 'lxc' ? ['CT', 'the CT'] : ['VM', 'VM']
+  const [name, subject] = type === 'lxc' ? ['CT', 'the CT'] : ['VM', 'VM']
   if (guest.snapshots.length > 0) throw fail(`unable to create template, because ${name} contains snapshots`)
   if (guest.template && ctx.params.disk === undefined) throw fail(`you can't convert a template to a template`)
-  if (ctx.node.processes.has(guest.vmid)) throw fail(`you can't convert a ${name} to template if ${short} is running`)
+  if (ctx.node.processes.has(guest.vmid)) throw fail(`you can't convert a ${name} to template if ${subject} is running`)
   return guest
 }
 
-/** With `disk`, only that disk becomes a base image. */
-const convert = (ctx: Context, type: GuestType, disk?: string) =>
+/** Starts the task that converts the guest to a template. If `disk` is given, only that disk becomes a base image. */
+const startConversion = (ctx: Context, type: GuestType, disk?: string) =>
   ctx.task(type === 'lxc' ? 'vztemplate' : 'qmtemplate', ctx.vmid, (task) =>
     withGuestLock(ctx, ctx.vmid, task, async () => {
-      check(ctx, type)
+      requireConvertible(ctx, type)
       await task.sleep(0.5)
       editGuest(ctx, ctx.vmid, (guest) => {
         guest.template = true
@@ -61,27 +63,31 @@ const convert = (ctx: Context, type: GuestType, disk?: string) =>
     }),
   )
 
+/** Returns whether a disk or mount point refers directly to a path on the node instead of a storage volume. */
 const usesPath = (keys: ConfigKeys): boolean =>
   [...listDrives(keys), ...listMounts(keys)].some(({ drive }) => isPath(drive) && !isCdrom(drive))
 
-/** Whether all disks of the guest have the feature. A cloud-init drive counts as a CD-ROM, and a path of the node has no snapshots. */
-export const areSupported = (place: NodeContext, keys: ConfigKeys, feature: Feature, snapname?: string) =>
+/**
+ * Returns whether all of the guest's disks support the feature. A cloud-init drive is ignored like a CD-ROM, and a disk
+ * that is a path on the node rules out snapshots.
+ */
+export const areSupported = (context: NodeContext, keys: ConfigKeys, feature: Feature, snapname?: string) =>
   !(feature === 'snapshot' && usesPath(keys)) &&
   listDisks(keys).every(({ drive }) => {
     if (isCloudinit(drive)) return true
-    const { entry, volume } = requireVolume(place, drive.file)
+    const { entry, volume } = requireVolume(context, drive.file)
     return hasFeature(entry, volume, feature, snapname)
   })
 
-/** `nodes`: where a copy could be. */
-function feature(ctx: Context, type: GuestType) {
+/** Returns whether the guest supports the requested feature, and the `nodes` on which a copy could be created. */
+function queryFeature(ctx: Context, type: GuestType) {
   const guest = findGuest(ctx, ctx.vmid, type)
   const snapname = ctx.optStr('snapname')
   const keys = snapname === undefined ? guest.keys : findSnapshot(guest, snapname).keys
-  const isEverywhere = listDisks(keys).every(({ drive }) =>
+  const areAllDisksShared = listDisks(keys).every(({ drive }) =>
     isShared(findStorage(ctx.config, splitVolid(drive.file)[0])),
   )
-  const nodes = isEverywhere ? clusterNodes(ctx.sim, ctx.node) : [ctx.node]
+  const nodes = areAllDisksShared ? clusterNodes(ctx.sim, ctx.node) : [ctx.node]
   const isSupported = areSupported(ctx, keys, ctx.str('feature') as Feature, snapname)
   return { hasFeature: bit(isSupported), nodes: nodes.map(({ name }) => name) }
 }

@@ -1,12 +1,12 @@
 /**
- * Changes the configuration of a VM or container. As in Proxmox, each change is first pending. All of them take effect
- * at once for a guest that is off, and some of them while it runs.
+ * Applies changes to the configuration of a simulated VM or container.
  *
- * For example, a running VM gets a new SCSI disk at once, but more cores only at its next start. Its option `hotplug`
- * decides which kinds of device can change while it runs.
+ * As in Proxmox, a change is first recorded as pending. If the guest is stopped, it then takes effect immediately. If
+ * the guest is running, only some changes do: a VM gets a new SCSI disk right away, but more cores only at its next
+ * start. The VM's `hotplug` option decides which kinds of devices can change while it runs.
  *
- * Removing or replacing a disk does not delete its volume: it stays in the configuration as `unused0`, `unused1` and so
- * on. Removing that key deletes the volume.
+ * Removing or replacing a disk doesn't delete its volume. The volume stays in the configuration as `unused0`, `unused1`
+ * and so on, and is deleted when that key is removed.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
@@ -19,29 +19,31 @@ import { deleteVolume } from '../storage/storage-volumes.ts'
 import { findPlugError } from './guest-bridges.ts'
 import { checkProtection, editGuest, findGuestOnNode } from './guest-configs.ts'
 
-/** The pending value of a key. With `null` the key is to be removed. */
-type Value = string | number | null
+/** The pending value of a key. `null` means that the key is to be removed. */
+type PendingValue = string | number | null
 
 export interface ConfigChange {
+  /** The keys to set, with their new values. */
   keys: ConfigKeys
   remove: string[]
+  /** The keys whose pending changes are to be discarded. */
   revert: string[]
-  /** Deletes removed disks instead of keeping them as `unusedN`. */
+  /** Whether to delete removed disks instead of keeping them as `unusedN`. */
   force: boolean
 }
 
-/** The new volumes of `keys` must exist. */
-export async function changeConfig(place: NodeContext, vmid: number, change: ConfigChange, worker: Worker) {
-  const volidsToDelete = editGuest(place, vmid, (guest) => recordChange(place, guest, change, worker))
+/** Applies the change and deletes the volumes that it frees. New volumes in `change.keys` must already exist. */
+export async function changeConfig(context: NodeContext, vmid: number, change: ConfigChange, worker: Worker) {
+  const volidsToDelete = editGuest(context, vmid, (guest) => recordChange(context, guest, change, worker))
 
-  const guest = findGuestOnNode(place, vmid)
+  const guest = findGuestOnNode(context, vmid)
   if (!guest) return
-  for (const volid of volidsToDelete) await deleteUnused(place, guest, volid, worker)
-  await checkBridges(place, guest, worker)
+  for (const volid of volidsToDelete) await deleteUnused(context, guest, volid, worker)
+  await checkBridges(context, guest, worker)
 }
 
-/** Returns the volumes that are to be deleted. */
-function recordChange(place: NodeContext, guest: GuestConfig, change: ConfigChange, worker: Worker): string[] {
+/** Updates the configuration and its pending changes. Returns the IDs of the volumes that the caller has to delete. */
+function recordChange(context: NodeContext, guest: GuestConfig, change: ConfigChange, worker: Worker): string[] {
   const removedKeys: string[] = []
   for (const key of change.remove) {
     if (isSet(guest, key)) removedKeys.push(key)
@@ -51,10 +53,10 @@ function recordChange(place: NodeContext, guest: GuestConfig, change: ConfigChan
     .filter((key) => isUnusedKey(key) || (change.force && isVolumeKey(key)))
     .map((key) => parseDrive(String(guest.keys[key])).file)
 
-  for (const key of change.revert) revert(place, guest, key)
+  for (const key of change.revert) revert(context, guest, key)
   for (const key of removedKeys) removeKey(guest, key)
-  for (const [key, value] of Object.entries(change.keys)) setKey(place, guest, key, value)
-  applyPending(place, guest)
+  for (const [key, value] of Object.entries(change.keys)) setKey(context, guest, key, value)
+  applyPending(context, guest)
   return volidsToDelete
 }
 
@@ -62,24 +64,26 @@ const isVolumeKey = (key: string) => isDriveKey(key) || isMountKey(key)
 const isSet = (guest: GuestConfig, key: string) =>
   key === 'lock' || guest.keys[key] !== undefined || guest.pending[key] !== undefined
 
-function setKey(place: NodeContext, guest: GuestConfig, key: string, value: string | number) {
+function setKey(context: NodeContext, guest: GuestConfig, key: string, value: string | number) {
   if (key === 'lock') guest.lock = String(value)
   else if (key === 'template') guest.template = value === 1
   else {
-    revert(place, guest, key, value)
+    // Discard any earlier pending value first, so that a disk in it is kept as `unusedN`.
+    revert(context, guest, key, value)
     guest.pending[key] = value
     if (isVolumeKey(key)) forgetUnused(guest, parseDrive(String(value)).file)
   }
 }
 
-/** An `unusedN` disappears as soon as its volume is attached again, even if that is only pending. */
+/** Removes the `unusedN` entry of a volume that is being attached again, even if that change is still pending. */
 function forgetUnused({ keys }: GuestConfig, volid: string): void {
   for (const key of Object.keys(keys)) if (isUnusedKey(key) && keys[key] === volid) delete keys[key]
 }
 
-/** Also removes a device from the boot order. */
+/** Marks a key for removal, and also takes the device out of the boot order. */
 function removeKey(guest: GuestConfig, key: string) {
   if (key === 'lock') return void delete guest.lock
+  // An `unusedN` key is removed later by `deleteUnused`, together with its volume.
   if (isUnusedKey(key)) return
   if (isVolumeKey(key)) checkProtection(guest, `can't unlink used disk '${parseDrive(String(guest.keys[key])).file}'`)
 
@@ -90,20 +94,21 @@ function removeKey(guest: GuestConfig, key: string) {
   else guest.pending[key] = null
 }
 
-/** Drops a pending change. A disk that was only pending becomes `unusedN`. */
-function revert(place: NodeContext, guest: GuestConfig, key: string, next?: string | number) {
+/** Discards a pending change. A disk that was only pending becomes `unusedN`, unless `nextValue` still uses it. */
+function revert(context: NodeContext, guest: GuestConfig, key: string, nextValue?: string | number) {
   const dropped = guest.pending[key]
   delete guest.pending[key]
-  if (typeof dropped === 'string' && isVolumeKey(key)) keepDisk(place, guest, dropped, next)
+  if (typeof dropped === 'string' && isVolumeKey(key)) keepDisk(context, guest, dropped, nextValue)
 }
 
+/** Returns the boot devices, including any pending change: `order=scsi0;net0` gives `['scsi0', 'net0']`. */
 export const bootOrder = ({ keys, pending }: GuestConfig) =>
   splitList(/order=([^,]*)/.exec(String(pending.boot ?? keys.boot ?? ''))?.[1])
 
 const printBootOrder = (devices: string[]) => (devices.length === 0 ? ' ' : `order=${devices.join(';')}`)
 
-/** Deletes the volume of an `unusedN`, unless a snapshot needs it. */
-async function deleteUnused(place: NodeContext, guest: GuestConfig, volid: string, worker: Worker) {
+/** Deletes an `unusedN` entry and, if the guest owns it, its volume. Throws if a snapshot still uses the volume. */
+async function deleteUnused(context: NodeContext, guest: GuestConfig, volid: string, worker: Worker) {
   const key = Object.keys(guest.keys).find((name) => isUnusedKey(name) && guest.keys[name] === volid)
   if (key === undefined) return
 
@@ -111,11 +116,11 @@ async function deleteUnused(place: NodeContext, guest: GuestConfig, volid: strin
     throw fail(`unable to delete '${volid}' - volume is still in use (snapshot?)`)
   }
 
-  if (findOwnedVolume(place, guest.vmid, volid) !== undefined) await deleteVolume(place, worker, volid)
+  if (findOwnedVolume(context, guest.vmid, volid) !== undefined) await deleteVolume(context, worker, volid)
   delete guest.keys[key]
 }
 
-/** These keys take effect at once in a running VM. */
+/** The keys that take effect immediately in a running VM, whatever its `hotplug` option says. */
 const LIVE_IN_VM = new Set([
   'name',
   'description',
@@ -134,10 +139,10 @@ const LIVE_IN_VM = new Set([
   'cpuunits',
 ])
 
-/** What the cloud-init drive tells the system of a VM. */
+/** Returns whether the key is a cloud-init setting, such as `ciuser` or `ipconfig0`. */
 export const isCloudinitKey = (key: string) => /^(ci|ipconfig\d|nameserver|searchdomain|sshkeys)/.test(key)
 
-/** These keys need a restart of a container; all others take effect at once. */
+/** The keys that need a restart of a container. All others take effect immediately. */
 const PENDING_IN_CONTAINER = new Set([
   'features',
   'arch',
@@ -151,7 +156,8 @@ const PENDING_IN_CONTAINER = new Set([
 
 const HOTPLUG_DEFAULT = 'network,disk,usb'
 
-function isLive({ type, keys }: GuestConfig, key: string, value: Value): boolean {
+/** Returns whether this change can be applied while the guest is running. */
+function canApplyLive({ type, keys }: GuestConfig, key: string, value: PendingValue): boolean {
   if (type === 'lxc') return !PENDING_IN_CONTAINER.has(key)
   if (LIVE_IN_VM.has(key) || isCloudinitKey(key)) return true
 
@@ -159,45 +165,51 @@ function isLive({ type, keys }: GuestConfig, key: string, value: Value): boolean
   const hotplug = splitList(setting === '1' ? HOTPLUG_DEFAULT : setting)
   if (isNetKey(key)) return hotplug.includes('network')
   if (/^(scsi|virtio)\d+$/.test(key)) return hotplug.includes('disk')
+  // On the other buses, such as IDE and SATA, an existing drive can only be given a new CD-ROM.
   if (isDriveKey(key)) return keys[key] !== undefined && value !== null && isCdrom(parseDrive(String(value)))
   if (/^usb\d+$/.test(key)) return hotplug.includes('usb')
-  // The balloon device itself cannot be added or removed.
+  // The balloon size can change, but the balloon device itself can't be added or removed (0 disables it).
   if (key === 'balloon') return value !== 0 && keys.balloon !== 0
   if (key === 'memory') return hotplug.includes('memory')
   return key === 'vcpus' && hotplug.includes('cpu')
 }
 
-/** Applies the pending changes that are possible now: all of them if the guest is off. */
-export function applyPending(place: NodeContext, guest: GuestConfig) {
-  const process = place.node.processes.get(guest.vmid)
+/** Applies the pending changes that can take effect now. If the guest is stopped, that is all of them. */
+export function applyPending(context: NodeContext, guest: GuestConfig) {
+  const process = context.node.processes.get(guest.vmid)
   for (const [key, value] of Object.entries(guest.pending)) {
     const changesRunningGuest = process !== undefined && guest.keys[key] !== value
-    if (changesRunningGuest && !(isLive(guest, key, value) && hasBridge(place, key, value))) continue
+    if (changesRunningGuest && !(canApplyLive(guest, key, value) && hasBridge(context, key, value))) continue
 
     delete guest.pending[key]
-    applyChange(place, guest, key, value)
+    applyChange(context, guest, key, value)
 
+    // Update the running process too. A VM only sees cloud-init changes once its drive has been regenerated.
     if (!process || (guest.type === 'qemu' && isCloudinitKey(key))) continue
     if (value === null) delete process.keys[key]
     else process.keys[key] = value
   }
 }
 
-/** A removed or replaced disk becomes `unusedN`. */
-function applyChange(place: NodeContext, guest: GuestConfig, key: string, value: Value) {
+/** Writes a value to the active configuration. A disk that this removes or replaces becomes `unusedN`. */
+function applyChange(context: NodeContext, guest: GuestConfig, key: string, value: PendingValue) {
   const oldValue = guest.keys[key]
   if (value === null) delete guest.keys[key]
   else guest.keys[key] = value
-  if (isVolumeKey(key) && oldValue !== undefined) keepDisk(place, guest, String(oldValue), value)
+  if (isVolumeKey(key) && oldValue !== undefined) keepDisk(context, guest, String(oldValue), value)
 }
 
-function keepDisk(place: NodeContext, guest: GuestConfig, oldValue: string, next: Value | undefined) {
-  const volid = findOwnedVolume(place, guest.vmid, oldValue)
-  const isSame = parseDrive(String(next ?? '')).file === parseDrive(oldValue).file
+/**
+ * Keeps the volume in `oldValue` as `unusedN`, unless `nextValue` still uses it, the guest doesn't own it, or it is a
+ * cloud-init drive.
+ */
+function keepDisk(context: NodeContext, guest: GuestConfig, oldValue: string, nextValue: PendingValue | undefined) {
+  const volid = findOwnedVolume(context, guest.vmid, oldValue)
+  const isSame = parseDrive(String(nextValue ?? '')).file === parseDrive(oldValue).file
   if (volid !== undefined && !isSame && !volid.includes('cloudinit')) addUnused(guest, volid)
 }
 
-/** Returns the new key. */
+/** Lists the volume under the first `unusedN` key that is free or already has it, and returns that key. */
 export function addUnused(guest: GuestConfig, volid: string): string {
   let n = 0
   while ((guest.keys[`unused${n}`] ?? volid) !== volid) n += 1
@@ -205,15 +217,20 @@ export function addUnused(guest: GuestConfig, volid: string): string {
   return `unused${n}`
 }
 
-/** Whether the node has a bridge that takes this network card. Every other change passes. */
-function hasBridge({ node }: NodeContext, key: string, value: Value): boolean {
+/**
+ * Returns `false` if the change sets a network card that the node can't connect to its bridge, and `true` otherwise.
+ */
+function hasBridge({ node }: NodeContext, key: string, value: PendingValue): boolean {
   if (!isNetKey(key) || value === null) return true
   return findPlugError(node, String(value)) === undefined
 }
 
-/** A running VM cannot get a network card on a bridge that does not exist. The change stays pending. */
-async function checkBridges(place: NodeContext, { vmid, type, pending }: GuestConfig, worker: Worker) {
-  const key = Object.keys(pending).find((name) => type === 'qemu' && !hasBridge(place, name, pending[name] ?? null))
+/**
+ * Throws Proxmox's hotplug error if a VM has a pending network card that can't be connected, for example because its
+ * bridge doesn't exist. The change stays pending.
+ */
+async function checkBridges(context: NodeContext, { vmid, type, pending }: GuestConfig, worker: Worker) {
+  const key = Object.keys(pending).find((name) => type === 'qemu' && !hasBridge(context, name, pending[name] ?? null))
   if (key === undefined) return
 
   await worker.sleep(3)
@@ -221,7 +238,7 @@ async function checkBridges(place: NodeContext, { vmid, type, pending }: GuestCo
   throw badParams({ [key]: `hotplug problem - VM ${vmid} qmp command 'netdev_add' failed - ${script}\n` })
 }
 
-/** The configuration after the next start, which GET `config` returns. */
+/** Returns the configuration as it will be after the next start, which is what `GET …/config` returns by default. */
 export function withPending({ keys, pending }: GuestConfig): ConfigKeys {
   return Object.fromEntries(
     Object.entries({ ...keys, ...pending }).filter((entry): entry is [string, string | number] => entry[1] !== null),

@@ -1,10 +1,15 @@
 /**
- * Local disks of a guest that migrates: copied while it is stopped, mirrored by QEMU while it runs.
+ * Simulates moving a guest's local disks to the target node of a migration. Disks on shared storage stay where they
+ * are.
  *
- * A disk on shared storage stays where it is, but one on local storage needs a new volume on the target. The callers
- * run the steps in order: create and fill the copies, point the configuration at them, then delete the originals; after
- * an error they delete the copies instead. No data moves. A copy only takes the time of a gigabit link and writes
- * Proxmox's log lines.
+ * The VM and container migrations call these steps in order:
+ *
+ * 1. Create and fill the copies: `copyOffline`, or `createMirrors` and `mirrorOnline` for a running VM's attached
+ *    disks.
+ * 2. Point the configuration at the copies: `useCopies`.
+ * 3. Delete the originals: `deleteSources`. After an error, they call `deleteCopies` instead.
+ *
+ * No data is moved. A copy just takes as long as it would over a gigabit link, and writes Proxmox's log lines.
  */
 
 import { MIB, renderBytes } from '../../base/sizes.ts'
@@ -18,31 +23,32 @@ import { createVolume, discardVolumes, imageName } from '../storage/storage-volu
 import { editGuest } from './guest-configs.ts'
 import type { Migration } from './migration.ts'
 
+/** The throughput of a gigabit link. */
 export const BYTES_PER_SECOND = 112 * MIB
 
 export interface LocalDisk {
   key: string
   volid: string
-  /** The volume on the target. */
+  /** The volume on the target node, once it has been created. */
   copy?: FoundVolume
 }
 
 const onTarget = ({ place, target }: Migration): NodeContext => ({ sim: place.sim, node: target })
 
-/** Creates the volume on the target, with the same name if it is free there. */
+/** Creates the volume on the target node and stores it in `disk.copy`. Keeps the name if it is free there. */
 async function createCopy(migration: Migration, disk: LocalDisk, log = migration.log): Promise<FoundVolume> {
-  const targetPlace = onTarget(migration)
+  const targetContext = onTarget(migration)
   const { volume, entry: sourceStorage } = requireVolume(migration.place, disk.volid)
-  const entry = requireEnabledStorage(targetPlace, migration.mapping(sourceStorage.storage))
+  const entry = requireEnabledStorage(targetContext, migration.mapping(sourceStorage.storage))
   const { size, used = size, content } = volume
   const format = supportedFormat(entry, volume.format) ?? 'raw'
 
   const name = imageName(entry, migration.vmid, baseName(volume.name).replace(/\.\w+$/, ''), format)
-  const isFree = !findVolume(targetPlace, `${entry.storage}:${name}`)
+  const isFree = !findVolume(targetContext, `${entry.storage}:${name}`)
   if (!isFree) log(`file '${volumePath(entry, name)}' already exists - importing with a different name`)
 
   const request = { entry, vmid: migration.vmid, size, format, content, name: isFree ? name : undefined }
-  disk.copy = await createVolume(targetPlace, { log, sleep: migration.sleep }, request)
+  disk.copy = await createVolume(targetContext, { log, sleep: migration.sleep }, request)
 
   if (disk.copy.volume.used !== undefined) disk.copy.volume.used = used
   return disk.copy
@@ -81,7 +87,7 @@ const ddProgress = (bytes: number, seconds: number) =>
 const inDecimalUnits = (bytes: number) =>
   bytes < 1e9 ? `${Math.round(bytes / 1e6)} MB` : `${(bytes / 1e9).toFixed(1)} GB`
 
-/** The volumes are created when QEMU starts on the target. */
+/** Creates the target volumes for a live migration. Proxmox does this when it starts QEMU on the target node. */
 export async function createMirrors(migration: Migration, disks: LocalDisk[]) {
   for (const disk of disks) {
     await createCopy(migration, disk, () => {})
@@ -109,7 +115,7 @@ export function endMirrors({ log, task }: Migration, disks: LocalDisk[]) {
   log('stopping NBD storage migration server on target.')
 }
 
-/** Replaces the volumes in the configuration, also in pending changes and snapshots, by their copies. */
+/** Replaces the volumes with their copies throughout the configuration, including pending changes and snapshots. */
 export function useCopies({ place, vmid, running }: Migration, disks: LocalDisk[]) {
   const copies = new Map(disks.map(({ volid, copy }) => [volid, copy!]))
   editGuest(place, vmid, ({ keys, pending, snapshots }) => {
@@ -125,13 +131,13 @@ export function useCopies({ place, vmid, running }: Migration, disks: LocalDisk[
   })
 }
 
-/** Removes the copies from the target after an error. */
+/** Deletes the copies from the target node after an error. */
 export function deleteCopies(migration: Migration, disks: LocalDisk[]) {
   const copies = disks.flatMap(({ copy }) => copy?.volid ?? [])
   discardVolumes(onTarget(migration), copies, migration.log)
 }
 
-/** Removes the originals from the old node after the migration. */
+/** Deletes the originals from the source node after the migration. */
 export function deleteSources({ place, log }: Migration, disks: LocalDisk[]) {
   const volids = disks.map(({ volid }) => volid)
   discardVolumes(place, volids, log)

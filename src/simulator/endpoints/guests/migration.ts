@@ -1,8 +1,8 @@
 /**
- * Migrations of VMs and containers: the checks before the task, and what both tasks do alike.
+ * The parts that simulated VM and container migrations share: the checks before the task starts, and the `Migration`
+ * object that holds a running task's context.
  *
- * A `Migration` is the context of one task, whose `log` and `sleep` add Proxmox's timestamps and fail when the target
- * becomes unreachable. The phases themselves are in qemu/qemu-migration.ts and lxc/lxc-migration.ts.
+ * The phases of a migration are in `qemu/qemu-migration.ts` and `lxc/lxc-migration.ts`.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { readRules } from '../../ha/rules.ts'
@@ -12,7 +12,7 @@ import { canReach, type NodeContext, nodeByName, type SimNode } from '../../mode
 import { type Context, checkQuorum } from '../../requests/router.ts'
 import { formatDuration, type TaskHandle } from '../../system/tasks.ts'
 
-/** The storage on the target for a storage of this node. */
+/** Maps a storage on the source node to the storage to use on the target node. */
 type StorageMap = (storage: string) => string
 
 export interface MigrationOptions {
@@ -21,21 +21,26 @@ export interface MigrationOptions {
 }
 
 export interface Migration extends Required<MigrationOptions> {
+  /** The simulator and the source node. */
   place: NodeContext
   vmid: number
   target: SimNode
   task: TaskHandle
+  /** Whether the guest was running when the migration began. */
   running: boolean
-  /** Adds the time to the line. */
+  /** Writes a line to the task log, prefixed with a timestamp. */
   log(line: string): void
-  /** Throws if the nodes lose their connection. */
+  /** Waits, and then throws if the source node can no longer reach the target. */
   sleep(seconds: number): Promise<void>
   progress(percent: number): void
-  /** `duration 00:00:17` */
+  /** Formats the time since the migration began, such as `duration 00:00:17`. */
   duration(): string
 }
 
-/** A parameter like `targetstorage`: one storage for all disks, or pairs `from:to`. Without it, or with `1`, the storages stay the same. */
+/**
+ * Parses a parameter like `targetstorage`, a comma-separated list of `from:to` pairs and a default storage for all
+ * other disks. If the parameter is missing or `1`, every storage maps to itself.
+ */
 export function storageMap(text: string | undefined): StorageMap {
   if (text === undefined || text === '1') return (storage) => storage
 
@@ -61,6 +66,11 @@ export function requireTargetNode(ctx: Context): SimNode {
   return node
 }
 
+/**
+ * Returns how HA's resource affinity rules restrict a migration. `dependent` lists the services that must run on the
+ * same node as the guest, and `blockingOn(node)` lists those on `node` that must be kept apart from it. An empty list
+ * is returned as `undefined`.
+ */
 export function readHaConstraints({ config, vmid }: Context, type: GuestType) {
   const rules = readRules(config.ha)
   const sid = formatSid({ type, vmid })
@@ -102,13 +112,13 @@ export function newMigration(
   }
 }
 
-/** Logs the reason and returns the task's error. */
+/** Logs why the migration was aborted, and returns the error for the caller to throw. */
 export function abortMigration({ log, duration }: Migration, reason: string) {
   log(`ERROR: migration aborted (${duration()}): ${reason}`)
   return fail('migration aborted')
 }
 
-/** Logs in to the target with ssh, as Proxmox does first. */
+/** Simulates the SSH login to the target that starts every migration. Throws if the target is unreachable. */
 export async function connect(migration: Migration, guest: { type: GuestType; vmid: number }) {
   const { place, target, task, log } = migration
   if (!canReach(place.node, target)) {

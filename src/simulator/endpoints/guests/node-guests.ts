@@ -1,11 +1,13 @@
 /**
- * `startall` and `stopall`, which a node also runs when it boots and when it shuts down. Both end with OK whatever
- * happens to the guests: test/recordings/operations/all.jsonl.gz. Their order:
- * test/recordings/maintenance/shutdown.jsonl.gz.
+ * Simulates `startall` and `stopall`, which start or stop the guests of a node in their configured order. A node also
+ * runs them when it boots and shuts down. Both tasks succeed even if individual guests fail.
  *
- * A guest's option `startup`, such as `order=2,up=30,down=60`, gives its place in the order, the pause after its start
- * and its time to shut down. Guests with the same order form a group and are handled in parallel, each in a child task.
- * `stopall` takes the groups in reverse. Guests under high availability (HA) are left to HA.
+ * A guest's `startup` option, such as `order=2,up=30,down=60`, sets its position, the seconds to wait after starting
+ * it, and its shutdown timeout. Guests with the same order form a group and are handled in parallel, each in a child
+ * task. `stopall` goes through the groups in reverse. Guests under high availability (HA) are left to HA.
+ *
+ * The results are based on `test/recordings/operations/all.jsonl.gz`, and the order on
+ * `test/recordings/maintenance/shutdown.jsonl.gz`.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -24,7 +26,7 @@ export const routes: Routes = {
 }
 
 const DEFAULT_TIMEOUT_SECONDS = 180
-/** The pause after the start of a VM without `up`. */
+/** How long to wait after starting a VM whose `startup` option has no `up`. */
 const DEFAULT_VM_DELAY_SECONDS = 3
 const MAX_WORKERS = 8
 
@@ -32,12 +34,13 @@ type Owner = Pick<TaskRecord, 'user' | 'tokenid'> & { tag?: string }
 
 const BOOT_OWNER = { user: 'root@pam', tag: 'pve-guests' }
 
-/** A `startall` or `stopall` that runs. */
+/** The context of a running `startall` or `stopall` task. */
 interface Batch {
   place: NodeContext
   task: TaskHandle
+  /** The user that the child tasks run as. */
   owner: Owner
-  /** Empty: all guests of the node. */
+  /** The guests to handle. An empty list means all guests on the node. */
   vmids: number[]
 }
 
@@ -47,13 +50,13 @@ interface StopOptions {
 }
 
 function startAll(ctx: Context): Json {
-  const vmids = checkRights(ctx)
+  const vmids = readAuthorizedVmids(ctx)
   const scope = ctx.flag('force') ? 'all' : 'onboot'
   return ctx.task('startall', '', (task) => startInOrder({ place: ctx, task, owner: ownerOf(ctx), vmids }, scope))
 }
 
 function stopAll(ctx: Context): Json {
-  const vmids = checkRights(ctx)
+  const vmids = readAuthorizedVmids(ctx)
   const options = {
     timeoutSeconds: ctx.optNum('timeout') ?? DEFAULT_TIMEOUT_SECONDS,
     force: ctx.params['force-stop'] === undefined || ctx.flag('force-stop'),
@@ -63,8 +66,8 @@ function stopAll(ctx: Context): Json {
 
 const ownerOf = ({ auth }: Context): Owner => ({ user: auth.userid, tokenid: auth.tokenid })
 
-/** Returns the VMIDs that the call names. Throws without the right to start and stop the guests. */
-function checkRights(ctx: Context): number[] {
+/** Returns the VMIDs in the request. Throws unless the caller may start and stop those guests (or, if none, all). */
+function readAuthorizedVmids(ctx: Context): number[] {
   const vmids = ctx.list('vms').map(Number)
   if (vmids.length === 0) ctx.check('/', 'VM.PowerMgmt')
   for (const vmid of vmids) ctx.check(`/vms/${vmid}`, 'VM.PowerMgmt')
@@ -79,7 +82,10 @@ export function startGuestsAtBoot(place: NodeContext): void {
   )
 }
 
-/** Resolves when the task has ended, also by a power loss. A guest that does not react in time is killed. */
+/**
+ * Stops the guests because the node is shutting down, killing any that don't shut down in time. Resolves when the task
+ * has ended, even if a power loss ended it.
+ */
 export async function stopGuestsAtShutdown(place: NodeContext): Promise<void> {
   const { sim, node } = place
   const interrupted = node.tasks.filter((task) => isTaskRunning(task) && (isBootTask(task) || task.type === 'vzdump'))
@@ -88,7 +94,7 @@ export async function stopGuestsAtShutdown(place: NodeContext): Promise<void> {
   await new Promise<void>((resolve) => {
     startTask(sim, node, { type: 'stopall', ...BOOT_OWNER }, async (task) => {
       try {
-        // An interrupted backup must first unlock its guest.
+        // Give an interrupted backup time to unlock its guest.
         if (interrupted.length > 0) await task.sleep(1)
         const options = { timeoutSeconds: DEFAULT_TIMEOUT_SECONDS, force: true }
         await stopInOrder({ place, task, owner: BOOT_OWNER, vmids: [] }, options)
@@ -112,7 +118,9 @@ async function startInOrder(batch: Batch, scope: 'all' | 'onboot'): Promise<void
   for (const group of groupByOrder(guests)) await startGroup(batch, group)
 }
 
-/** A backup that ended with its node's power has left its lock. */
+/**
+ * Removes `backup` locks left behind by a backup that a power loss cut short. Does nothing while a backup is running.
+ */
 function removeBackupLocks({ place: { node }, task }: Batch): void {
   if (node.tasks.some((other) => other.type === 'vzdump' && isTaskRunning(other))) return
 
@@ -178,7 +186,7 @@ function chooseShutdown(place: NodeContext, { type, vmid }: GuestConfig, options
   return isPaused && options.force ? stopWorker(place, vmid) : shutdownWorker(place, vmid, options)
 }
 
-/** Templates and guests under HA are left out. */
+/** Returns the guests that the batch applies to, leaving out templates and guests under HA. */
 function selectGuests({ place: { node }, vmids }: Batch): GuestConfig[] {
   const config = getVisibleConfig(node)
   return guestsOn(config, node)
@@ -186,7 +194,7 @@ function selectGuests({ place: { node }, vmids }: Batch): GuestConfig[] {
     .filter((guest) => !guest.template && !isHaManaged(config, formatSid(guest)))
 }
 
-/** The groups as they start, each by ascending VMID. Guests without an order are the last group. */
+/** Groups the guests by their startup order, each group sorted by VMID. Guests without an order form the last group. */
 function groupByOrder(guests: GuestConfig[]): GuestConfig[][] {
   const groupsByOrder = new Map<number, GuestConfig[]>()
   for (const guest of guests.toSorted((a, b) => a.vmid - b.vmid)) {
@@ -198,15 +206,16 @@ function groupByOrder(guests: GuestConfig[]): GuestConfig[][] {
   return [...groupsByOrder].sort(([a], [b]) => a - b).map(([, group]) => group)
 }
 
-/** A number without a name is the order. */
-function readStartup({ keys }: GuestConfig, wanted: 'order' | 'up' | 'down'): number | undefined {
+/** Returns one field of the guest's `startup` option, if set. In `2,up=30`, the number without a name is the order. */
+function readStartup({ keys }: GuestConfig, field: 'order' | 'up' | 'down'): number | undefined {
   for (const part of String(keys.startup ?? '').split(',')) {
     const [, name = 'order', digits] = /^(?:(order|up|down)=)?(\d+)$/.exec(part) ?? []
-    if (name === wanted && digits !== undefined) return Number(digits)
+    if (name === field && digits !== undefined) return Number(digits)
   }
   return undefined
 }
 
+/** Returns how many child tasks may run at once: the `max_workers` option, or else a limit based on the CPU count. */
 function countWorkers(node: SimNode): number {
   const byCpus = Math.min(Math.max(1, node.hardware.cpus - 1), MAX_WORKERS)
   return Number(getVisibleConfig(node).options.max_workers ?? byCpus)
@@ -217,6 +226,7 @@ function startChild({ place, owner }: Batch, guest: GuestConfig, action: string,
   return startTask(place.sim, place.node, { type, id: String(guest.vmid), ...owner }, run)
 }
 
+/** Waits until fewer than `limit` child tasks are running. A limit of 1 waits for all of them to finish. */
 async function waitUntilFewerRun(parent: TaskHandle, children: TaskRecord[], limit: number): Promise<void> {
   while (children.filter(isTaskRunning).length >= limit) await parent.sleep(1)
 }

@@ -1,9 +1,9 @@
 /**
- * `/cluster/ha/groups`: replaced by rules in 9.0.
+ * Simulates the `/cluster/ha/groups` endpoints. A group lists the nodes, with priorities, on which high availability
+ * (HA) prefers to run its guests.
  *
- * A group lists the nodes, with priorities, on which high availability (HA) prefers to run its guests. On Proxmox VE 9
- * the calls still work as long as groups exist that have not been migrated. Otherwise even the list answers 500, which
- * is normal there.
+ * Proxmox VE 9.0 replaced groups with rules. There, these endpoints keep working as long as unmigrated groups exist.
+ * Otherwise they fail with status 500, even the list, which is normal for that version.
  */
 import { fail } from '../../base/fault.ts'
 import { groupsDigest } from '../../ha/config.ts'
@@ -13,37 +13,37 @@ import { hasOnlyRules } from './ha-resources.ts'
 import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {
-  'GET /cluster/ha/groups': list,
-  'POST /cluster/ha/groups': create,
-  'GET /cluster/ha/groups/{group}': read,
-  'PUT /cluster/ha/groups/{group}': update,
-  'DELETE /cluster/ha/groups/{group}': remove,
+  'GET /cluster/ha/groups': listGroups,
+  'POST /cluster/ha/groups': createGroup,
+  'GET /cluster/ha/groups/{group}': readGroup,
+  'PUT /cluster/ha/groups/{group}': updateGroup,
+  'DELETE /cluster/ha/groups/{group}': deleteGroup,
 }
 
 const OPTIONS: Options = { nodes: 'required', restricted: 'optional', nofailback: 'optional', comment: 'optional' }
 
-/** The groups; throws if they have been migrated to rules. */
-function groupsFor(ctx: Context, action: string) {
+/** Returns the groups, or throws an error that mentions `action` if they have been migrated to rules. */
+function requireGroups(ctx: Context, action: string) {
   if (hasOnlyRules(ctx)) throw fail(`cannot ${action}: ha groups have been migrated to rules`)
   return ctx.config.ha.groups
 }
 
-function show(ctx: Context, group: string) {
+function showGroup(ctx: Context, group: string) {
   const keys = requireEntry(ctx.config.ha.groups, group, `no such ha group '${group}'`)
   return { ...keys, group, type: 'group', digest: groupsDigest(ctx.config) }
 }
 
-function list(ctx: Context) {
-  return [...groupsFor(ctx, 'index groups').keys()].map((group) => show(ctx, group))
+function listGroups(ctx: Context) {
+  return [...requireGroups(ctx, 'index groups').keys()].map((group) => showGroup(ctx, group))
 }
 
-function read(ctx: Context) {
-  groupsFor(ctx, 'read group')
-  return show(ctx, ctx.str('group'))
+function readGroup(ctx: Context) {
+  requireGroups(ctx, 'read group')
+  return showGroup(ctx, ctx.str('group'))
 }
 
-function create(ctx: Context) {
-  const groups = groupsFor(ctx, 'create group')
+function createGroup(ctx: Context) {
+  const groups = requireGroups(ctx, 'create group')
   checkQuorum(ctx)
   const group = ctx.str('group')
   return withHaLock(ctx, 'create ha group failed: ', () => {
@@ -52,8 +52,8 @@ function create(ctx: Context) {
   })
 }
 
-function update(ctx: Context) {
-  const groups = groupsFor(ctx, 'update group')
+function updateGroup(ctx: Context) {
+  const groups = requireGroups(ctx, 'update group')
   const group = ctx.str('group')
   return withHaLock(ctx, 'update ha group failed: ', () => {
     checkDigest(ctx, groupsDigest(ctx.config))
@@ -62,18 +62,18 @@ function update(ctx: Context) {
   })
 }
 
-/** Proxmox does not write an empty comment to groups.cfg, so setting one removes the old comment. */
+/** Drops an empty comment. Proxmox doesn't write one to `groups.cfg`, so setting it removes the old comment. */
 function withoutEmptyComment(keys: ConfigKeys): ConfigKeys {
   const { comment, ...otherKeys } = keys
   return comment === '' ? otherKeys : keys
 }
 
-function remove(ctx: Context) {
-  const groups = groupsFor(ctx, 'delete group')
+function deleteGroup(ctx: Context) {
+  const groups = requireGroups(ctx, 'delete group')
   const group = ctx.str('group')
   return withHaLock(ctx, 'delete ha group failed: ', () => {
-    const user = [...ctx.config.ha.resources.values()].find(({ keys }) => keys.group === group)
-    if (user) throw fail(`ha group is used by service '${user.sid}'`)
+    const resourceInGroup = [...ctx.config.ha.resources.values()].find(({ keys }) => keys.group === group)
+    if (resourceInGroup) throw fail(`ha group is used by service '${resourceInGroup.sid}'`)
     groups.delete(group)
   })
 }

@@ -1,12 +1,13 @@
 /**
- * Status of high availability. Texts: Status.pm of pve-ha-manager, and test/recordings/ha.jsonl.gz.
+ * Simulates the endpoints that report the status of high availability (HA). The texts come from `Status.pm` in
+ * pve-ha-manager and from `test/recordings/ha.jsonl.gz`.
  *
- * The cluster resource manager (CRM, or "master") and the local resource manager (LRM) of each node write their state
- * into files in /etc/pve. These calls only present those files, and ask no daemon. So a dead daemon shows only as an
- * old timestamp, and a node without quorum answers 200 with outdated data.
+ * The cluster resource manager (CRM, or "master") and each node's local resource manager (LRM) write their state to
+ * files in `/etc/pve`. These endpoints only format those files and never query a daemon. So the only sign of a dead
+ * daemon is an old timestamp, and a node without quorum responds with status 200 and outdated data.
  *
- * A "service" is a guest that high availability (HA) manages. Its `crm_state` is the manager's own state, and its
- * `state` is the word that the web interface shows.
+ * A "service" is a guest that HA manages, identified by a `sid` such as `vm:100`. Its `crm_state` is the manager's
+ * internal state, and its `state` is the label that the web interface shows.
  */
 
 import type { Json } from '../../base/reply.ts'
@@ -31,9 +32,9 @@ export const routes: Routes = {
   'GET /cluster/ha/status/manager_status': managerStatus,
 }
 
-/** The age at which the timestamp of the cluster resource manager (CRM) or of a local one (LRM) is too old. */
+/** The age above which the timestamp of a CRM or LRM is considered stale. */
 const STALE_AFTER_SECONDS = 30
-/** How far the clock of such a manager may be ahead. */
+/** How far such a timestamp may be in the future before it is reported as time drift. */
 const MAX_DRIFT_SECONDS = 2
 
 function currentStatus(ctx: Context) {
@@ -44,6 +45,7 @@ function currentStatus(ctx: Context) {
   for (const node of Object.keys(manager.node_status).sort()) entries.push(lrmEntry(ctx, node))
 
   const managedSids = Object.keys(manager.service_status ?? {}).sort()
+  // These resources are configured, but the manager hasn't picked them up yet.
   const queuedSids = [...ctx.config.ha.resources.keys()].filter((sid) => !managedSids.includes(sid)).sort()
   for (const sid of [...managedSids, ...queuedSids]) entries.push(serviceEntry(ctx, sid))
   return entries
@@ -58,7 +60,7 @@ function quorumEntry(ctx: Context) {
 const isFresh = (ctx: Context, timestamp: number | undefined) =>
   timestamp !== undefined && ctx.now - timestamp <= STALE_AFTER_SECONDS && timestamp - ctx.now <= MAX_DRIFT_SECONDS
 
-/** Older releases cannot disarm HA. */
+/** Returns the disarm state, or `undefined` if HA isn't disarmed. Releases before Proxmox VE 9 can't disarm it. */
 const findDisarmState = (ctx: Context) => (runsPve9(ctx) ? ctx.config.ha.manager.disarm : undefined)
 
 function masterEntry(ctx: Context) {
@@ -75,14 +77,16 @@ function masterEntry(ctx: Context) {
 
 const STALE_TEXT = 'old timestamp - dead?'
 
+/** Returns the `fresh` or `stale` text depending on the timestamp's age, or a warning if it is in the future. */
 function describeAge(ctx: Context, timestamp: number, texts: { fresh: string; stale: string }) {
   if (timestamp - ctx.now > MAX_DRIFT_SECONDS) return 'detected time drift!'
   return ctx.now - timestamp > STALE_AFTER_SECONDS ? texts.stale : texts.fresh
 }
 
-/** As Perl prints a local time: `Sun Nov 22 21:18:12 2026`. */
+/** Formats a Unix timestamp like Perl's `localtime`, but in UTC: `Sun Nov 22 21:18:12 2026`. */
 export function localtime(seconds: number) {
   const utc = new Date(seconds * 1000).toUTCString()
+  // Take apart a string such as `Sun, 22 Nov 2026 21:18:12 GMT`.
   const [, day = '', date = '', month = '', year = '', time = ''] = /^(\w+), (\d+) (\w+) (\d+) ([\d:]+)/.exec(utc) ?? []
   return `${day} ${month} ${String(Number(date)).padStart(2)} ${time} ${year}`
 }
@@ -129,6 +133,7 @@ function lrmWatchdog(ctx: Context, lrm: HaLrmStatus) {
   return hasLock && isFresh(ctx, lrm.timestamp) ? 'active' : 'standby'
 }
 
+/** Returns whether the node has services that keep its LRM from being idle. */
 function hasServices(ctx: Context, node: string) {
   const services = Object.values(ctx.config.ha.manager.service_status ?? {})
   if (runsPve9(ctx)) return services.some((service) => needsAgent(service, node))
@@ -167,7 +172,7 @@ function resourceDefaults(ctx: Context, resource: HaResource) {
   }
 }
 
-/** The state in the web interface. The first rule that matches wins. */
+/** Returns the service's state as the web interface shows it. The first matching rule wins. */
 function verboseState(ctx: Context, sid: string, resource: HaResource | undefined, service: HaService | undefined) {
   if (!resource) return 'deleting'
   const requested = requestedState(resource)
