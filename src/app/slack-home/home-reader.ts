@@ -1,10 +1,10 @@
 /**
- * Reads what a person sees in the Home tab of Quorum's Slack app: the status of each cluster, open incidents, and the
- * orders (commands that were planned but not yet agreed) that wait for their confirmation or approval.
+ * Collects what a user sees in the Home tab of Quorum's Slack app: the status of each cluster, the open incidents, and
+ * the requests (orders) that are waiting for this user's confirmation or approval.
  *
- * The tab has no rules of its own about who may see what. It runs the checks of the `status` command and of the
- * buttons, as if the person had used them, and leaves out what is refused. For the status they have the rights that
- * they have in a direct message.
+ * The tab has no permission rules of its own. Instead we act as if the user had typed `status` or clicked a request's
+ * button, run the same checks, and leave out whatever is rejected. For the status, the user has the same rights as in a
+ * direct message.
  */
 import { AnswerCache } from '../../chat/answer-cache.ts'
 import type { GetCardStyle } from '../../chat/cards.ts'
@@ -39,11 +39,11 @@ import { waitLimitsMs } from '../../proxmox/http/time-limits.ts'
 import { errorMessage } from '../../syntax/error-message.ts'
 import type { Runtime } from '../runtime.ts'
 
-/** However many people open the tab, a cluster is read this often for each language and role. */
+/** How long a cluster's status is cached for each language and role, so that more viewers don't mean more requests. */
 const statusFreshMs = 15_000
 const maxIncidents = 100
 
-interface Person extends Locale {
+interface Viewer extends Locale {
   identity: Identity
 }
 
@@ -54,7 +54,7 @@ interface Status {
 
 const isInSlack = (target: Target): boolean => target.startsWith('slack:')
 
-/** Turns a refusal into no result, and lets other errors through. */
+/** Returns the promise's result, or `undefined` if it rejects with a `UserError`. Other errors are rethrown. */
 async function unlessRefused<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work
@@ -66,7 +66,7 @@ async function unlessRefused<T>(work: Promise<T>): Promise<T | undefined> {
 
 export class HomeReader {
   readonly #services: DispatchServices
-  /** For roles that are limited to pools, which are checked against the cluster. */
+  /** The services with cached Proxmox clients. Checking a role that is limited to pools has to query the cluster. */
   readonly #cachedServices: DispatchServices
   readonly #runtime: Runtime
   readonly #getCardStyle: GetCardStyle
@@ -90,25 +90,27 @@ export class HomeReader {
 
   read: ReadHome = async ({ identity, locales }) => {
     const services = this.#services
+    // A target equal to the user's own identity stands for a direct message with them.
     const locale = await readLocale({ identity, target: identity, locales }, services)
-    const look = this.#getCardStyle({ target: identity, language: locale.language })
+    const style = this.#getCardStyle({ target: identity, language: locale.language })
     const updated = timestampMarkup(services.now(), locale)
 
     try {
       const clusters = await knownClusters({ identity, target: identity }, services)
-      if (clusters.length === 0) return { look, updated, content: 'no-role' }
+      if (clusters.length === 0) return { look: style, updated, content: 'no-role' }
 
       const { content, readAt } = await this.#readContent(clusters, { identity, ...locale })
-      return { look, updated: timestampMarkup(readAt, locale), content }
+      return { look: style, updated: timestampMarkup(readAt, locale), content }
     } catch (error) {
       services.report(error, { view: 'home' })
-      return { look, updated, content: 'unreadable' }
+      return { look: style, updated, content: 'unreadable' }
     }
   }
 
-  async #readContent(names: readonly string[], person: Person): Promise<{ content: HomeContent; readAt: number }> {
+  async #readContent(names: readonly string[], person: Viewer): Promise<{ content: HomeContent; readAt: number }> {
     const statuses = await Promise.all(names.map((name) => this.#readStatus(name, person)))
     const clusters = names.flatMap((name, index) => (statuses[index] ? { name, status: statuses[index].message } : []))
+    // The tab's timestamp is that of its oldest status.
     const readAt = Math.min(this.#services.now(), ...statuses.flatMap((status) => status?.readAt ?? []))
 
     const content: HomeContent = { clusters, waiting: await this.#readWaiting(person) }
@@ -116,27 +118,31 @@ export class HomeReader {
     return { content, readAt }
   }
 
-  /** Reads the answer of `status`, if this person may ask for it. */
-  async #readStatus(cluster: string, { identity, ...locale }: Person): Promise<Status | undefined> {
+  /** Returns the output of `status` for the cluster, or `undefined` if this user may not run that command. */
+  async #readStatus(cluster: string, { identity, ...locale }: Viewer): Promise<Status | undefined> {
     const services = this.#services
-    const typed = { event: 'home', identity, target: identity, text: `status cluster:${cluster}`, locales: [] }
-    const order = await unlessRefused(readOrder(typed, locale, services))
+    const typedCommand = { event: 'home', identity, target: identity, text: `status cluster:${cluster}`, locales: [] }
+    const order = await unlessRefused(readOrder(typedCommand, locale, services))
     if (!order) return undefined
 
-    // What `withLead` puts above the answer is not cached, so that a power cut shows at once.
+    // Add urgent notices (`withLead`) after the cache, so that a power cut shows up immediately.
     const status = await this.#readCachedStatus(order, locale)
     const message = await withLead(status.message, order, services)
     return { ...status, message: { ...message, state: forPeople(message).state } }
   }
 
+  /**
+   * Returns the status from the cache or the cluster. If the cluster doesn't respond in time, returns a notice that it
+   * has been shut down on purpose or, failing that, a message that it isn't responding.
+   */
   async #readCachedStatus(order: Order, locale: Locale): Promise<Status> {
     const services = this.#services
     const { cluster } = order
     const rights = await requesterRights(order, services)
     const key = JSON.stringify([cluster, locale, rights])
-    const reading = this.#statuses.get(key, () => this.#askStatus(order))
+    const statusPromise = this.#statuses.get(key, () => this.#runStatusCommand(order))
     const status = await bestEffort(
-      services.clusters.get(cluster).pace.within('routine', () => reading),
+      services.clusters.get(cluster).pace.within('routine', () => statusPromise),
       'the tab says that the cluster does not answer',
     )
     if (status && !isNoAnswer(status.message.error?.code)) return status
@@ -148,8 +154,10 @@ export class HomeReader {
     return status ?? { message: { title, state: 'stale' }, readAt: services.now() }
   }
 
-  /** A failure is returned as a message, so that it is cached like an answer. */
-  async #askStatus(order: Order): Promise<Status> {
+  /**
+   * Runs the `status` command. A failure is returned as an error message, so that it is cached like a normal result.
+   */
+  async #runStatusCommand(order: Order): Promise<Status> {
     const services = this.#services
     const readAt = services.now()
     try {
@@ -166,12 +174,14 @@ export class HomeReader {
     }
   }
 
-  async #readIncidents(clusters: HomeContent['clusters'], person: Person): Promise<HomeEntry[]> {
+  /** Lists the clusters' open incidents, each with the location of its Slack message if the user may see one. */
+  async #readIncidents(clusters: HomeContent['clusters'], person: Viewer): Promise<HomeEntry[]> {
     const { incidents, strings, access, channels } = this.#services
     const context = createRenderContext(strings, access, person)
     const entries: HomeEntry[] = []
 
     for (const { name: cluster } of clusters) {
+      // Find a Slack channel of this cluster in which the user has at least the viewer role.
       const channel = await findAsync(channels.posts(cluster).filter(isInSlack), async (channel) =>
         isRoleAtLeast(await access.roleOf(person.identity, { cluster, channel }), 'viewer'),
       )
@@ -194,45 +204,52 @@ export class HomeReader {
     return entries
   }
 
-  /** The confirmations and approvals that this person can give, the most urgent first. */
-  async #readWaiting(person: Person): Promise<HomeEntry[]> {
+  /** Lists the requests that this user can confirm or approve, starting with the one that expires first. */
+  async #readWaiting(person: Viewer): Promise<HomeEntry[]> {
     const { requestRedis, prefix } = this.#runtime
     const { pendingOrders, catalogue, now } = this.#services
-    const open: PendingOrder[] = []
+    const openOrders: PendingOrder[] = []
 
     for await (const { id } of scanKeys(requestRedis, `${prefix}:pending:`, 'hash')) {
       const pending = await pendingOrders.find(id)
       if (!pending || pending.kind === 'form' || pending.expiresAt < now()) continue
-      if (catalogue.get(pending.order.path)) open.push(pending)
+      if (catalogue.get(pending.order.path)) openOrders.push(pending)
     }
 
-    open.sort((a, b) => a.expiresAt - b.expiresAt)
-    const entries = await Promise.all(open.map((pending) => this.#describeWaiting(pending, person)))
+    openOrders.sort((a, b) => a.expiresAt - b.expiresAt)
+    const entries = await Promise.all(openOrders.map((pending) => this.#describeWaiting(pending, person)))
     return entries.filter((entry) => entry !== undefined)
   }
 
-  /** Describes an order, if it waits for this person. */
-  async #describeWaiting(pending: PendingOrder, person: Person): Promise<HomeEntry | undefined> {
+  /**
+   * Returns the entry for a pending request, or `undefined` if this user can't decide on it or has already approved it.
+   */
+  async #describeWaiting(pending: PendingOrder, person: Viewer): Promise<HomeEntry | undefined> {
     const { access } = this.#services
     const { order, kind, solo, approvedBy, expiresAt } = pending
     const { identity, language } = person
+    // With `solo`, nobody else could approve, so the requester confirms a second time instead.
     const action = kind === 'approve' && !solo ? 'approve' : 'confirm'
     if (approvedBy.some((approver) => access.samePerson(approver, identity))) return undefined
 
+    // Simulates a click on the button in `target`, and returns whether it would be accepted.
     const mayDecideIn = async (target: Target): Promise<boolean> => {
       const click: Click = { event: 'home', identity, target, card: order.card, action, locales: [] }
       const checking = checkDecider(click, pending, language, this.#cachedServices)
       return (await unlessRefused(checking.then(() => true))) === true
     }
+    // We can only link to a message that is in Slack, and not in another user's direct messages.
     const isReachable = ({ target, requester }: Order): boolean =>
       isInSlack(target) && (requester === identity || !isDirectMessage({ identity: requester, target }))
 
+    // An approval request is also copied to the cluster's other channels. Find a Slack message on which this user may
+    // click. Without one, we still list the request if their role in a direct message allows the decision.
     const shownOrders = action === 'approve' ? [order, ...listCopies(pending, this.#services)] : [order]
-    const inSlack = await findAsync(shownOrders.filter(isReachable), ({ target }) => mayDecideIn(target))
-    if (!inSlack && !(await mayDecideIn(identity))) return undefined
+    const slackOrder = await findAsync(shownOrders.filter(isReachable), ({ target }) => mayDecideIn(target))
+    if (!slackOrder && !(await mayDecideIn(identity))) return undefined
 
-    const card = await this.#runtime.cards.get((inSlack ?? order).card)
-    // A plan has its title in one language only.
+    const card = await this.#runtime.cards.get((slackOrder ?? order).card)
+    // The stored title is in one language only. If that isn't the user's language, show the command line instead.
     const title = card?.language === language ? card.message.title : redact(shortTitle(order.line))
     const values = {
       who: card?.message.request?.by ?? access.nameOf(order.requester),
@@ -241,8 +258,8 @@ export class HomeReader {
     const sentences = [
       interpolate(translate(action === 'approve' ? 'awaitsApproval' : 'awaitsConfirmation', [language]), values),
     ]
-    if (!inSlack) sentences.push(translate('cardElsewhere', [language]))
-    return { message: { title, state: 'waiting', text: sentences.join(' ') }, posted: inSlack && card?.posted }
+    if (!slackOrder) sentences.push(translate('cardElsewhere', [language]))
+    return { message: { title, state: 'waiting', text: sentences.join(' ') }, posted: slackOrder && card?.posted }
   }
 }
 

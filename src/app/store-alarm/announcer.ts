@@ -1,11 +1,12 @@
 /**
- * Sends the notices of the alarm that Redis takes no writes. They bypass the outbox, which is in Redis.
+ * Sends the notices of the alarm that we raise when Redis stops accepting writes.
  *
- * This file therefore does the outbox's work in memory: it tries each recipient until the notice arrives, is refused
- * permanently, or is no longer true. The bot supplies the deliveries to chats, and a worker those to phones and the
- * pager.
+ * Normal messages go through an outbox in Redis, which isn't available now. So this file does the outbox's work in
+ * memory: it retries each recipient until the notice is delivered, permanently rejected, or no longer true. The caller
+ * supplies the actual deliveries. The bot sends to chats, and a worker to phones and the pager.
  *
- * A restart forgets the retries but not the open alerts, so their end still reaches the people who were woken.
+ * A restart loses the pending retries, but the open alerts are saved on disk. The all-clear therefore still reaches the
+ * people who were alerted.
  */
 import { backoffMs } from '../../core/backoff.ts'
 import { Gone } from '../../core/cards/sending.ts'
@@ -19,30 +20,34 @@ import type { AlarmMemory, Contact, OpenAlert } from './memory.ts'
 import { describeNotice } from './notice-cards.ts'
 import type { Notice } from './store-outage.ts'
 
+/** A notice together with its recipients, ready to be delivered. */
 export interface Announcement {
-  /** The same in every process, so that platforms can recognize a second copy. */
+  /** The same in every process, so that the receiving platforms can detect duplicates. */
   id: string
-  /** Without one, it concerns all clusters. */
+  /** Undefined if the notice concerns all clusters. */
   cluster: string | undefined
-  /** An alert wakes people. Any other notice ends the alerts in `ended`. */
+  /** Whether this is an alert that should wake people up. Any other notice resolves the alerts in `ended`. */
   isAlert: boolean
   ended: readonly OpenAlert[]
   contacts: readonly Contact[]
+  /** Whether this process is the primary sender or a standby. */
   turn: AlarmMemory['turn']
   messageIn(language: Language): Message
 }
 
+/** One way of sending an announcement, such as to one chat channel or one phone. */
 export interface Delivery {
-  /** For the log. */
+  /** Describes the recipient in log messages. */
   to: string
+  /** How long to wait before the first attempt. */
   delayMs?: number
   send(): Promise<unknown>
 }
 
-/** Lists the deliveries that one kind of process can make with its secrets. */
+/** Returns the deliveries that this kind of process (bot or worker) has the secrets for. */
 export type ListDeliveries = (announcement: Announcement) => Delivery[]
 
-/** Pushover asks for this pause after a failure. */
+/** The minimum delay before a retry, as requested by Pushover. */
 const minRetryDelayMs = 5000
 
 export class Announcer {
@@ -57,6 +62,7 @@ export class Announcer {
     this.#listDeliveries = listDeliveries
   }
 
+  /** Updates the list of open alerts, and starts delivering the notice in the background. */
   announce(notice: Notice): void {
     const announcement = this.#toAnnouncement(notice)
     const { id, isAlert, ended, contacts } = announcement
@@ -66,7 +72,8 @@ export class Announcer {
     if (isAlert) alerts.push({ id, contact: contacts[0] })
     this.#memory.setAlerts(alerts)
 
-    // What no longer holds must not arrive late, least of all "shut down by hand".
+    // Cancel the retries of the alerts that have ended. An outdated "shut down by hand" in particular must not arrive
+    // late.
     for (const alert of ended) this.#sendingById.get(alert.id)?.abort()
 
     const sending = new AbortController()
@@ -82,14 +89,17 @@ export class Announcer {
   #toAnnouncement(notice: Notice): Announcement {
     const { recordCrypto, nodes } = this.#runtime
     const { outageId, alerts, turn } = this.#memory
+    // `cut` numbers a cluster's power cuts. With the outage ID, it gives each notice an ID that all processes agree on.
     const { cluster, cut } = 'cluster' in notice ? notice : { cluster: undefined, cut: 0 }
     const idOf = (kind: Notice['kind']): string => recordCrypto.name([outageId, kind, cluster ?? '', cut])
 
+    // The recovery of Redis ends all alerts, while the return of power only ends the alert for that power cut.
     let ended: OpenAlert[] = []
     if (notice.kind === 'stores-again') ended = alerts
     if (notice.kind === 'on-mains') ended = alerts.filter(({ id }) => id === idOf('on-battery'))
 
-    // The end goes to those who were woken, also after a handoff.
+    // An alert goes to whoever is on call now. The all-clear goes to the people who were alerted, even after a shift
+    // change.
     const isAlert = notice.kind === 'cannot-store' || notice.kind === 'on-battery'
     const people = isAlert ? [this.#memory.findOncall()] : ended.map(({ contact }) => contact)
     const contactsByPerson = new Map(

@@ -1,6 +1,13 @@
 /**
- * What the alarm needs from Redis, read while Redis works: who is on call, and an id that all processes give the next
- * outage. A copy in the data folder serves a process that starts during the outage.
+ * Keeps the data that we need to raise the alarm when Redis stops accepting writes. We can't count on Redis by then, so
+ * we read it in advance:
+ *
+ * - who is on call, and how to reach them
+ * - an ID for the next outage, which all processes share so that their notices can be deduplicated
+ * - whether this process or another one should send the notices
+ *
+ * The contacts, the ID and the open alerts are also saved in the data folder, for a process that starts during an
+ * outage.
  */
 import { randomUUID } from 'node:crypto'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -22,19 +29,25 @@ const factsSchema = z.object({
   rotation: z.custom<WeeklyRotation>().optional(),
   swaps: z.array(z.custom<Swap>()),
   contacts: z.array(contactSchema),
-  /** The alerts that were raised and have not ended. */
+  /** The alerts that have been raised and not yet resolved. */
   alerts: z.array(z.object({ id: z.string(), contact: contactSchema.optional() })),
 })
 type Facts = z.output<typeof factsSchema>
 export type OpenAlert = Facts['alerts'][number]
 
-/** The id expires in every outage that is long enough to be announced, so the next outage has another. */
+/**
+ * The TTL of the shared outage ID. It expires during any outage that lasts long enough to be announced, so the next
+ * outage gets a new ID.
+ */
 const outageIdLifetimeMs = 15_000
+/** The TTL of the lease that makes a process the primary sender. */
 const leaseMs = 6000
 
 /**
- * Renews the id and the lease.
- * KEYS id lease; ARGV newId usedId process takesLease. Returns the id and the holder.
+ * Renews the shared outage ID and the sender lease, and returns the ID and the lease's holder. The ID is replaced if it
+ * is missing or already used. The caller gets the lease if it is free or `takesLease` is `true`.
+ *
+ * KEYS: id, lease. ARGV: newId, usedId, process, takesLease.
  */
 const agreeScript = `
 local id, holder = unpack(redis.call('MGET', KEYS[1], KEYS[2]))
@@ -45,7 +58,10 @@ if holder == ARGV[3] then redis.call('SET', KEYS[2], holder, 'PX', ${leaseMs}) e
 return {id, holder}`
 
 export class AlarmMemory {
-  /** Of the processes of a group, the `first` one sends the notices. The others are its standbys. */
+  /**
+   * `first` if this process holds its group's lease and so sends the notices, `standby` if another one does, and
+   * `unknown` until we have asked Redis.
+   */
   turn: 'first' | 'standby' | 'unknown' = 'unknown'
   readonly #runtime: Runtime
   readonly #role: 'bot' | 'worker'
@@ -54,15 +70,18 @@ export class AlarmMemory {
   readonly #recipients: ReturnType<typeof openRecipients>
   #facts: Facts
   #savedJson = ''
+  /** The ID of the last outage that ended, which must not be used again. */
   #usedId = ''
 
+  /** `path` is the file in which the data is saved. If it is undefined, the data is only kept in memory. */
   constructor(runtime: Runtime, { role, path }: { role: 'bot' | 'worker'; path: string | undefined }) {
-    const failingFast = { ...runtime, queueRedis: runtime.requestRedis }
+    // Use the connection whose requests fail immediately instead of waiting for Redis to come back.
+    const failFastRuntime = { ...runtime, queueRedis: runtime.requestRedis }
     this.#runtime = runtime
     this.#role = role
     this.#path = path
-    this.#oncall = openOncall(failingFast)
-    this.#recipients = openRecipients(failingFast)
+    this.#oncall = openOncall(failFastRuntime)
+    this.#recipients = openRecipients(failFastRuntime)
 
     const { rotation } = runtime.config.oncall
     this.#facts = readFacts(path) ?? { outageId: randomUUID(), rotation, swaps: [], contacts: [], alerts: [] }
@@ -85,10 +104,12 @@ export class AlarmMemory {
     this.#update({ outageId: randomUUID() })
   }
 
+  /** Synchronizes the outage ID with the other processes, and updates `turn`. */
   async agreeWithOthers(): Promise<void> {
     const { requestRedis, prefix, process } = this.#runtime
-    // A worker cannot see what another has sent, so a standby is silent. Hence one speaks on each machine, which can fail
-    // together with Redis, and a new one takes the lease from the worker that it may have replaced.
+    // A worker can't see what another has sent, so standby workers stay silent. But the primary's machine may fail
+    // together with Redis, so each machine has its own primary. A newly started worker takes over the lease, because it
+    // may have replaced the previous holder.
     const group = this.#role === 'bot' ? 'bot' : `worker-${hostname()}`
     const takesLease = this.#role === 'worker' && this.turn === 'unknown'
 
@@ -100,6 +121,7 @@ export class AlarmMemory {
     this.#update({ outageId })
   }
 
+  /** Refreshes the rotation, its shift swaps, and the accounts and language of everyone in it. */
   async readPeople(): Promise<void> {
     const swaps = await this.#oncall.swaps()
     const { rotation } = this.#oncall.plan
@@ -112,7 +134,9 @@ export class AlarmMemory {
     this.#update({ swaps, rotation, contacts: await Promise.all((rotation?.everyone ?? []).map(readContact)) })
   }
 
-  /** The person on call now, or the next in the rotation who can be reached. */
+  /**
+   * Returns the person on call or, if they have no chat account or push service, the next one in the rotation who does.
+   */
   findOncall(): Contact | undefined {
     const { config, now } = this.#runtime
     const { rotation, swaps, contacts } = this.#facts
@@ -126,15 +150,17 @@ export class AlarmMemory {
     return undefined
   }
 
+  /** Applies the change and saves the file if anything differs. A failure to save is only logged. */
   #update(change: Partial<Facts>): void {
     this.#facts = { ...this.#facts, ...change }
     const json = JSON.stringify(this.#facts)
     if (this.#path === undefined || json === this.#savedJson) return
 
     try {
-      const draft = `${this.#path}.${process.pid}.draft`
-      writeFileSync(draft, json, { mode: 0o600 })
-      renameSync(draft, this.#path)
+      // Write a temporary file and rename it, so that a crash can't leave a partial file.
+      const tempPath = `${this.#path}.${process.pid}.draft`
+      writeFileSync(tempPath, json, { mode: 0o600 })
+      renameSync(tempPath, this.#path)
       this.#savedJson = json
     } catch (error) {
       this.#runtime.log.warn({ error: (error as Error).message }, 'the contacts for an outage of Redis were not saved')
@@ -148,7 +174,7 @@ function readFacts(path: string | undefined): Facts | undefined {
   try {
     return factsSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch {
-    // Without the file, quorum.yaml says who is on call.
+    // If the file is missing or invalid, the caller falls back to the rotation in `quorum.yaml`.
     return undefined
   }
 }

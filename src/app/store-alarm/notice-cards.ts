@@ -1,9 +1,9 @@
 /**
- * The cards of the alarm that Redis takes no writes. They have no buttons, because a click could not be stored.
+ * Builds the chat messages for the alarm that we raise when Redis stops accepting writes. They have no buttons, because
+ * we couldn't store a click.
  *
- * Without Redis, Quorum cannot shut a cluster down in a power cut. That card therefore lists the shell lines with which
- * a person does it. They begin with the guests under HA, Proxmox's service that restarts the guests of a failed node
- * elsewhere.
+ * Without Redis, Quorum can't shut a cluster down during a power cut. The on-battery message therefore lists the shell
+ * commands with which an admin can do it by hand.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
@@ -108,8 +108,12 @@ const texts = defineTexts({
 })
 
 /**
- * These lines need no reading of the cluster, and contain nobody's text. HA's guests stop first, because a node that loses
- * quorum with one of them active is reset. `ha-manager status` prints `service vm:100 (pve1, started)`.
+ * The commands for a manual shutdown and for the next boot, in order. They are fixed strings, so they need no data from
+ * the cluster and contain no user input.
+ *
+ * HA guests are stopped first, because a node that loses quorum while running one is reset. `stopHa` picks the active
+ * services from `ha-manager status`, which prints lines like `service vm:100 (pve1, started)`, and saves their IDs in
+ * `/root/ha-stopped` for `restoreHa`.
  */
 const shellLines: Record<keyof typeof en.steps, string> = {
   stopHa:

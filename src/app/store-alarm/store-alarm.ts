@@ -1,7 +1,13 @@
 /**
- * Tells people when Redis takes no writes. Every other message goes through Redis, so Quorum would fall silent, which looks
- * like good news. Each bot and worker probes Redis and uses the ways for which it has the secrets. The alarm only speaks:
- * without a journal, a change in Proxmox could be sent twice, and could not be put back.
+ * Raises an alarm when Redis stops accepting writes. All other messages go through Redis, so Quorum would otherwise
+ * just go silent, and users would assume that all is well.
+ *
+ * Every bot and worker tries a write every two seconds, and sends the alarm through the channels that it has the
+ * secrets for. The work is split between three classes: `StoreOutage` decides what to announce, `AlarmMemory` knows who
+ * is on call, and `Announcer` delivers the notices.
+ *
+ * The alarm only sends messages and never changes a cluster. Without the record of writes that we keep in Redis, a
+ * change in Proxmox could be sent twice and couldn't be undone.
  */
 import { join } from 'node:path'
 import { bestEffort } from '../../core/observed.ts'
@@ -32,12 +38,12 @@ export class StoreAlarm {
   readonly #outage = new StoreOutage()
   readonly #stopping = new AbortController()
   #probedAtMs = steadyNow()
-  /** Until then the data may belong to another key or format, and is left alone. */
+  /** Whether `loadStore` has succeeded. Until then we don't touch the data, which may use another key or format. */
   #isStoreLoaded = false
 
   constructor(runtime: Runtime, options: AlarmOptions) {
     const { role, environment, listDeliveries } = options
-    // Each lab begins with an empty store.
+    // Don't save anything for `quorum lab`, which always starts with an empty store.
     const path = runtime.labTime ? undefined : join(environment.dataDir, `alarm-${runtime.prefix}-${role}.json`)
 
     this.#runtime = runtime
@@ -45,6 +51,7 @@ export class StoreAlarm {
     this.#power = openPower(runtime)
     this.#memory = new AlarmMemory(runtime, { role, path })
     this.#announcer = new Announcer(runtime, this.#memory, listDeliveries)
+    // Saved open alerts mean that we restarted during an announced outage, whose end still has to be announced.
     if (this.#memory.alerts.length > 0) this.#outage.state = 'announced'
   }
 
@@ -53,12 +60,14 @@ export class StoreAlarm {
   }
 
   /**
-   * Starts to probe, and then waits for Redis, so that a start during an outage is announced too.
-   * @throws StoreRefused, after it has closed the runtime
+   * Starts probing, and then waits until the data in Redis can be loaded. Probing comes first so that an outage is
+   * announced even if we start in the middle of it.
+   *
+   * @throws StoreRefused if the store can't be used. The runtime is closed first.
    */
   async startAndLoadStore(): Promise<void> {
     const { signal } = this.#stopping
-    // The first probe waits, since the connection is still being opened.
+    // Delay the first probe, because the connection is still being opened.
     this.#runtime.loops.start({ name: 'store-alarm', intervalMs: probeIntervalMs, startDelayMs: probeIntervalMs }, () =>
       this.#check(),
     )
@@ -68,6 +77,7 @@ export class StoreAlarm {
         await loadStore(this.#runtime, this.#options)
         this.#isStoreLoaded = true
       } catch (error) {
+        // Retry if Redis is rejecting writes. Any other error is fatal.
         if (!findWriteRefusal(String(error))) {
           this.stop()
           await this.#runtime.close()
@@ -78,7 +88,7 @@ export class StoreAlarm {
     }
 
     await waitUntilConnected(this.#runtime.requestRedis)
-    await this.#remember()
+    await this.#refreshMemory()
   }
 
   async waitUntilWritable(): Promise<void> {
@@ -91,17 +101,19 @@ export class StoreAlarm {
     this.#announcer.stop()
   }
 
+  /** Probes Redis once, and announces whatever has changed. */
   async #check(): Promise<void> {
     const { requestRedis, prefix, config } = this.#runtime
     const result = await probeWrite(requestRedis, prefix)
     const notices = this.#outage.takeProbe(result, steadyNow() - this.#probedAtMs)
     this.#probedAtMs = steadyNow()
 
+    // While Redis is failing, also read each cluster's UPS so that we can warn about a power cut.
     if (result !== 'writable') {
-      const ofClusters = config.clusters.map(async (cluster) =>
+      const upsNotices = config.clusters.map(async (cluster) =>
         this.#outage.takeUps(cluster.name, await this.#power.readRawUps(cluster.name)),
       )
-      notices.push(...(await Promise.all(ofClusters)).flat())
+      notices.push(...(await Promise.all(upsNotices)).flat())
     }
     if (this.#stopping.signal.aborted) return
 
@@ -109,12 +121,13 @@ export class StoreAlarm {
       this.#announcer.announce(notice)
       if (notice.kind === 'stores-again') this.#memory.endOutage()
     }
-    if (result === 'writable' && this.#isStoreLoaded) await this.#remember()
+    if (result === 'writable' && this.#isStoreLoaded) await this.#refreshMemory()
   }
 
-  async #remember(): Promise<void> {
+  /** Refreshes the data that we will need during an outage. If that fails, the previous data is kept. */
+  async #refreshMemory(): Promise<void> {
     const why = 'what was read before stays in place, and the next probe shows the fault'
-    // An outage keeps its id until its end is announced.
+    // Keep the outage's ID until its end has been announced.
     if (this.#outage.state !== 'announced') await bestEffort(this.#memory.agreeWithOthers(), why)
     await bestEffort(this.#memory.readPeople(), why)
   }

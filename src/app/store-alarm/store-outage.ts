@@ -1,44 +1,57 @@
 /**
- * Decides what people hear while Redis takes no writes. It is given the result of each probe and of each UPS, and returns
- * what is new: after 20 s of failed probes `cannot-store`, then perhaps `on-battery`, and at the end `stores-again`.
+ * A state machine that decides what to tell users while Redis isn't accepting writes. The caller feeds it the result of
+ * every test write (probe) and UPS reading, and it returns the notices that are due:
+ *
+ * 1. `cannot-store`, once probes have been failing for 20 seconds.
+ * 2. `on-battery` and `on-mains`, if a cluster loses or regains power during the announced outage.
+ * 3. `stores-again`, after five successful probes in a row.
  */
 import type { StoreFault } from '../../engine/store/write-probe.ts'
 import type { UpsReading, UpsStatus } from '../../features/power/power.ts'
 
-/** `cut` numbers the power cuts of a cluster within one outage of Redis. */
+/** Something to announce. `cut` numbers a cluster's power cuts within one Redis outage, starting at 1. */
 export type Notice =
   | { kind: 'cannot-store'; fault: StoreFault }
   | { kind: 'on-battery'; cluster: string; cut: number; status: UpsStatus }
   | { kind: 'on-mains'; cluster: string; cut: number }
   | { kind: 'stores-again' }
 
-/** This is longer than a restart of Redis. */
+/** How long probes must fail before we raise the alarm. It is longer than a Redis restart takes. */
 const alarmAfterMs = 20_000
-/** A process that was frozen has not seen Redis fail for all that time. */
+/**
+ * The most that one probe can add to the failure time. If our process was frozen, it didn't see Redis fail for that
+ * long.
+ */
 const maxCountedRoundMs = 7000
-/** A Redis at its limit takes a write now and then. */
+/** How many probes must succeed in a row, because a Redis at its limit still accepts the occasional write. */
 const probesUntilRecovered = 5
-/** A brief change of the power source neither raises a warning nor ends one. */
+/** How many UPS readings must agree, so that a brief change of power source neither raises nor ends a warning. */
 const readingsUntilSteady = 3
 
+/** What we know about one cluster's power supply during the current outage. */
 interface Supply {
   status: UpsStatus
-  /** For how many rounds it has been on battery, or not. */
+  /** How many consecutive readings have had the same `isOnBattery` result. */
   steadyRounds: number
   cut: number
+  /** Whether the last thing that we announced for this cluster was `on-battery`. */
   isAnnounced: boolean
 }
 
 const isOnBattery = ({ source }: UpsStatus): boolean => source === 'battery'
 
 export class StoreOutage {
-  /** `suspected`: a probe has failed, and nobody has been told. */
+  /** `suspected` means that a probe has failed, but nobody has been notified yet. */
   state: 'none' | 'suspected' | 'announced' = 'none'
   #failingMs = 0
   #goodProbes = 0
   readonly #supplies = new Map<string, Supply>()
 
-  /** @param elapsedMs since the probe before, on a monotonic clock */
+  /**
+   * Records the result of a probe, and returns the notices that are now due.
+   *
+   * @param elapsedMs the time since the previous probe, on a monotonic clock
+   */
   takeProbe(result: StoreFault | 'writable', elapsedMs: number): Notice[] {
     if (result === 'writable') return this.#takeGoodProbe()
 
@@ -48,9 +61,10 @@ export class StoreOutage {
       return []
     }
 
-    const wasDue = this.#failingMs >= alarmAfterMs
+    // Announce only on the probe that crosses the threshold.
+    const wasAlreadyDue = this.#failingMs >= alarmAfterMs
     this.#failingMs += Math.min(elapsedMs, maxCountedRoundMs)
-    if (wasDue || this.#failingMs < alarmAfterMs) return []
+    if (wasAlreadyDue || this.#failingMs < alarmAfterMs) return []
 
     this.state = 'announced'
     return [{ kind: 'cannot-store', fault: result }]
@@ -67,7 +81,10 @@ export class StoreOutage {
     return wasAnnounced ? [{ kind: 'stores-again' }] : []
   }
 
-  /** A UPS that falls silent keeps its last status: the network switch in front of it may have lost power. */
+  /**
+   * Records a UPS reading, and returns the notices that are now due. If the UPS stops responding, we assume its last
+   * status, because the network switch in front of it may have lost power.
+   */
   takeUps(cluster: string, reading: UpsReading): Notice[] {
     const previous = this.#supplies.get(cluster)
     const status = reading.state === 'read' ? reading : previous?.status

@@ -1,8 +1,9 @@
 /**
- * A worker's part of the alarm that Redis takes no writes: pushes by ntfy and Pushover, and the external pager.
+ * Delivers the alarm that Redis isn't accepting writes to phones (through ntfy and Pushover) and to the external pager.
+ * This runs in workers, because the bot doesn't have the secrets for these services.
  *
- * The bot has none of their secrets. An alert goes to the person on call as critical. Its end goes to the same person,
- * stops Pushover's ringing, and resolves the alert in the pager.
+ * An alert goes to the person on call as a critical notification. The all-clear goes to the same person, stops
+ * Pushover's ringing, and resolves the alert in the pager.
  */
 import type { Config } from '../../config.ts'
 import type { Message } from '../../core/message.ts'
@@ -16,12 +17,13 @@ import type { Announcement, Delivery, ListDeliveries } from './announcer.ts'
 
 export function deliverToPhones({ config }: Runtime): ListDeliveries {
   const contactsOf = loadPushContacts(config)
-  const application = config.oncall.pushover
-  const pushover = application?.token && new Pushover({ url: application.url, token: application.token })
+  const pushoverApp = config.oncall.pushover
+  const pushover = pushoverApp?.token && new Pushover({ url: pushoverApp.url, token: pushoverApp.token })
 
   return (announcement) => {
     const { id, isAlert, turn, cluster, ended, contacts } = announcement
-    // Nobody can look up whether the first worker has sent it. In a power cut, twice is better than never.
+    // A standby worker can't check whether the primary has sent the notice, so it normally stays silent. A power cut is
+    // the exception, because a duplicate is better than no warning. Only notices about power have a cluster.
     const isAboutPower = cluster !== undefined
     if (turn === 'standby' && !isAboutPower) return []
 
@@ -44,13 +46,16 @@ export function deliverToPhones({ config }: Runtime): ListDeliveries {
   }
 }
 
-/** The shell lines stay in the chat: a push would cut them off. */
+/** Converts a chat message to plain text. It drops the fields with shell commands, which a push would truncate. */
 const toPlain = ({ title, text = '' }: Message): Pick<PushMessage, 'title' | 'text'> => ({
   title,
   text: text.replaceAll('`', ''),
 })
 
-/** The alarm counts as critical, so the pager is told if the policy for critical incidents uses it. */
+/**
+ * Returns the deliveries to the pager. The alarm counts as critical, so there are none unless the policy for critical
+ * incidents includes the pager.
+ */
 function listPagerDeliveries(announcement: Announcement, { oncall: { pager, policy } }: Config): Delivery[] {
   const isInPolicy = policy.critical.some(({ notify }) => notify.includes('pager'))
   if (!pager?.key || !isInPolicy) return []

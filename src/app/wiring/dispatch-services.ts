@@ -1,9 +1,9 @@
 /**
- * Puts together everything that commands and the buttons on cards may use.
+ * Assembles the `DispatchServices` object, which holds everything that commands and chat buttons can use.
  *
- * The bot calls this to answer and plan commands. A worker calls it too, because it plans a job again before it runs
- * it. What differs between the two, such as how the contents of a storage are listed, is passed in. ../services.ts
- * describes the members, and the features add theirs.
+ * The bot uses it to plan and respond to commands. Workers need it too, because they plan each job again before running
+ * it. Whatever differs between the two, such as how a storage's contents are listed, is passed in. The members are
+ * documented in `../services.ts`, and each feature adds its own.
  */
 
 import { RedisDrafts } from '../../cluster/ha/drafts.ts'
@@ -27,7 +27,7 @@ import { createAccountSearch } from '../team.ts'
 import { findThreadBelow } from '../thread-below.ts'
 import { type FeatureServices, limitToCluster, listCardClicks } from './feature-hooks.ts'
 
-/** How long a confirmation or an approval stays open. */
+/** How long a user has to confirm or approve a request. */
 const decisionTimeoutMs = 15 * 60_000
 
 export function createDispatchServices(parts: {
@@ -40,13 +40,15 @@ export function createDispatchServices(parts: {
   hostMeasurer: HostMeasurer
   checkRootAccess: DispatchServices['checkRootAccess']
   volumes: DispatchServices['volumes']
-  /** The jobs and orders that have ended on any host, according to the audit trail. */
+  /** Looks up the jobs and requests that have finished on any host, according to the audit trail. */
   ends: Pick<AuditedJobEnds, 'of'>
 }): DispatchServices {
   const { runtime, environment, readers, jobs, featureServices } = parts
   const { config, queueRedis, prefix, recordCrypto } = runtime
+  // Check this host's own record first, and then the audit trail.
   const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
 
+  // With several clusters, these replacements keep a command from reaching another cluster's hosts and devices.
   const entriesOf = (cluster: string) => ({
     ...limitHostsTo(cluster, runtime),
     ...limitToCluster(cluster, featureServices, { runtime, environment, clients: readers }),
@@ -73,7 +75,8 @@ export function createDispatchServices(parts: {
     async audit(entry) {
       await runtime.audit.log.append(entry)
 
-      // The entry could be deleted from Redis before this host reads it there.
+      // Record a rejected or cancelled request on this host immediately. The audit entry could be deleted from Redis
+      // before this host reads it back.
       const dropped = droppedOrderOf(entry)
       if (dropped) await runtime.ended.add(dropped, entry.kind)
     },
@@ -89,6 +92,7 @@ export function createDispatchServices(parts: {
     outbox: runtime.outbox,
     conversations: new RedisConversations(queueRedis, prefix, recordCrypto),
     threadBelow: (card) => findThreadBelow(card, runtime),
+    // Applies a change unless its request has already finished, and then records the request as finished.
     async once(about, change) {
       if (await hasEnded(about.card)) return
 
@@ -107,6 +111,7 @@ export function createDispatchServices(parts: {
     defaultTz: config.oncall.tz,
     decisionTimeoutMs,
   }
+  // Include the requests that are still waiting to become jobs when users list or cancel jobs.
   services.jobs = withWaitingOrders(jobs, services)
   return services
 }

@@ -1,8 +1,9 @@
 /**
- * Calls one hook of all features and combines the results.
+ * Each function here calls one hook on all features (see `feature-list.ts`) and combines the results. The hooks are
+ * documented in `../features/types.ts`.
  *
- * The types of the combined services follow from the list of features. So if a service is declared and no feature creates it,
- * the compiler reports that where the services are put together.
+ * The types of the combined services are derived from the feature list. If a service is declared but no feature creates
+ * it, the compiler reports an error where the services are assembled.
  */
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { CardClicks } from '../../orders/events.ts'
@@ -22,7 +23,10 @@ import { featureList } from './feature-list.ts'
 
 const features: readonly Feature[] = featureList
 
-/** The intersection of what one hook returns, over all features of a list that have this hook. */
+/**
+ * The intersection of the return types of `Hook` across all features in `List`. It recurses through the tuple, and a
+ * feature without the hook contributes `unknown`, which leaves an intersection unchanged.
+ */
 type Combined<Hook extends keyof Feature, List = typeof featureList> = List extends readonly [
   infer First,
   ...infer Rest,
@@ -52,7 +56,7 @@ export function openFeatureJobServices(context: ProcessContext): Combined<'jobSe
   return Object.assign({}, ...features.map((feature) => feature.jobServices?.(context)))
 }
 
-/** Returns the replacements for `services` in a plan or job of this cluster. */
+/** Returns replacements for `services` that can only reach this cluster's machines, for use in one plan or job. */
 export function limitToCluster(cluster: string, services: MachineServices, context: ClusterContext): MachineServices {
   return Object.assign({}, ...features.map((feature) => feature.limitToCluster?.(cluster, services, context)))
 }
@@ -65,7 +69,7 @@ export function listCardClicks(runtime: Runtime): CardClicks[] {
   return features.flatMap((feature) => feature.clicks?.(runtime) ?? [])
 }
 
-/** Adds the bot's own services to `context.services`, and returns what the features add to the delivery of cards. */
+/** Adds the bot-only services to `context.services`, and returns the features' additions to message delivery. */
 export function extendBot(context: ProcessContext): {
   senders: ChatSender[]
   wrapSender(sender: ChatSender): ChatSender
@@ -93,6 +97,7 @@ export function startFeaturesInWorkerProcess(context: ProcessContext): Closable 
   return startAll((feature) => feature.startInWorkerProcess?.(context))
 }
 
+/** Calls `start` for every feature. The returned `close` closes them one at a time, in the same order. */
 function startAll<Started extends Running>(
   start: (feature: Feature) => Started | undefined,
 ): Closable & { running: Started[] } {

@@ -1,3 +1,4 @@
+/** The list of all features, whose hooks the bot and the workers call through `feature-hooks.ts`. */
 import { blueprintsFeature } from '../features/blueprints.ts'
 import { doctorFeature } from '../features/doctor/feature.ts'
 import { drillsFeature } from '../features/drills/feature.ts'
@@ -14,7 +15,7 @@ import { updatesFeature } from '../features/updates.ts'
 import { usageFeature } from '../features/usage.ts'
 import { watchFeature } from '../features/watch/feature.ts'
 
-/** Every feature. They are started, closed and offered a click in this order. */
+/** The order matters: features are started, closed and offered each button click in this order. */
 export const featureList = [
   incidentsFeature,
   oncallFeature,

@@ -1,4 +1,4 @@
-/** What the steps of `quorum setup` for Slack, Discord and the web chat have in common. */
+/** Types and helpers shared by the Slack, Discord and web chat steps of the `quorum setup` wizard. */
 import { isSamePerson } from '../../cluster/access/team-record.ts'
 import { apiUrl } from '../../config/network-kinds.ts'
 import type { Config } from '../../config.ts'
@@ -10,22 +10,23 @@ import type { Platform, SetupContext } from './context.ts'
 import type { Prompt } from './dialog.ts'
 import type { TextName, WizardTranslate } from './texts.ts'
 
-/** A person, channel or server of a chat. The first name is the one to show. */
+/** A user, channel or server on a chat platform. The first of `names` is the one to display. */
 export interface Named {
   id: string
   names: string[]
 }
 
+/** A user who is to be given a role in Quorum. */
 export interface Invitee extends Named {
   role: Role
 }
 
-/** A chat whose tokens, admin and channel have been tested. */
+/** The result of the chat step. Its tokens, admin and channel have been verified. */
 export interface ChatAnswers {
   platform: Platform
-  /** The keys of `chat.PLATFORM` that are no secret. Those without a value are not written. */
+  /** The non-secret settings for `chat.PLATFORM` in `quorum.yaml`. Entries without a value aren't written. */
   settings: Record<string, string | string[] | undefined>
-  /** The secret keys, each with its variable in quorum.env. */
+  /** The secret settings, each with the environment variable in which it is stored. */
   secrets: { key: string; variable: string; value: string }[]
   admin: Named
   colleagues: Invitee[]
@@ -37,7 +38,11 @@ const maxSuggestions = 3
 
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
-/** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
+/**
+ * Returns the one candidate with this ID or name. Partial names don't match, because the result may become the admin.
+ *
+ * @throws CliError if several candidates match, or if none does (suggesting similar names)
+ */
 export function findByNameOrId(
   typed: string,
   candidates: Named[],
@@ -60,12 +65,14 @@ export function findByNameOrId(
   throw new CliError(notFoundHint ? `${notFound} ${notFoundHint}` : notFound)
 }
 
-/** Reads the name or ID in `@ana`, `#ops`, `slack:U123` or the link to a channel. */
+/** Extracts the name or ID from input such as `@ana`, `#ops`, `slack:U123` or a link to a channel. */
 export function readNameOrId(typed: string): string {
-  const linked = /^https:\/\/[^/]+\/(?:archives|(?:client|channels)\/\w+)\/(\w+)/.exec(typed)?.[1]
-  return linked ?? typed.replace(/^(?:[@#]|(?:slack|discord|web):)/, '')
+  // Matches Slack's `https://x.slack.com/archives/C123` and `/client/T1/C123`, and Discord's `/channels/1/2`.
+  const idFromLink = /^https:\/\/[^/]+\/(?:archives|(?:client|channels)\/\w+)\/(\w+)/.exec(typed)?.[1]
+  return idFromLink ?? typed.replace(/^(?:[@#]|(?:slack|discord|web):)/, '')
 }
 
+/** Builds the question about the admin. It suggests an existing admin's account on this platform, if there is one. */
 export function adminQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Prompt {
   const { people, roles } = installation.config
   const admins = roles.filter(isFullAdminGrant).flatMap(({ who }) => who)
@@ -79,6 +86,7 @@ export function adminQuestion(platform: Platform, { flags, translate, installati
   }
 }
 
+/** Builds the question about the alert channel. It suggests one that is already configured, if there is one. */
 export function channelQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Prompt {
   const targets = installation.config.channels.flatMap(({ post }) => post)
   return {
@@ -92,17 +100,21 @@ export function channelQuestion(platform: Platform, { flags, translate, installa
 const isFullAdminGrant = ({ role, clusters, channels, pools }: Config['roles'][number]): boolean =>
   role === 'admin' && !clusters && !channels && !pools
 
-/** Skips groups, such as `slack:*` and `discord:role:1`. */
+/** Returns the ID part of the first identity on this platform. Skips groups such as `slack:*` and `discord:role:1`. */
 const findFirstId = (platform: Platform, identities: string[]): string | undefined =>
   identities.find((identity) => new RegExp(`^${platform}:[^:*]+$`).test(identity))?.split(':')[1]
 
-/** Applies the rule of the configuration before a token is sent there: https, or http on this machine. */
+/**
+ * Validates an API URL before we send a token to it. As in the configuration, it must use HTTPS, or HTTP on this
+ * machine.
+ */
 export function readApiUrl(url: string, ending: '/api/' | '/api', translate: WizardTranslate): string {
   const parsed = apiUrl(ending).safeParse(url)
   if (!parsed.success) throw new CliError(translate('apiUrlMalformed', { ending }))
   return parsed.data
 }
 
+/** Throws a `CliError` with the text `refusal` if the bot is missing any permission that it needs. */
 export function requireAllGranted(
   { held, wanted }: ChatRights,
   refusal: TextName<'missing'>,

@@ -1,11 +1,17 @@
-/** The step of `quorum setup` that chooses the chat, and connects Quorum's own web chat if that is the choice. */
+/**
+ * The step of the `quorum setup` wizard that chooses a chat platform and runs its setup. The short setup for Quorum's
+ * own web chat is here too.
+ */
 import { identity, target } from '../../config/people-kinds.ts'
 import { CliError } from '../cli-error.ts'
 import { type ChatAnswers, readNameOrId } from './chat-answers.ts'
 import { askForPeople } from './colleagues.ts'
 import { type Platform, platforms, type SetupContext } from './context.ts'
 
-/** The SDK of a platform takes long to load, so only the chosen one is imported. */
+/**
+ * Returns the answers for the chosen platform, or `keep` if the user keeps the existing chat settings. The platforms'
+ * SDKs are slow to load, so we only import the chosen one.
+ */
 export async function askForChat(context: SetupContext): Promise<ChatAnswers | 'keep'> {
   switch (await choosePlatform(context)) {
     case 'slack':
@@ -26,12 +32,15 @@ async function choosePlatform({ flags, dialog, translate, installation }: SetupC
 
   const { chat, channels } = installation.config
   const configured = platforms.find((platform) => chat[platform])
+  // Offer to keep the chat settings, as the default, if they are complete and no flag asks for a change.
   const isComplete = configured && channels.length > 0 && !flags.admin && !flags.colleague && !flags.channel
-  const first = isComplete ? 'keep' : (configured ?? 'slack')
+  const defaultChoice = isComplete ? 'keep' : (configured ?? 'slack')
 
   const labels = { keep: translate('chatKeep'), slack: 'Slack', discord: 'Discord', web: translate('chatWeb') }
-  const others = platforms.filter((platform) => platform !== first).map((value) => ({ value, label: labels[value] }))
-  return dialog.choose(translate('chat'), [{ value: first, label: labels[first] }, ...others])
+  const otherChoices = platforms
+    .filter((platform) => platform !== defaultChoice)
+    .map((value) => ({ value, label: labels[value] }))
+  return dialog.choose(translate('chat'), [{ value: defaultChoice, label: labels[defaultChoice] }, ...otherChoices])
 }
 
 async function askForWebChat(context: SetupContext): Promise<ChatAnswers> {

@@ -1,8 +1,9 @@
 /**
- * Reads the admin and their colleagues from an answer such as `ana, luis, eva:viewer`.
+ * The questions of the `quorum setup` wizard about the admin and their colleagues.
  *
- * The first is the admin. The others are operators unless a role follows the colon. Each name is looked up in the chat
- * at once, so that a typing mistake is asked again instead of being saved.
+ * In an answer such as `ana, luis, eva:viewer`, the first name is the admin. The others are operators, unless a role
+ * follows the colon. We look up each name in the chat immediately, so that a typo leads to the question being repeated
+ * instead of being saved.
  */
 import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
@@ -11,14 +12,14 @@ import { adminQuestion, type ChatAnswers, type Invitee, type Named, readNameOrId
 import type { Platform, SetupContext, Solo } from './context.ts'
 import type { WizardTranslate } from './texts.ts'
 
-/** Finds the one account with this name or ID. @throws CliError */
+/** Finds the single account with this name or ID, or throws a `CliError`. */
 type FindAccount = (nameOrId: string) => Promise<Named>
 
 type People = Pick<ChatAnswers, 'admin' | 'colleagues'>
 
 /**
- * Asks for the admin and their colleagues. It is one question, because a script that answers the questions of an earlier
- * release would wait forever at a new one.
+ * Asks for the admin and their colleagues, and adds those from `--colleague`. This has to be a single question, because
+ * a script written for an earlier release would hang on an additional one.
  */
 export async function askForPeople(platform: Platform, context: SetupContext, find: FindAccount): Promise<People> {
   const { dialog, flags, translate } = context
@@ -33,12 +34,16 @@ export async function askForPeople(platform: Platform, context: SetupContext, fi
     colleagues.push(...(await dialog.ask(question, (typed) => readColleagues(splitList(typed), find, translate))))
   }
 
+  // Drop duplicates, and the admin if they were also listed as a colleague.
   const isFirstMention = ({ id }: Invitee, index: number): boolean =>
     id !== admin.id && colleagues.findIndex((other) => other.id === id) === index
   return { admin, colleagues: colleagues.filter(isFirstMention) }
 }
 
-/** Asks how the only admin confirms what needs an approval. The wait comes first, so a setup without questions has it. */
+/**
+ * Asks how a sole admin should confirm changes that normally need a second person's approval: by waiting five minutes,
+ * or by typing the target's name. Waiting is listed first, which makes it the default in a non-interactive setup.
+ */
 export async function askForSolo(people: People | 'keep', { dialog, flags, translate }: SetupContext): Promise<Solo> {
   if (flags.solo) return flags.solo
 
@@ -53,7 +58,7 @@ export async function askForSolo(people: People | 'keep', { dialog, flags, trans
 
 async function readPeople(typed: string, find: FindAccount, translate: WizardTranslate): Promise<People> {
   try {
-    // A full name can have a comma in it.
+    // Try the whole answer as a single name first, because a full name can contain a comma.
     return { admin: await find(readNameOrId(typed)), colleagues: [] }
   } catch (error) {
     const [admin, ...others] = splitList(typed)

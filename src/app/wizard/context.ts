@@ -1,3 +1,7 @@
+/**
+ * The flags, context types and small helpers that the steps of the `quorum setup` wizard share. `quorum check` reuses
+ * the parts about logging in to Proxmox.
+ */
 import type { Language } from '../../core/language.ts'
 import { summarizeError } from '../../features/doctor/say.ts'
 import { CliError } from '../cli-error.ts'
@@ -8,11 +12,11 @@ import type { TextName, WizardTranslate } from './texts.ts'
 export const platforms = ['slack', 'discord', 'web'] as const
 export type Platform = (typeof platforms)[number]
 
-/** The values of `approvals.solo` that the setup offers. */
+/** The values that the wizard offers for `approvals.solo`, which says how a sole admin confirms without an approver. */
 export const soloChoices = ['5m', 'name'] as const
 export type Solo = (typeof soloChoices)[number]
 
-/** The flags that `quorum setup` and `quorum check` share, which src/app/cli/access-options.ts describes. */
+/** The flags shared by `quorum setup` and `quorum check`. See `src/app/cli/access-options.ts` for their meaning. */
 export interface AccessFlags {
   language: Language
   yes?: boolean
@@ -25,7 +29,7 @@ export interface AccessFlags {
   tokenSecret?: string
 }
 
-/** The flags of `quorum setup`, which src/app/cli/setup.ts describes. */
+/** The flags of `quorum setup`. See `src/app/cli/setup.ts` for their meaning. */
 export interface SetupFlags extends AccessFlags {
   node?: string[]
   cluster?: string
@@ -43,34 +47,41 @@ export interface SetupFlags extends AccessFlags {
   solo?: Solo
 }
 
-/** What the steps work with that reach a node and log in. They read no file of an installation. */
+/** The context for the steps that connect to a node and log in. These steps don't read any configuration files. */
 export interface AccessContext {
   flags: AccessFlags
   dialog: Dialog
   translate: WizardTranslate
 }
 
-/** What each step of the setup works with. */
+/** The context that every step of `quorum setup` receives. */
 export interface SetupContext extends AccessContext {
   flags: SetupFlags
   installation: Installation
 }
 
-/** For `catch`: turns the failure of a request into a text, whose `{why}` is the service's own reason. */
+/**
+ * Returns a `catch` handler that rethrows a failed request as a `CliError` with the given text. The service's own
+ * reason is inserted as `{why}`.
+ */
 export const refuseWith =
   (translate: WizardTranslate, text: TextName<'why'>) =>
   (error: unknown): never => {
     throw new CliError(translate(text, { why: summarizeError(error) }))
   }
 
-/** A pasted token without the spaces and quotes around it. @throws CliError if no request could carry it */
+/**
+ * Returns a pasted token without the whitespace and quotes around it.
+ *
+ * @throws CliError if it is empty or has characters that aren't valid in a request's token
+ */
 export function readToken(pasted: string, translate: WizardTranslate): string {
   const token = pasted.trim().replace(/^(['"])(.*)\1$/, '$2')
   if (!/^[\w.~+/=-]+$/.test(token)) throw new CliError(translate('tokenMalformed'))
   return token
 }
 
-/** Finds the first free name of a series such as `read`, `read-2`, `read-3`. */
+/** Returns the first name in the series `read`, `read-2`, `read-3`, … that isn't taken, ignoring case. */
 export function findFreeName(wanted: string, takenNames: readonly string[]): string {
   const taken = new Set(takenNames.map((name) => name.toLowerCase()))
   let name = wanted

@@ -1,20 +1,21 @@
 /**
- * How the steps of `quorum setup` ask their questions.
+ * Defines `Dialog`, through which the steps of the `quorum setup` wizard ask their questions, and implements its
+ * non-interactive version.
  *
- * Every question has a flag that answers it, so the same steps serve a person and a script. A step passes a function
- * that tests the answer. In a terminal a wrong answer is asked again (terminal-dialog.ts); in a script it ends the
- * setup.
+ * Every question has a flag that answers it, so the same steps work for a user and for a script. A step passes a
+ * function that validates the answer. In a terminal, an invalid answer makes us ask again (see `terminal-dialog.ts`).
+ * In a script, it aborts the setup.
  */
 import { CliError } from '../cli-error.ts'
 import type { WizardTranslate } from './texts.ts'
 
 export interface Prompt {
   message: string
-  /** The flag that answers it. */
+  /** The command-line flag that answers this question. */
   flag: string
-  /** An answer that is tried before anybody is asked. */
+  /** An answer to try before asking the user, such as the flag's value. */
   answer?: string | undefined
-  /** What Enter accepts, and what is used when nobody can be asked. */
+  /** The default, which is used if the user just presses Enter or if there is no terminal. */
   suggestion?: string | undefined
 }
 
@@ -23,30 +24,36 @@ export interface PromptChoice<T extends string> {
   label: string
 }
 
-/** Tests an answer and returns what it stands for. @throws CliError with the reason and the next step */
+/**
+ * Validates an answer and returns the value that it stands for.
+ *
+ * @throws CliError that says what is wrong and what to do next
+ */
 export type Accept<T> = (answer: string) => Promise<T>
 
-/** How the steps of the setup talk to the person: with prompts in a terminal, or by flags alone. */
+/** How the wizard's steps interact with the user: either through prompts in a terminal, or through flags alone. */
 export interface Dialog {
   ask<T>(question: Prompt, accept: Accept<T>): Promise<T>
   askSecret<T>(question: Prompt, accept: Accept<T>): Promise<T>
-  /** The first choice is the default. */
+  /** Asks the user to pick one of the choices. The first is the default. */
   choose<T extends string>(message: string, choices: readonly [PromptChoice<T>, ...PromptChoice<T>[]]): Promise<T>
-  /** Asks before the changes that the person has described. Flags need no such question. */
+  /** Asks for confirmation before making changes. The non-interactive dialog skips this question. */
   confirmChanges(message: string): Promise<void>
-  /** Asks for what only a person can check; Enter alone says no. Without a terminal the setup ends with `refusal`. */
+  /**
+   * Asks the user to verify something that we can't. The default is no. Without a terminal, it fails with `refusal`.
+   */
   confirmTrust(message: string, refusal: string): Promise<void>
-  /** Waits while the person does something elsewhere. Without a terminal the setup ends with `refusal`. */
+  /** Waits while the user does something elsewhere. Without a terminal, it fails with `refusal`. */
   waitForPerson(message: string, refusal: string): Promise<void>
   info(text: string): void
-  /** Prints a link or another long line in one piece, so that it can be clicked or copied. */
+  /** Prints a link or other long line without wrapping it, so that it can be clicked or copied. */
   link(url: string): void
   success(text: string): void
   warn(text: string): void
   finish(text: string): void
 }
 
-/** Never asks: a missing or wrong answer ends the setup and names its flag. */
+/** Creates a dialog that never prompts. A missing or invalid answer throws an error that says which flag to use. */
 export function createFlagDialog(translate: WizardTranslate, print: (text: string) => void): Dialog {
   async function ask<T>({ message, flag, answer, suggestion }: Prompt, accept: Accept<T>): Promise<T> {
     const value = answer || suggestion

@@ -1,4 +1,7 @@
-/** The step of `quorum setup` that connects Discord: the bot's token, its server, the people and the channel. */
+/**
+ * The step of the `quorum setup` wizard that connects Discord. It asks for the bot's token, the server, the admin and
+ * colleagues, and the alert channel, and verifies each answer with Discord's API.
+ */
 import { type BotAuth, inspectPermissions, inviteLink } from '../../chat/discord/permissions.ts'
 import { listServers, listTextChannels, postText, searchMembers } from '../../chat/discord/setup.ts'
 import { Secret } from '../../core/secret.ts'
@@ -34,6 +37,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   dialog.success(translate('testMessageSent'))
 
   const saved = installation.config.chat.discord
+  // An empty `guilds` list means all servers. Keep that if it is already configured, and otherwise add this server.
   const servesEveryServer = saved?.token && saved.guilds.length === 0
   const guilds = servesEveryServer ? [] : [...new Set([...(saved?.guilds ?? []), server.id])]
 
@@ -41,6 +45,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, ...people, channelId }
 }
 
+/** Asks for the bot's token, unless a flag, the configuration or the environment supplies a working one. */
 function askForToken({ flags, dialog, translate, installation }: SetupContext): Promise<BotAuth> {
   const saved = installation.config.chat.discord
   const apiUrl = flags.discordApiUrl ? readApiUrl(flags.discordApiUrl, '/api', translate) : saved?.apiUrl
@@ -60,6 +65,10 @@ function askForToken({ flags, dialog, translate, installation }: SetupContext): 
   )
 }
 
+/**
+ * Prints the invite link, waits until the bot is in a server, and asks which server to use. Rejects a server in which
+ * the bot is missing permissions.
+ */
 async function askForServer(access: BotAuth, { flags, dialog, translate, installation }: SetupContext): Promise<Named> {
   dialog.info(translate('discordInvite'))
   dialog.link(await inviteLink(access))

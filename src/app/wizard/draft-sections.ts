@@ -1,4 +1,7 @@
-/** Writes the answers of `quorum setup` into the draft of its files, section by section. */
+/**
+ * Writes the answers from the `quorum setup` wizard into a `ConfigDraft`, the in-memory copy of `quorum.yaml` and the
+ * environment files. Each function handles one part. The wizard may be updating an existing configuration.
+ */
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
 import { readEnvFiles } from '../../config/env-file.ts'
@@ -12,11 +15,13 @@ import type { ClusterNodes } from './nodes.ts'
 import type { Tokens } from './proxmox-access.ts'
 import type { Trust } from './trust.ts'
 
+/** Returns the cluster's YAML path: its current position in `clusters`, or the end of the list if it is new. */
 function findClusterPath({ configured }: ClusterNodes, { installation }: SetupContext): [string, number] {
   const { clusters } = installation.config
   return ['clusters', configured ? clusters.indexOf(configured) : clusters.length]
 }
 
+/** Writes the cluster's name and endpoints, and how its TLS certificates are verified. */
 export function draftCluster(draft: ConfigDraft, cluster: ClusterNodes, trust: Trust, context: SetupContext): void {
   const { name, endpoints, configured } = cluster
   const path = findClusterPath(cluster, context)
@@ -33,6 +38,10 @@ export function draftCluster(draft: ConfigDraft, cluster: ClusterNodes, trust: T
   }
 }
 
+/**
+ * Writes the API tokens that have changed. Their secrets go into variables such as `PVE_ACT_SECRET`, or
+ * `PVE_MAIN_ACT_SECRET` for the cluster `main` if there are other clusters too.
+ */
 export function draftTokens(draft: ConfigDraft, cluster: ClusterNodes, tokens: Tokens, context: SetupContext): void {
   const path = findClusterPath(cluster, context)
   const hasOtherClusters = context.installation.config.clusters.some(({ name }) => name !== cluster.name)
@@ -51,12 +60,14 @@ export function draftTokens(draft: ConfigDraft, cluster: ClusterNodes, tokens: T
   }
 }
 
+/** Writes the chat platform's tokens and settings, the alert channel and the team. */
 export function draftChat(draft: ConfigDraft, chat: ChatAnswers, clusterName: string, context: SetupContext): void {
   const { config, shellEnv } = context.installation
   const saved: Record<string, unknown> = config.chat[chat.platform] ?? {}
 
   for (const { key, variable, value } of chat.secrets) {
-    // An unchanged token stays where it is, which may be a file of its own. One from the shell would end with the shell.
+    // Leave an unchanged token where it is, which may be a separate file. But do save one that comes from the shell's
+    // environment, because it would be lost when the shell exits.
     const isSaved = saved[key] instanceof Secret && saved[key].reveal() === value && !shellEnv[variable]
     if (!isSaved) draft.setSecret(['chat', chat.platform, key], variable, value)
   }
@@ -74,7 +85,10 @@ export function draftChat(draft: ConfigDraft, chat: ChatAnswers, clusterName: st
   draftTeam(draft, chat, context)
 }
 
-/** Writes the settings that only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
+/**
+ * Writes the settings that only a new `quorum.yaml` gets, and a comment for each main section. Without
+ * `approvals.solo`, a sole admin could never delete a VM, because nobody could approve it.
+ */
 export function draftFirstSettings(draft: ConfigDraft, solo: Solo, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
   draft.set(['approvals', 'solo'], solo)
@@ -85,17 +99,20 @@ export function draftFirstSettings(draft: ConfigDraft, solo: Solo, { translate }
   }
 }
 
-/** Stored data opens only with the key that signed it, so a key that exists is never replaced. */
+/**
+ * Adds `QUORUM_KEY` to the environment file unless it is there already. Stored data can only be read with the key that
+ * signed it, so we reuse an existing key and only generate one for a new installation.
+ */
 export function draftKey(draft: ConfigDraft, { installation, dialog, translate }: SetupContext): void {
   const { env, config, configPath } = installation
   if (readEnvFiles({ QUORUM_CONFIG: configPath }, ['tool']).variables.QUORUM_KEY) return
 
-  const place = { env, dataDir: readEnvironment(env).dataDir }
-  if (locateKey(place).kind !== 'none') {
-    draft.variables.QUORUM_KEY = loadKey(place).toString('hex')
+  const keyLocation = { env, dataDir: readEnvironment(env).dataDir }
+  if (locateKey(keyLocation).kind !== 'none') {
+    draft.variables.QUORUM_KEY = loadKey(keyLocation).toString('hex')
   } else if (config.clusters.length > 0) {
-    // A container or a service may have run with this configuration and a key in its own data folder.
-    dialog.warn(translate('keyElsewhere', { dataDir: place.dataDir }))
+    // A container or service may already have used this configuration with a key in its own data folder.
+    dialog.warn(translate('keyElsewhere', { dataDir: keyLocation.dataDir }))
   } else {
     draft.variables.QUORUM_KEY = randomBytes(32).toString('hex')
   }

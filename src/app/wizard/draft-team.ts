@@ -1,8 +1,9 @@
 /**
- * Writes the admin and the colleagues into `people`, `roles` and the on-call rotation of the draft of quorum.yaml.
+ * Writes the admin and the colleagues that were chosen in `quorum setup` into the draft of `quorum.yaml`: under
+ * `people`, under `roles` and in the on-call rotation.
  *
- * The setup can run again on a configuration that is in use, so this only adds. A listed account keeps its name, a role
- * that is held already is not granted twice, and a rotation of several people is left alone.
+ * The wizard can be run again on a configuration that is in use, so this only ever adds. An account that is already
+ * listed keeps its name, a role isn't granted twice, and a rotation of several people is left unchanged.
  */
 import { isRoleAtLeast, isUnlimited, type Role } from '../../core/roles.ts'
 import type { ChatAnswers, Invitee } from './chat-answers.ts'
@@ -18,6 +19,7 @@ export function draftTeam(
 ): void {
   const { dialog, translate, installation } = context
   const takenNames = installation.config.people.map(({ name }) => name)
+  // The members who may acknowledge incidents: operators and admins.
   const responders: string[] = []
 
   for (const member of [{ ...admin, role: 'admin' as const }, ...colleagues]) {
@@ -33,7 +35,10 @@ export function draftTeam(
   draftRotation(draft, responders, context)
 }
 
-/** Everybody who can acknowledge an incident is on call in turn, so that a failure reaches a person and not only a channel. */
+/**
+ * Puts everyone who can acknowledge an incident into the on-call rotation, so that a failure notifies a person and not
+ * just a channel.
+ */
 function draftRotation(
   draft: ConfigDraft,
   responders: string[],
@@ -46,7 +51,7 @@ function draftRotation(
   const everyone = [...new Set([...current, ...responders])]
   if (everyone.length === current.length) return
 
-  // Another person would shift every turn of a rotation that people already rely on.
+  // Don't add to a rotation of several people, because that would shift turns that they already rely on.
   if (current.length > 1) {
     dialog.info(translate('rotationKept'))
     return
@@ -56,12 +61,21 @@ function draftRotation(
   if (hasColleagues) dialog.info(translate('planRotation', { names: everyone.join(', ') }))
 }
 
+/**
+ * Returns the people and accounts that already have at least this role, without limits on clusters, channels or pools.
+ */
 const listHolders = (role: Role, { installation }: SetupContext): string[] =>
   installation.config.roles
     .filter((grant) => isRoleAtLeast(grant.role, role) && isUnlimited(grant))
     .flatMap(({ who }) => who)
 
-/** Returns the name under `people`, and adds a new one to `takenNames`. */
+/**
+ * Makes sure that the member has an entry under `people`, and returns its name. We use the first of these that applies:
+ *
+ * 1. An entry that already lists the account.
+ * 2. An entry with the same name and role but no account on this platform. The account is added to it.
+ * 3. A new entry, whose name is also added to `takenNames`.
+ */
 function draftPerson(
   draft: ConfigDraft,
   { platform, member, takenNames }: { platform: Platform; member: Invitee; takenNames: string[] },
@@ -73,6 +87,7 @@ function draftPerson(
   const listed = people.find(({ ids }) => ids.includes(account))
   if (listed) return listed.name
 
+  // Derive a name from the display name. For example, "Ana Pérez" becomes `Ana.Pérez`.
   const words = member.names[0]
     ?.normalize('NFC')
     .slice(0, maxNameLength)
@@ -83,10 +98,12 @@ function draftPerson(
   const namesakeRoles = roles
     .filter((grant) => isUnlimited(grant) && grant.who.includes(wantedName))
     .map(({ role }) => role)
+  // The namesake's highest role must be exactly the member's role.
   const hasSameRole =
     namesakeRoles.includes(member.role) && namesakeRoles.every((role) => isRoleAtLeast(member.role, role))
 
-  // As two people, somebody with accounts in two chats could approve their own requests.
+  // Merge the two. If they were listed separately, a user with accounts on two platforms could approve their own
+  // requests.
   if (namesake && hasSameRole) {
     draft.append(['people', people.indexOf(namesake), 'ids'], account)
     return namesake.name

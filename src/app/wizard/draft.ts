@@ -1,9 +1,9 @@
 /**
- * The next quorum.yaml and environment files, in memory, until `quorum setup` saves them.
+ * Holds the new `quorum.yaml` and environment files in memory until `quorum setup` saves them.
  *
- * The files may have been edited by hand, so the YAML is changed as a document and not rewritten: what is not set
- * here stays as it is, comments included. A secret goes to the file of the process that uses it, and quorum.yaml gets
- * a reference such as `${PVE_ACT_SECRET}`.
+ * The files may have been edited by hand, so we modify the parsed YAML document instead of generating a new one.
+ * Anything that we don't set stays as it is, including comments. A secret is written to the environment file of the
+ * process that uses it, and `quorum.yaml` only gets a reference such as `${PVE_ACT_SECRET}`.
  */
 
 import { type Document, isAlias, isCollection, isNode, isScalar, parseDocument, visit } from 'yaml'
@@ -13,6 +13,7 @@ import { mask, unmask } from '../../config/mask.ts'
 import { cleanPastedYaml } from '../../config/pasted-yaml.ts'
 import type { Installation } from './installation.ts'
 
+/** The location of a value in the YAML document, such as `['clusters', 0, 'tls']`. */
 type Path = readonly (string | number)[]
 
 export interface DraftFile {
@@ -22,18 +23,23 @@ export interface DraftFile {
 }
 
 export class ConfigDraft {
+  /** The environment variables to write, by name. */
   readonly variables: Record<string, string> = {}
+  /** Additional files to write, such as a CA certificate. */
   readonly otherFiles: DraftFile[] = []
   readonly #document: Document
   readonly #envFiles: Installation['envFiles']
+  /** Which environment file each secret belongs in. Variables that aren't listed go into `quorum.env`. */
   readonly #filesOfSecrets = new Map<string, EnvFileName>()
 
   constructor({ configText, envFiles }: Installation) {
-    // Every value stays text: as numbers, the ids of Discord would lose their last digits.
+    // The failsafe schema keeps every value a string, because Discord IDs would lose their last digits as numbers.
+    // `mask` hides `${…}` references from the YAML parser.
     this.#document = parseDocument(mask(cleanPastedYaml(configText)), { schema: 'failsafe' })
     this.#envFiles = envFiles
   }
 
+  /** Returns whether there is a value at `path`. An empty value, `~` and `null` count as missing. */
   has(path: Path): boolean {
     const node = this.#document.getIn(path, true)
     const isEmpty = isScalar(node) && /^(?:|~|null)$/.test(String(node.value))
@@ -46,7 +52,7 @@ export class ConfigDraft {
     const node = this.#document.createNode(value)
     visit(node, {
       Scalar(_key, scalar) {
-        // Other programs that read YAML would round the id of a Discord server.
+        // Quote strings of digits, or other YAML parsers would round a Discord server ID.
         if (/^\d+$/.test(String(scalar.value))) scalar.type = 'QUOTE_DOUBLE'
       },
     })
@@ -64,14 +70,14 @@ export class ConfigDraft {
     this.#document.addIn(path, this.#document.createNode(item))
   }
 
-  /** Puts the value into an environment file and a reference to it into quorum.yaml. */
+  /** Stores the value in an environment file, and a reference to it in `quorum.yaml`. */
   setSecret(path: Path, variable: string, value: string): void {
     this.set(path, mask(`\${${variable}}`))
     this.variables[variable] = value
     if (this.#envFiles.length > 1) this.#filesOfSecrets.set(variable, chooseEnvFile([path]))
   }
 
-  /** Writes a comment at the beginning of a section. */
+  /** Adds a YAML comment at the start of a top-level section. */
   explain(section: string, comment: string): void {
     const node = this.#document.get(section, true)
     if (isCollection(node)) node.commentBefore = ` ${comment}`
@@ -81,7 +87,10 @@ export class ConfigDraft {
     return unmask(this.#document.toString({ lineWidth: 0 }))
   }
 
-  /** A variable is also removed from the files into which it does not belong, where an old value could win. */
+  /**
+   * The new contents of the environment files. Each variable is set in the file where it belongs and removed from the
+   * others, where an old value could override it.
+   */
   get envFiles(): DraftFile[] {
     return this.#envFiles.map(({ name: file, path, text: savedText }) => {
       let text = savedText
@@ -93,7 +102,9 @@ export class ConfigDraft {
     })
   }
 
-  /** Creates the maps along a path. An alias is replaced by a copy, so that its other uses do not change. */
+  /**
+   * Creates any missing maps along a path. A YAML alias is replaced with a copy, so that its other uses don't change.
+   */
   #ensureMap(path: Path): void {
     if (path.length > 0) this.#ensureMap(path.slice(0, -1))
 
@@ -105,17 +116,21 @@ export class ConfigDraft {
   }
 }
 
-/** In single quotes, Quorum, Compose, systemd and shells all read a value alike. */
+/**
+ * Returns the environment file's text with the variable set. We use single quotes because Quorum, Docker Compose,
+ * systemd and shells all parse those the same way.
+ */
 function setVariable(text: string, name: string, value: string): string {
   const saved = parseEnvText(text).assignments.findLast((assignment) => assignment.name === name)
   if (saved?.value === value) return text
   return `${removeVariable(text, name).trimEnd()}\n${name}='${value}'\n`.trimStart()
 }
 
+/** Returns the text without any assignment to `name`. An assignment can span several lines. */
 function removeVariable(text: string, name: string): string {
   const assignments = parseEnvText(text).assignments.filter((assignment) => assignment.name === name)
-  const isRemoved = (number: number): boolean =>
-    assignments.some(({ line, lastLine }) => line <= number && number <= lastLine)
+  const isRemoved = (lineNumber: number): boolean =>
+    assignments.some(({ line, lastLine }) => line <= lineNumber && lineNumber <= lastLine)
   return text
     .split('\n')
     .filter((_line, i) => !isRemoved(i + 1))
