@@ -1,10 +1,10 @@
 /**
- * `/cluster/ha/resources`: the guests that HA manages. Also the calls that only queue a command for the CRM. Recorded
- * in test/recordings/ha.jsonl.gz and err.jsonl.gz.
+ * Simulates the `/cluster/ha/resources` endpoints, which put guests under high availability (HA), and the endpoints
+ * that send a command to HA's cluster resource manager (CRM). Based on `ha.jsonl.gz` and `err.jsonl.gz` in
+ * `test/recordings`. A resource is identified by its service ID (`sid`), such as `vm:100`.
  *
- * HA is high availability, the CRM is its cluster-wide manager, and a `sid` such as `vm:100` names a guest. These calls
- * change the configuration or queue a command, and then answer. Nothing happens to the guest until the CRM's next round
- * (ha/manager.ts). So a migration that a rule forbids is still answered with 200.
+ * These endpoints only change the configuration or queue a command. Nothing happens to the guest until the CRM's next
+ * round (see `ha/manager.ts`). For example, a migration that a rule forbids still gets a 200 response.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -16,11 +16,11 @@ import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } fro
 import { type Options, readKeys, sidParam, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {
-  'GET /cluster/ha/resources': list,
-  'POST /cluster/ha/resources': create,
-  'GET /cluster/ha/resources/{sid}': read,
-  'PUT /cluster/ha/resources/{sid}': update,
-  'DELETE /cluster/ha/resources/{sid}': remove,
+  'GET /cluster/ha/resources': listResources,
+  'POST /cluster/ha/resources': createResource,
+  'GET /cluster/ha/resources/{sid}': readResource,
+  'PUT /cluster/ha/resources/{sid}': updateResource,
+  'DELETE /cluster/ha/resources/{sid}': deleteResource,
   'POST /cluster/ha/resources/{sid}/migrate': (ctx) => requestMove(ctx, 'migrate'),
   'POST /cluster/ha/resources/{sid}/relocate': (ctx) => requestMove(ctx, 'relocate'),
   'POST /cluster/ha/status/disarm-ha': (ctx) => sendCommand(ctx, `disarm-ha ${ctx.str('resource-mode')}`),
@@ -36,10 +36,10 @@ const OPTIONS: Options = {
   comment: 'optional',
 }
 
-/** Since 9.0 groups are rules, unless some have not been migrated yet. */
+/** Returns whether rules have replaced HA groups: the node runs Proxmox VE 9 and no unmigrated groups are left. */
 export const hasOnlyRules = (ctx: Context) => runsPve9(ctx) && ctx.config.ha.groups.size === 0
 
-function findResource(ctx: Context) {
+function requireResource(ctx: Context) {
   const { sid } = sidParam(ctx)
   return requireEntry(ctx.config.ha.resources, sid, `no such resource '${sid}'`)
 }
@@ -52,24 +52,25 @@ const showResource = (ctx: Context, { sid, type, keys }: HaResource, digest = re
   digest,
 })
 
-function list(ctx: Context) {
+function listResources(ctx: Context) {
   const type = ctx.optStr('type')
   const digest = resourcesDigest(ctx.config)
   return [...ctx.config.ha.resources.values()]
     .filter((resource) => type === undefined || resource.type === type)
-    .map((resource) => ({ ...showResource(ctx, resource, digest), errors: missingGroup(ctx, resource) }))
+    .map((resource) => ({ ...showResource(ctx, resource, digest), errors: findGroupError(ctx, resource) }))
 }
 
-function missingGroup(ctx: Context, { keys: { group } }: HaResource) {
+/** Returns the `errors` field for a resource whose group doesn't exist, and `undefined` otherwise. */
+function findGroupError(ctx: Context, { keys: { group } }: HaResource) {
   if (group === undefined || hasOnlyRules(ctx) || ctx.config.ha.groups.has(String(group))) return undefined
   return { group: `group '${group}' does not exist` }
 }
 
-function read(ctx: Context) {
-  return showResource(ctx, findResource(ctx))
+function readResource(ctx: Context) {
+  return showResource(ctx, requireResource(ctx))
 }
 
-function create(ctx: Context) {
+function createResource(ctx: Context) {
   checkQuorum(ctx)
   const resource = readNewResource(ctx)
 
@@ -80,7 +81,10 @@ function create(ctx: Context) {
   })
 }
 
-/** Templates are accepted; the CRM finds out later that they cannot start. */
+/**
+ * Validates the request and builds the resource. Templates are accepted: the CRM only finds out later that they can't
+ * start.
+ */
 function readNewResource(ctx: Context): HaResource {
   const { sid, type, name } = sidParam(ctx)
   if ((ctx.optStr('type') ?? type) !== type) throw fail('types does not match')
@@ -102,26 +106,26 @@ function checkGroup(ctx: Context) {
   requireEntry(ctx.config.ha.groups, group, `HA group '${group}' does not exist`)
 }
 
-function update(ctx: Context) {
+function updateResource(ctx: Context) {
   const { sid } = sidParam(ctx)
   checkGroup(ctx)
   checkNotInError(ctx, sid)
 
   return withHaLock(ctx, 'update resources config failed: ', () => {
     checkDigest(ctx, resourcesDigest(ctx.config))
-    const resource = findResource(ctx)
+    const resource = requireResource(ctx)
     resource.keys = updatedKeys(ctx, resource.keys, OPTIONS)
   })
 }
 
-/** A service in state `error` accepts only a change to `disabled`. */
+/** Throws if the service is in the `error` state, unless the request sets it to `disabled`. */
 function checkNotInError(ctx: Context, sid: string) {
   const isInError = ctx.config.ha.manager.service_status?.[sid]?.state === 'error'
   if (!isInError || !isHaManaged(ctx.config, sid) || ctx.optStr('state') === 'disabled') return
   throw fail(`service '${sid}' in error state, must be disabled and fixed first`)
 }
 
-function remove(ctx: Context) {
+function deleteResource(ctx: Context) {
   const { sid } = sidParam(ctx)
   requireEntry(ctx.config.ha.resources, sid, `cannot delete service '${sid}', not HA managed!`)
 
@@ -131,7 +135,7 @@ function remove(ctx: Context) {
   })
 }
 
-/** Proxmox answers at once. The CRM may refuse the command later, and only its log says so. */
+/** Queues a command and returns without waiting for it. If the CRM rejects it later, only its log says so. */
 const sendCommand = (ctx: Context, command: string) =>
   withHaLock(ctx, '', () => void ctx.config.ha.commands.push(command))
 
@@ -141,12 +145,12 @@ async function requestMove(ctx: Context, command: 'migrate' | 'relocate'): Promi
   checkNotInError(ctx, sid)
 
   const node = ctx.str('node')
-  const answer = runsPve9(ctx) ? { sid, 'requested-node': node, ...affectedResources(ctx, sid, node) } : null
+  const response = runsPve9(ctx) ? { sid, 'requested-node': node, ...affectedResources(ctx, sid, node) } : null
   await sendCommand(ctx, `${command} ${sid} ${node}`)
-  return answer
+  return response
 }
 
-/** Resources that move too, and resources that prevent the move, both because of resource affinity. */
+/** Returns the effects of resource affinity rules: the resources that move along, and those that block the move. */
 function affectedResources({ config: { ha } }: Context, sid: string, node: string) {
   const services = ha.manager.service_status ?? {}
   const rules = readRules(ha)

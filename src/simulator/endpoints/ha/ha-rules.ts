@@ -1,11 +1,12 @@
 /**
- * `/cluster/ha/rules`: the node and resource affinity rules of Proxmox VE 9. Recorded in test/recordings/ha.jsonl.gz
- * and err.jsonl.gz.
+ * Simulates the `/cluster/ha/rules` endpoints of Proxmox VE 9, which tell high availability (HA) where to run guests.
+ * Based on `ha.jsonl.gz` and `err.jsonl.gz` in `test/recordings`.
  *
- * A node affinity rule says on which nodes high availability (HA) prefers to run some guests, or with `affinity:
- * negative` which nodes they avoid. A resource affinity rule keeps guests together or apart. A rule that contradicts
- * the others is refused when it is saved. One that becomes contradictory later stays in the list with `errors`, and HA
- * ignores it.
+ * - A node affinity rule lists the nodes that some guests prefer or, with `affinity: negative`, avoid.
+ * - A resource affinity rule keeps guests together or apart.
+ *
+ * Saving a rule fails if it contradicts the others. A rule that only becomes contradictory later stays in the list with
+ * an `errors` field, and HA ignores it.
  */
 
 import { fail, PveFault } from '../../base/fault.ts'
@@ -21,11 +22,11 @@ import { type Context, checkDigest, checkQuorum, type Routes, requireEntry } fro
 import { type Options, readKeys, updatedKeys, withHaLock } from './ha-sections.ts'
 
 export const routes: Routes = {
-  'GET /cluster/ha/rules': list,
-  'POST /cluster/ha/rules': create,
-  'GET /cluster/ha/rules/{rule}': read,
-  'PUT /cluster/ha/rules/{rule}': update,
-  'DELETE /cluster/ha/rules/{rule}': remove,
+  'GET /cluster/ha/rules': listRules,
+  'POST /cluster/ha/rules': createRule,
+  'GET /cluster/ha/rules/{rule}': readRule,
+  'PUT /cluster/ha/rules/{rule}': updateRule,
+  'DELETE /cluster/ha/rules/{rule}': deleteRule,
 }
 
 const OPTIONS: Record<HaRule['type'], Options> = {
@@ -40,11 +41,14 @@ const OPTIONS: Record<HaRule['type'], Options> = {
   'resource-affinity': { resources: 'required', affinity: 'required', disable: 'optional', comment: 'optional' },
 }
 
-/** Proxmox counts the nodes in the manager's status, so none before there is a master. */
+/**
+ * Returns the errors of each invalid rule, by rule name. Like Proxmox, we take the nodes from the HA manager's status,
+ * which has none until there is a master.
+ */
 const findRuleFaults = ({ config }: Context, rules: Iterable<HaRule>) =>
   ruleFaults(rules, Object.keys(config.ha.manager.node_status))
 
-function list(ctx: Context) {
+function listRules(ctx: Context) {
   const type = ctx.optStr('type')
   const resource = ctx.optStr('resource')
   return allRules(ctx)
@@ -52,7 +56,7 @@ function list(ctx: Context) {
     .filter(({ resources }) => resource === undefined || splitList(resources).includes(resource))
 }
 
-/** `errors` says why the manager ignores a rule. */
+/** Formats all rules, including those derived from HA groups. `errors` says why the manager ignores a rule. */
 function allRules(ctx: Context): Record<string, Json | undefined>[] {
   const rules = withGroupsAsRules(ctx.config.ha)
   const faultsByRule = findRuleFaults(ctx, rules.values())
@@ -68,14 +72,14 @@ function allRules(ctx: Context): Record<string, Json | undefined>[] {
   }))
 }
 
-function read(ctx: Context): Json {
+function readRule(ctx: Context): Json {
   const name = ctx.str('rule')
   const found = allRules(ctx).find(({ rule }) => rule === name)
   if (!found) throw fail(`no such ha rule '${name}'`)
   return found
 }
 
-function create(ctx: Context) {
+function createRule(ctx: Context) {
   checkQuorum(ctx)
   const name = ctx.str('rule')
   const type = ctx.str('type') as HaRule['type']
@@ -88,7 +92,7 @@ function create(ctx: Context) {
   })
 }
 
-function update(ctx: Context) {
+function updateRule(ctx: Context) {
   const name = ctx.str('rule')
   checkMigrated(ctx, 'update')
 
@@ -104,7 +108,7 @@ function checkMigrated({ config }: Context, action: 'create' | 'update') {
   if (config.ha.groups.size > 0) throw fail(`cannot ${action} ha rule: ha groups have not been migrated yet`)
 }
 
-/** Proxmox writes both lists with commas, and the resources sorted and without repetitions. */
+/** Formats the lists as Proxmox stores them: comma-separated, and with the resources sorted and deduplicated. */
 function normalizeLists(keys: ConfigKeys): ConfigKeys {
   const normalized = { ...keys }
   if (keys.resources !== undefined) normalized.resources = [...new Set(splitList(keys.resources))].sort().join(',')
@@ -112,7 +116,7 @@ function normalizeLists(keys: ConfigKeys): ConfigKeys {
   return normalized
 }
 
-/** Throws unless the resources and nodes exist and the rule is compatible with the others. */
+/** Stores the rule. Throws unless its resources and nodes exist and it is compatible with the other rules. */
 function saveRule(ctx: Context, rule: HaRule) {
   const { resources, rules } = ctx.config.ha
   const unmanaged = splitList(ctx.params.resources).filter((sid) => !resources.has(sid))
@@ -132,8 +136,8 @@ function saveRule(ctx: Context, rule: HaRule) {
   rules.set(rule.rule, { ...rule, keys: normalizeLists(rule.keys) })
 }
 
-/** Proxmox answers 200 for an unknown rule too. */
-function remove(ctx: Context) {
+/** Deletes a rule and renumbers the rest. As in Proxmox, deleting an unknown rule succeeds too. */
+function deleteRule(ctx: Context) {
   return withHaLock(ctx, 'delete ha rule failed: ', () => {
     const { rules } = ctx.config.ha
     rules.delete(ctx.str('rule'))

@@ -1,9 +1,9 @@
 /**
- * POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template.
+ * Simulates `POST /nodes/{node}/lxc/{vmid}/clone`, which makes a full copy or a linked clone of a container.
  *
- * A linked clone shares the template's volumes, and is the default for a template. The new container is locked with
- * `create` until its volumes exist, and is removed again after an error. Bind mounts, which are directories of the
- * node, cannot be cloned.
+ * A linked clone shares the volumes of a template, and is the default when the source is a template. The new container
+ * has the lock `create` until its volumes exist, and is removed again if an error occurs. A container with a bind mount
+ * (a directory on the node) can't be cloned.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -22,9 +22,9 @@ import { getLayout, hasFeature } from '../storage/storage-types.ts'
 import { createVolume, discardVolumes, linkVolume } from '../storage/storage-volumes.ts'
 import { checkContainerStorage } from './lxc-volumes.ts'
 
-export const routes: Routes = { 'POST /nodes/{node}/lxc/{vmid}/clone': clone }
+export const routes: Routes = { 'POST /nodes/{node}/lxc/{vmid}/clone': startClone }
 
-function clone(ctx: Context): Json {
+function startClone(ctx: Context): Json {
   const { vmid } = ctx
   const newid = Number(ctx.params.newid)
   const pool = ctx.optStr('pool')
@@ -92,7 +92,10 @@ function checkNoBindMounts(keys: ConfigKeys): void {
   if (bindKey) throw fail(`unable to clone mountpoint '${bindKey}' (type bind)`)
 }
 
-/** A linked clone of an image file would be a qcow2 image, which a container cannot use. */
+/**
+ * Throws unless all volumes support linked clones. A linked clone of an image file would be a qcow2 image, which a
+ * container can't use.
+ */
 function checkLinkable(ctx: Context, keys: ConfigKeys): void {
   for (const { drive } of listDisks(keys)) {
     const { entry, volume } = requireVolume(ctx, drive.file)
@@ -103,7 +106,7 @@ function checkLinkable(ctx: Context, keys: ConfigKeys): void {
   }
 }
 
-/** Returns the value for the configuration of the clone, and adds the new volume to `createdVolids`. */
+/** Clones one volume, adds its ID to `createdVolids`, and returns the value for the clone's configuration. */
 type CloneVolume = (
   ctx: Context,
   task: TaskHandle,

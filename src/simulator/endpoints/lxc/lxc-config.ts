@@ -1,9 +1,9 @@
 /**
- * Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz.
+ * Simulates the endpoints that update a container's configuration and that resize or move its volumes (`rootfs` and the
+ * mount points `mp0`, `mp1` and so on). Based on `test/recordings/daily/lxc.jsonl.gz`.
  *
- * A container's volumes are `rootfs` and the mount points `mp0`, `mp1` and so on. Unlike a VM's disk, a volume can be
- * moved only while the container is stopped. A resize also grows the file system, and its task ends OK even if that
- * part fails.
+ * Unlike a VM's disk, a volume can only be moved while the container is stopped. A resize also grows the file system,
+ * but its task succeeds even if that part fails.
  */
 
 import { badParams, fail, forbidden, PveFault } from '../../base/fault.ts'
@@ -32,14 +32,14 @@ import { discardVolumes, resizeVolume } from '../storage/storage-volumes.ts'
 import { makeMounts } from './lxc-volumes.ts'
 
 export const routes: Routes = {
-  'PUT /nodes/{node}/lxc/{vmid}/config': update,
-  'PUT /nodes/{node}/lxc/{vmid}/resize': resize,
-  'POST /nodes/{node}/lxc/{vmid}/move_volume': move,
+  'PUT /nodes/{node}/lxc/{vmid}/config': updateConfig,
+  'PUT /nodes/{node}/lxc/{vmid}/resize': startResize,
+  'POST /nodes/{node}/lxc/{vmid}/move_volume': startMove,
 }
 
 const READ_ONLY_KEYS = ['unprivileged', 'arch', 'ostype']
 
-async function update(ctx: Context) {
+async function updateConfig(ctx: Context) {
   const keys = readConfigKeys(ctx, 'lxc')
   const remove = ctx.list('delete')
   const revert = ctx.list('revert')
@@ -59,6 +59,7 @@ async function update(ctx: Context) {
 
     const created: CreatedDrives = { keys: {}, volids: [] }
     try {
+      // Create any newly requested volumes first, and delete them again if one of them fails.
       await makeMounts(ctx, ctx.vmid, keys, ctx.worker, created)
     } catch (error) {
       discardVolumes(ctx, created.volids, ctx.worker.log)
@@ -69,7 +70,10 @@ async function update(ctx: Context) {
   })
 }
 
-/** Only root may mount directories of the node, or set features that weaken the isolation. */
+/**
+ * Throws if a caller other than root mounts a directory of the node, or sets any feature other than `nesting`. Both can
+ * weaken the container's isolation.
+ */
 function checkRootOnly({ isRoot }: Context, keys: Record<string, string | number>) {
   if (isRoot) return
 
@@ -86,13 +90,13 @@ function requireMount({ keys }: GuestConfig, key: string): Drive {
   throw new PveFault(500, 'format error', { errors: { mp: missing, volume: missing } })
 }
 
-function resize(ctx: Context): Json {
+function startResize(ctx: Context): Json {
   const key = ctx.str('disk')
   requireMount(findGuest(ctx, ctx.vmid, 'lxc'), key)
-  return ctx.task('resize', ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => grow(ctx, task, key)))
+  return ctx.task('resize', ctx.vmid, (task) => withGuestLock(ctx, ctx.vmid, task, () => growVolume(ctx, task, key)))
 }
 
-function grow(ctx: Context, task: TaskHandle, key: string) {
+function growVolume(ctx: Context, task: TaskHandle, key: string) {
   const guest = findGuest(ctx, ctx.vmid, 'lxc')
   checkLock(guest)
 
@@ -102,6 +106,7 @@ function grow(ctx: Context, task: TaskHandle, key: string) {
   if (volume.format === 'subvol' && found.entry.type !== 'zfspool') throw fail(`can't resize this image format`)
 
   const sizeParam = ctx.str('size')
+  // `+2G` adds to the current size, while `10G` is the new total.
   const size = parseSize(sizeParam.replace(/^\+/, '')) + (sizeParam.startsWith('+') ? volume.size : 0)
   if (size < volume.size) throw fail('unable to shrink disk size')
 
@@ -113,15 +118,18 @@ function grow(ctx: Context, task: TaskHandle, key: string) {
   if (volume.failsFilesystemResize) logFilesystemError(task)
 }
 
-/** The task still ends with OK. */
+/** Logs that growing the file system failed. As in Proxmox, the task still succeeds. */
 function logFilesystemError(task: TaskHandle) {
   const command = `unshare -m -- sh -c 'mount --make-rprivate / && mount /dev/loop1 /tmp && resize2fs /dev/loop1'`
   task.log('resize2fs: Permission denied to resize filesystem')
   task.log(`Failed to update the container's filesystem: command '${command}' failed: exit code 1`)
 }
 
-/** The target may be the storage that the volume is on. Recorded in test/recordings/operations/ct.jsonl.gz. */
-function move(ctx: Context): Json {
+/**
+ * Starts a task that moves a volume to a storage, which may be the one that it is already on. Based on
+ * `test/recordings/operations/ct.jsonl.gz`.
+ */
+function startMove(ctx: Context): Json {
   const { vmid } = ctx
   const key = ctx.str('volume')
   const storage = ctx.str('storage')

@@ -1,10 +1,13 @@
 /**
- * POST `/nodes/{node}/lxc`: creates a container from a template, or with `restore` from a backup. Recorded in
- * test/recordings/daily/lxc.jsonl.gz and backup.jsonl.gz.
+ * Simulates `POST /nodes/{node}/lxc`, which creates a container from a template or, with `restore`, from a backup. In
+ * both cases, the `ostemplate` parameter specifies the archive. Based on `lxc.jsonl.gz` and `backup.jsonl.gz` in
+ * `test/recordings/daily`.
  *
- * The configuration appears at once with the lock `create`, which reserves the VMID; the task then creates the volumes.
- * For a restore the parameter `ostemplate` names the backup. Only root@pam gets everything back: for any other caller a
- * bind mount fails the task, and raw `lxc.*` lines are dropped with a warning.
+ * A new container's configuration appears immediately with the lock `create`, which reserves the VMID. The task then
+ * creates the volumes.
+ *
+ * Only `root@pam` can restore everything. For other callers, a bind mount makes the task fail, and raw `lxc.*` lines
+ * are dropped with a warning.
  */
 
 import { fail, forbidden } from '../../base/fault.ts'
@@ -24,12 +27,12 @@ import { requireVolume } from '../storage/storage-access.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { archivePath, checkContainerStorage, makeMounts } from './lxc-volumes.ts'
 
-export const routes: Routes = { 'POST /nodes/{node}/lxc': create }
+export const routes: Routes = { 'POST /nodes/{node}/lxc': startCreation }
 
-/** The size that the log gives for every archive. */
+/** The size that the task log reports for every archive. */
 const ARCHIVE_BYTES = 2 ** 21
 
-function create(ctx: Context): Json {
+function startCreation(ctx: Context): Json {
   const { vmid } = ctx
   const pool = ctx.optStr('pool')
   checkPool(ctx, pool)
@@ -59,7 +62,10 @@ function create(ctx: Context): Json {
   })
 }
 
-/** Creates the volumes and extracts the archive. After an error nothing of a new container is left. */
+/**
+ * Creates the volumes and extracts the archive. On an error, deletes the new volumes and a new container's
+ * configuration. `overwrittenKeys` is the configuration of the container that a restore replaces, if any.
+ */
 async function installContainer(
   ctx: Context,
   task: TaskHandle,
@@ -102,12 +108,13 @@ async function installContainer(
 
 const defaultKeys = ({ vmid }: Context, template: string, storage: string): ConfigKeys => ({
   arch: 'amd64',
+  // `local:vztmpl/debian-13-standard…` gives `debian`.
   ostype: /vztmpl\/([a-z]+)/.exec(template)?.[1] ?? 'unmanaged',
   hostname: `CT${vmid}`,
   rootfs: `${storage}:4`,
 })
 
-/** The configuration in a backup. Unless the caller gives other volumes, those in the backup are created again. */
+/** Returns the configuration stored in a backup. Its mount points are only used if the request doesn't specify any. */
 function archivedKeys(
   ctx: Context,
   task: TaskHandle,
@@ -118,13 +125,16 @@ function archivedKeys(
   task.log(`recovering backed-up configuration from '${archive}'`)
   const { archived = {} } = requireVolume(ctx, archive).volume
 
-  const others = Object.entries(archived).filter(([key]) => !isMountKey(key) && !isUnusedKey(key))
+  const otherEntries = Object.entries(archived).filter(([key]) => !isMountKey(key) && !isUnusedKey(key))
   const mounts = Object.keys(requestedKeys).some(isMountKey) ? [] : archivedMounts(ctx, archived, storage)
-  const keys = Object.fromEntries([...others, ...mounts])
+  const keys = Object.fromEntries([...otherEntries, ...mounts])
   return ctx.flag('unique') ? withNewMacs(ctx, keys) : keys
 }
 
-/** Every volume is created on `storage`, an empty one if its files are not in the backup. */
+/**
+ * Turns the backup's mount points into requests for new volumes on `storage`. A mount point whose files aren't in the
+ * backup still gets an empty volume. Paths on the node are kept as they are, which only root may do.
+ */
 function archivedMounts(ctx: Context, archived: ConfigKeys, storage: string): [string, string][] {
   return Object.keys(archived)
     .filter(isMountKey)

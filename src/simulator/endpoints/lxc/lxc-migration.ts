@@ -1,10 +1,12 @@
 /**
- * Migration of containers, with the task `vzmigrate`. Proxmox cannot migrate them live: a running one is stopped and
- * started again on the target. Recorded in test/recordings/daily/lxc.jsonl.gz.
+ * Simulates migrating a container to another node (the `vzmigrate` task). Based on
+ * `test/recordings/daily/lxc.jsonl.gz`.
  *
- * Volumes on local storage are copied while the container is off, unless the target has a replica of them. A bind mount
- * (a directory of the node) stops the migration unless it is marked as shared. For a container under high availability
- * (HA), the call only passes a request to HA.
+ * Proxmox can't migrate containers live, so a running one is stopped and then started again on the target. Its local
+ * volumes are copied while it is stopped, unless the target has a replica of them. A bind mount (a directory on the
+ * node) aborts the migration unless it is marked as shared.
+ *
+ * For a container under high availability (HA), the endpoint only passes a request to HA.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -34,11 +36,12 @@ import { findStorage, splitVolid } from '../storage/storage-access.ts'
 import { isShared } from '../storage/storage-types.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/lxc/{vmid}/migrate': preconditions,
+  'GET /nodes/{node}/lxc/{vmid}/migrate': showPreconditions,
   'POST /nodes/{node}/lxc/{vmid}/migrate': migrate,
 }
 
-function preconditions(ctx: Context): Json {
+/** Reports which nodes the container can migrate to. Only HA's resource affinity rules can exclude a node here. */
+function showPreconditions(ctx: Context): Json {
   findGuest(ctx, ctx.vmid, 'lxc')
   const { dependent, blockingOn } = readHaConstraints(ctx, 'lxc')
   const targets = otherNodes(ctx)
@@ -72,24 +75,27 @@ function migrate(ctx: Context): Json {
   return ctx.task('vzmigrate', vmid, containerMigration(ctx, vmid, target, { mapping, shutdownSeconds }))
 }
 
-/** With `shutdownSeconds` a running container is restarted. */
+/**
+ * Returns the body of a `vzmigrate` task. A running container is shut down, with `shutdownSeconds` as the timeout, and
+ * restarted on the target. Without that option, the task fails if the container is running.
+ */
 export const containerMigration =
   (
-    place: NodeContext,
+    context: NodeContext,
     vmid: number,
     target: SimNode,
     { shutdownSeconds, ...options }: MigrationOptions & { shutdownSeconds?: number | undefined } = {},
   ): TaskRun =>
   (task) =>
-    withMigrationLock(place, vmid, task, async () => {
-      checkLock(findGuest(place, vmid, 'lxc'))
-      const migration = newMigration(place, vmid, target, task, options)
+    withMigrationLock(context, vmid, task, async () => {
+      checkLock(findGuest(context, vmid, 'lxc'))
+      const migration = newMigration(context, vmid, target, task, options)
       if (migration.running && shutdownSeconds === undefined) {
-        // This is Proxmox's own message: it migrates a running container only with a restart.
+        // This is Proxmox's message, not a gap in the simulator: a running container needs a restart to migrate.
         throw abortMigration(migration, 'lxc live migration is currently not implemented')
       }
 
-      const mounts = listMounts(findGuest(place, vmid, 'lxc').keys)
+      const mounts = listMounts(findGuest(context, vmid, 'lxc').keys)
       const localBindMount = mounts.find(({ drive }) => isPath(drive) && !isMarkedShared(drive))
       if (localBindMount)
         throw abortMigration(migration, `cannot migrate local bind mount point '${localBindMount.key}'`)

@@ -1,10 +1,11 @@
 /**
- * Starts and stops containers. Unlike for VMs, a wrong state is an error of the call:
- * test/recordings/daily/lxc.jsonl.gz.
+ * Simulates starting, stopping, shutting down and rebooting containers. Based on `test/recordings/daily/lxc.jsonl.gz`.
  *
- * For example, stopping a stopped container is answered with 500, while the same call for a VM gives a task that ends
- * OK. For a container under high availability (HA), start, stop and shutdown only pass a request to HA, which later
- * runs the task bodies that this file exports.
+ * Unlike for VMs, the request itself fails if the container is in the wrong state. For example, stopping a stopped
+ * container gets a 500 response, while the same request for a VM starts a task that succeeds.
+ *
+ * For a container under high availability (HA), start, stop and shutdown only pass a request to HA. The HA daemons then
+ * run the task bodies that this file exports.
  */
 
 import { badParams, fail } from '../../base/fault.ts'
@@ -26,25 +27,25 @@ export const routes: Routes = {
   'POST /nodes/{node}/lxc/{vmid}/status/reboot': reboot,
 }
 
-/** Proxmox's default for shutdown and reboot. */
+/** Proxmox's default timeout for a shutdown or reboot. */
 const SHUTDOWN_TIMEOUT_SECONDS = 60
 
-/** What a `vzstart` task does. The HA daemons use it too. */
+/** Returns the body of a `vzstart` task. */
 export const containerStart =
-  (place: NodeContext, vmid: number): TaskRun =>
+  (context: NodeContext, vmid: number): TaskRun =>
   (task) =>
-    withGuestLock(place, vmid, task, async () => {
-      const guest = findGuest(place, vmid, 'lxc')
+    withGuestLock(context, vmid, task, async () => {
+      const guest = findGuest(context, vmid, 'lxc')
       if (guest.template) throw fail(`you can't start a CT if it's a template`)
       checkLock(guest)
 
-      applyPending(place, guest)
-      await waitForCeph(place, guest, task)
-      for (const storage of listUsedStorages(guest.keys)) activate(place, requireEnabledStorage(place, storage))
-      for (const { drive } of listDisks(guest.keys)) requireVolume(place, drive.file)
+      applyPending(context, guest)
+      await waitForCeph(context, guest, task)
+      for (const storage of listUsedStorages(guest.keys)) activate(context, requireEnabledStorage(context, storage))
+      for (const { drive } of listDisks(guest.keys)) requireVolume(context, drive.file)
 
       await task.sleep(2)
-      launch(place, guest)
+      launch(context, guest)
     })
 
 function start(ctx: Context) {
@@ -61,6 +62,7 @@ function checkRunning(ctx: Context) {
 
 function stop(ctx: Context) {
   checkRunning(ctx)
+  // `overrule-shutdown` aborts shutdown tasks in progress, which would otherwise hold the guest's lock.
   const overrules = ctx.flag('overrule-shutdown')
   const sid = haSid(ctx)
   if (overrules && sid !== undefined) throw badParams({ 'overrule-shutdown': 'Not applicable for HA resources.' })
@@ -72,33 +74,39 @@ function stop(ctx: Context) {
   })
 }
 
+/** Returns the body of a `vzstop` task, which kills the container. */
 export const containerStop =
-  (place: NodeContext, vmid: number): TaskRun =>
+  (context: NodeContext, vmid: number): TaskRun =>
   (task) =>
-    withGuestLock(place, vmid, task, async () => {
+    withGuestLock(context, vmid, task, async () => {
       await task.sleep(1)
-      kill(place, vmid)
+      kill(context, vmid)
     })
 
 interface ShutdownOptions {
   timeoutSeconds?: number | undefined
-  /** Kills a container that does not shut down in time. */
+  /** Whether to kill the container if it doesn't shut down in time. Otherwise the task fails. */
   force?: boolean
 }
 
+/** Returns the body of a `vzshutdown` task. */
 export const containerShutdown =
-  (place: NodeContext, vmid: number, { timeoutSeconds = SHUTDOWN_TIMEOUT_SECONDS, force }: ShutdownOptions): TaskRun =>
+  (
+    context: NodeContext,
+    vmid: number,
+    { timeoutSeconds = SHUTDOWN_TIMEOUT_SECONDS, force }: ShutdownOptions,
+  ): TaskRun =>
   (task) =>
-    withGuestLock(place, vmid, task, async () => {
+    withGuestLock(context, vmid, task, async () => {
       try {
-        await powerDown(place, vmid, task, timeoutSeconds)
+        await powerDown(context, vmid, task, timeoutSeconds)
       } catch (error) {
         if (task.signal.aborted) throw error
         if (!force) {
           task.log(`command 'lxc-stop -n ${vmid} --nokill --timeout ${timeoutSeconds}' failed: exit code 1`)
           throw fail('container did not stop')
         }
-        kill(place, vmid)
+        kill(context, vmid)
       }
     })
 

@@ -1,8 +1,8 @@
 /**
- * The volumes of a container: `rootfs` and mount points.
+ * Helpers that create the volumes of a simulated container: `rootfs` and its mount points.
  *
- * A value such as `local-lvm:8` asks Proxmox for a new volume of 8 GiB. It becomes a raw image with a file system, or
- * on ZFS a `subvol`. A value that begins with `/` is a path of the node and needs no volume.
+ * A value such as `local-lvm:8` requests a new 8 GiB volume, which becomes a raw image with a file system or, on ZFS, a
+ * `subvol`. A value that starts with `/` is a path on the node and needs no volume.
  */
 import { badParams } from '../../base/fault.ts'
 import { KIB, MIB } from '../../base/sizes.ts'
@@ -17,47 +17,50 @@ import { findStorage, requireEnabledStorage, requireVolume } from '../storage/st
 import { getLayout, volumePath } from '../storage/storage-types.ts'
 import { createVolume } from '../storage/storage-volumes.ts'
 
-/** Throws if the storage cannot have volumes of containers. */
+/** Throws if the caller may not allocate space on the storage, or if the storage can't hold container volumes. */
 export function checkContainerStorage(ctx: Context, storage: string) {
   ctx.check(`/storage/${storage}`, 'Datastore.AllocateSpace')
   if (findStorage(ctx.config, storage).content.includes('rootdir')) return
   throw badParams({ storage: `storage '${storage}' does not support container directories` })
 }
 
-/** Creates the new volumes among `keys` and adds them to `made` one by one. */
+/**
+ * Creates the volumes that `keys` requests. Each mount point's final value and each new volume ID are added to
+ * `created` as we go, so that the caller can clean up if a later one fails.
+ */
 export async function makeMounts(
-  place: NodeContext,
+  context: NodeContext,
   vmid: number,
   keys: ConfigKeys,
   worker: Worker,
-  made: CreatedDrives,
+  created: CreatedDrives,
 ) {
   for (const key of Object.keys(keys).filter(isMountKey)) {
     const mount = parseDrive(String(keys[key]))
     if (isPath(mount)) {
-      made.keys[key] = String(keys[key])
+      created.keys[key] = String(keys[key])
       continue
     }
 
     const requested = newDisk(mount)
     if (!requested) {
-      made.keys[key] = driveValue(mount.file, requireVolume(place, mount.file).volume.size, mount)
+      created.keys[key] = driveValue(mount.file, requireVolume(context, mount.file).volume.size, mount)
       continue
     }
 
-    const entry = requireEnabledStorage(place, requested.storage)
-    // Size 0 stands for a directory without a limit.
+    const entry = requireEnabledStorage(context, requested.storage)
+    // A size of 0 requests a directory without a size limit.
     const format = requested.gib === 0 || getLayout(entry) === 'zfs' ? 'subvol' : 'raw'
     const size = Math.ceil(requested.gib * MIB) * KIB
 
     const newVolume = { entry, vmid, size, format, content: 'rootdir' as const }
-    const { volid, volume } = await createVolume(place, worker, newVolume, made.volids)
-    if (format === 'raw') logNewFileSystem(place, worker, size)
-    made.keys[key] = driveValue(volid, volume.size, mount)
+    const { volid, volume } = await createVolume(context, worker, newVolume, created.volids)
+    if (format === 'raw') logNewFileSystem(context, worker, size)
+    created.keys[key] = driveValue(volid, volume.size, mount)
   }
 }
 
-/** The first blocks in which ext4 keeps a copy of its superblock. */
+/** The first few block numbers at which ext4 stores a backup of its superblock. */
 const SUPERBLOCK_COPIES = [32_768, 98_304, 163_840, 229_376, 294_912, 819_200, 884_736, 1_605_632]
 
 function logNewFileSystem({ sim }: NodeContext, { log }: Worker, bytes: number): void {
@@ -68,8 +71,8 @@ function logNewFileSystem({ sim }: NodeContext, { log }: Worker, bytes: number):
   log(`\t${SUPERBLOCK_COPIES.filter((block) => block < blockCount).join(', ')}`)
 }
 
-/** The path of a template or backup. Throws if it does not exist. */
-export function archivePath(place: NodeContext, volid: string): string {
-  const { entry, volume } = requireVolume(place, volid)
+/** Returns the file path of a template or backup. Throws if it doesn't exist. */
+export function archivePath(context: NodeContext, volid: string): string {
+  const { entry, volume } = requireVolume(context, volid)
   return volumePath(entry, volume.name)
 }

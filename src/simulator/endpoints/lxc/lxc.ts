@@ -1,4 +1,4 @@
-/** Reads containers: the list, `status/current` and their network interfaces. */
+/** Simulates the endpoints that list a node's containers and report a container's status and network interfaces. */
 
 import { parseProperties } from '../../base/properties.ts'
 import type { Json } from '../../base/reply.ts'
@@ -39,7 +39,7 @@ function showContainer(ctx: Context, guest: GuestConfig) {
   }
 }
 
-/** The addresses are in CIDR notation. */
+/** A network interface in a container. `inet` and `inet6` are in CIDR notation. */
 interface ContainerInterface {
   name: string
   hwaddr: string
@@ -65,7 +65,7 @@ function listInterfaces(ctx: Context): Json {
   return [LOOPBACK, ...cards].map(showInterface)
 }
 
-/** The setting may also be a keyword such as `manual`. */
+/** Returns the setting if it is an address in CIDR notation, and `undefined` for a keyword such as `manual`. */
 const staticAddress = (setting: string | undefined) => (setting?.includes('/') ? setting : undefined)
 
 function showInterface(card: ContainerInterface): Json {

@@ -1,4 +1,7 @@
-/** The renewal of a node's ACME certificate. Not recorded. The simulated node lists the certificate, but does not serve it. */
+/**
+ * Simulates renewing a node's ACME certificate. The simulated node lists that certificate, but doesn't use it for
+ * connections. This isn't based on a recording of a real cluster.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 

@@ -1,4 +1,7 @@
-/** `aplinfo`: the container templates that Proxmox offers for download, as on the day of the recordings. */
+/**
+ * Simulates the `aplinfo` endpoints, which list and download the container templates that Proxmox offers. The list is
+ * the one from the day on which we recorded a real cluster's responses.
+ */
 import { createHash } from 'node:crypto'
 import { badParams } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
@@ -6,11 +9,11 @@ import type { Context, Routes } from '../../requests/router.ts'
 import { incomingFile, startDownload } from '../storage/storage-download.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/aplinfo': list,
+  'GET /nodes/{node}/aplinfo': listTemplates,
   'POST /nodes/{node}/aplinfo': download,
 }
 
-/** Operating system, release, date, kind. */
+/** One image per line, separated by spaces: operating system, release, date and an optional variant. */
 const IMAGES = `
 almalinux 10 20250930
 almalinux 9 20240911
@@ -28,8 +31,8 @@ opensuse 16.0 20260116
 rockylinux 10 20251001
 rockylinux 9 20240912`
 
-/** File, operating system, headline, description, page. */
-const STANDARD = `
+/** One template per line, separated by `|`: file name, operating system, headline, description and an optional URL. */
+const STANDARD_TEMPLATES = `
 archlinux-base_20260420-1_amd64.tar.zst|archlinux|ArchLinux base image.|ArchLinux template with the 'base' group and the 'openssh' package installed.|https://www.archlinux.org
 debian-12-standard_12.12-1_amd64.tar.zst|debian-12|Debian 12 Bookworm (standard)|A small Debian Bookworm system including all standard packages.
 debian-13-standard_13.6-1_amd64.tar.zst|debian-13|Debian 13 Trixie (standard)|A small Debian Trixie system including all standard packages.
@@ -44,21 +47,34 @@ ubuntu-26.04-standard_26.04-1_amd64.tar.zst|ubuntu-26.04|Ubuntu 26.04 Resolute (
 const DEFAULT_PAGE = 'https://pve.proxmox.com/wiki/Linux_Container#pct_supported_distributions'
 const SOURCE = 'http://download.proxmox.com/images'
 
-/** Made up: the simulator downloads no files. */
+/** Makes up a checksum by hashing `text`, since the simulator doesn't download any files. */
 const checksum = (algorithm: 'md5' | 'sha512', text: string) => createHash(algorithm).update(text).digest('hex')
 
-function image(row: string) {
+function parseImageRow(row: string) {
   const [os = '', release = '', version = '', kind = 'default'] = row.split(' ')
   const headline = `LXC ${kind} image for ${os} ${release} (${version})`
-  return appliance(`${os}-${release}-${kind}_${version}_amd64.tar.xz`, os, headline, '', 'https://linuxcontainers.org')
+  return describeTemplate(
+    `${os}-${release}-${kind}_${version}_amd64.tar.xz`,
+    os,
+    headline,
+    '',
+    'https://linuxcontainers.org',
+  )
 }
 
-function appliance(template: string, os: string, headline: string, description: string, infopage = DEFAULT_PAGE) {
+function describeTemplate(
+  template: string,
+  os: string,
+  headline: string,
+  description: string,
+  infopage = DEFAULT_PAGE,
+) {
   const [name = '', version = ''] = template.split('_')
   const section = name.startsWith('proxmox-mail') ? 'mail' : 'system'
   return {
     template,
     package: name,
+    // Drop a suffix after the revision: `25.04-1.1` becomes `25.04-1`.
     version: version.replace(/(-\d+)\.\d+$/, '$1'),
     os,
     section,
@@ -75,16 +91,16 @@ function appliance(template: string, os: string, headline: string, description: 
   }
 }
 
-function list() {
-  const standard = STANDARD.trim()
+function listTemplates() {
+  const standard = STANDARD_TEMPLATES.trim()
     .split('\n')
-    .map((row) => appliance(...(row.split('|') as Parameters<typeof appliance>)))
-  const images = IMAGES.trim().split('\n').map(image)
+    .map((row) => describeTemplate(...(row.split('|') as Parameters<typeof describeTemplate>)))
+  const images = IMAGES.trim().split('\n').map(parseImageRow)
   return [...images, ...standard]
 }
 
 function download(ctx: Context): Json {
-  const found = list().find(({ template }) => template === ctx.str('template'))
+  const found = listTemplates().find(({ template }) => template === ctx.str('template'))
   if (!found) throw badParams({ template: 'no such template' })
   return startDownload(ctx, incomingFile(ctx, 'vztmpl', found.template), found.location, found.sha512sum)
 }

@@ -1,9 +1,11 @@
 /**
- * A node's repositories and packages. The handles and files are those of Proxmox's library proxmox-apt.
+ * Simulates the endpoints for a node's APT repositories and packages.
  *
- * A "handle" such as `no-subscription` names one of Proxmox's standard repositories, and only those are simulated. A
- * new node has the enterprise repository but no subscription, so refreshing its package lists fails until that is
- * disabled. The API cannot install updates; that happens in a terminal (terminal/programs.ts).
+ * Only Proxmox's standard repositories are simulated. Each is identified by a "handle" such as `no-subscription`. The
+ * handles and file paths match those in Proxmox's library proxmox-apt.
+ *
+ * A new node has the enterprise repository but no subscription, so refreshing its package lists fails until that
+ * repository is disabled. The API can't install updates. That is done in a terminal (see `terminal/programs.ts`).
  */
 import { fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
@@ -11,14 +13,15 @@ import { configuredRepositories, describeRepository, refreshErrors, standardHand
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/apt/repositories': repositories,
+  'GET /nodes/{node}/apt/repositories': listRepositories,
   'PUT /nodes/{node}/apt/repositories': addRepository,
   'POST /nodes/{node}/apt/repositories': changeRepository,
-  'GET /nodes/{node}/apt/update': updates,
+  'GET /nodes/{node}/apt/update': listUpdates,
   'POST /nodes/{node}/apt/update': refresh,
-  'GET /nodes/{node}/apt/versions': packages,
+  'GET /nodes/{node}/apt/versions': listPackages,
 }
 
+/** Groups the handles of the node's configured repositories by the APT sources file that contains them. */
 function listFiles({ sim, node }: Context): Map<string, string[]> {
   const handlesByPath = new Map<string, string[]>()
   for (const handle of Object.keys(configuredRepositories(node))) {
@@ -47,7 +50,7 @@ function changeRepository(ctx: Context): null {
   return null
 }
 
-function repositories(ctx: Context) {
+function listRepositories(ctx: Context) {
   const { sim, node } = ctx
   const configured = configuredRepositories(node)
   const standard = standardHandles(sim).map((handle) => {
@@ -77,8 +80,11 @@ const packageEntry = (name: string, title: string) => ({
   Arch: name === 'ifupdown2' ? 'all' : 'amd64',
 })
 
-/** Empty until somebody has refreshed the package lists. A package that is not installed yet has no old version. */
-function updates({ node }: Context) {
+/**
+ * Lists the available updates, which is empty until the package lists have been refreshed. A package that isn't
+ * installed yet has no `OldVersion`.
+ */
+function listUpdates({ node }: Context) {
   return (node.updates ?? []).map(({ name, version, old, origin }) => ({
     ...packageEntry(name, name),
     Version: version,
@@ -102,7 +108,7 @@ function refresh(ctx: Context) {
 
 type PackageRow = [name: string, version: string, section: string, title: string]
 
-/** Proxmox's own packages have no version here: theirs is that of the release. */
+/** The installed packages. An empty version marks one of Proxmox's own, which gets the version of the release. */
 const PACKAGES: PackageRow[] = [
   ['proxmox-ve', '', 'admin', 'Proxmox Virtual Environment'],
   ['pve-manager', '', 'admin', 'Proxmox Virtual Environment Management Tools'],
@@ -114,7 +120,7 @@ const PACKAGES: PackageRow[] = [
   ['swtpm', '0.7.1-1.5', 'misc', 'Libtpms-based TPM emulator'],
 ]
 
-function packages({ sim, node }: Context) {
+function listPackages({ sim, node }: Context) {
   const updated = new Map(node.updatedPackages?.map((update) => [update.name, update]))
   const kernels = [...updated.keys()].filter((name) => name.includes('-kernel-'))
 

@@ -1,4 +1,7 @@
-/** A node's PCI devices, certificates, and the CPU models and machine types of its QEMU. */
+/**
+ * Simulates the endpoints that list a node's PCI devices, its certificates, and the CPU models and machine types that
+ * its QEMU supports. The routes also include the APT endpoints from `apt.ts`.
+ */
 import { X509Certificate } from 'node:crypto'
 import type { NodeCertificate } from '../../model/model.ts'
 import type { Context, Routes } from '../../requests/router.ts'
@@ -6,20 +9,20 @@ import { routes as apt } from './apt.ts'
 
 export const routes: Routes = {
   ...apt,
-  'GET /nodes/{node}/hardware/pci': pciDevices,
-  'GET /nodes/{node}/certificates/info': certificates,
-  'GET /nodes/{node}/capabilities/qemu/cpu': cpuModels,
-  'GET /nodes/{node}/capabilities/qemu/machines': machines,
+  'GET /nodes/{node}/hardware/pci': listPciDevices,
+  'GET /nodes/{node}/certificates/info': listCertificates,
+  'GET /nodes/{node}/capabilities/qemu/cpu': listCpuModels,
+  'GET /nodes/{node}/capabilities/qemu/machines': listMachines,
 }
 
-/** Id, class, device, name. */
+/** The PCI devices of every node, as rows of address, class, device ID and name. */
 const PCI_DEVICES = [
   ['0000:00:17.0', '0x010601', '0xa182', 'C620 Series SATA Controller'],
   ['0000:18:00.0', '0x020000', '0x1572', 'Ethernet Controller X710'],
   ['0000:18:00.1', '0x020000', '0x1572', 'Ethernet Controller X710'],
 ] as const
 
-function pciDevices({ node }: Context) {
+function listPciDevices({ node }: Context) {
   return PCI_DEVICES.map(([id, kind, device, name], i) => ({
     id,
     class: kind,
@@ -27,11 +30,12 @@ function pciDevices({ node }: Context) {
     device_name: name,
     vendor: '0x8086',
     vendor_name: 'Intel Corporation',
+    // -1 means that the device is in no group because IOMMU is disabled.
     iommugroup: (node.hardware.iommu ?? true) ? 20 + i : -1,
   }))
 }
 
-function certificates({ config, node }: Context): ReturnType<typeof showCertificate>[] {
+function listCertificates({ config, node }: Context): ReturnType<typeof showCertificate>[] {
   const listed = [
     showCertificate('pve-root-ca.pem', config.authority),
     showCertificate('pve-ssl.pem', node.certificate),
@@ -67,12 +71,12 @@ const CPU_MODELS: Record<string, string> = {
   default: 'host kvm32 kvm64 max qemu32 qemu64 x86-64-v2 x86-64-v2-AES x86-64-v3 x86-64-v4',
 }
 
-/** Vendor of each CPU model of QEMU. */
+/** Maps each QEMU CPU model to its vendor. */
 export const CPU_VENDORS = new Map(
   Object.entries(CPU_MODELS).flatMap(([vendor, names]) => names.split(' ').map((name) => [name, vendor] as const)),
 )
 
-function cpuModels() {
+function listCpuModels() {
   return [...CPU_VENDORS].map(([name, vendor]) => ({
     name,
     vendor,
@@ -81,7 +85,7 @@ function cpuModels() {
   }))
 }
 
-/** What Proxmox changed in its own revisions of QEMU's machine versions. */
+/** Describes the changes in Proxmox's own revisions of QEMU's machine versions. */
 const MACHINE_CHANGES: Record<string, string> = {
   '10.0+pve1': 'Set host_mtu vNIC option even with default value for migration compat.',
   '9.2+pve1': 'Disables S3/S4 power states by default.',
@@ -91,7 +95,7 @@ const MACHINE_CHANGES: Record<string, string> = {
 const MACHINE_VERSIONS =
   '10.0+pve1 10.0 9.2+pve1 9.2 9.1 9.0 8.2 8.1 8.0 7.2 7.1 7.0 6.2 6.1 6.0 5.2 5.1 5.0 4.2 4.1+pve2 4.1+pve1 4.1 4.0 3.1 3.0 2.12 2.11 2.10 2.9 2.8 2.7 2.6 2.5 2.4'
 
-function machines() {
+function listMachines() {
   return MACHINE_VERSIONS.split(' ').flatMap((version) =>
     ['q35', 'i440fx'].map((type) => ({
       id: `pc-${type}-${version}`,

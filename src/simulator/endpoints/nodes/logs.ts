@@ -1,10 +1,11 @@
 /**
- * A node's journal: `syslog` is the output of `journalctl -o short`, `journal` that of mini-journalreader. Unlike
- * journalctl, `syslog` passes control characters on, so that clients meet the worst case.
+ * Simulates the two endpoints that read a node's system journal. Both use the entries kept by `logs/journal.ts`, and
+ * insert a marker where the node rebooted.
  *
- * `syslog` selects by local time and systemd unit, and returns numbered pages. `journal` selects by epoch seconds or by
- * cursors, and its answer is always compressed. Both read the entries that logs/journal.ts keeps, and mark where the
- * node has booted.
+ * - `syslog` imitates `journalctl -o short`. It filters by local time and systemd unit, and returns pages of numbered
+ *   lines. Unlike `journalctl`, it passes control characters through, so that clients have to handle the worst case.
+ * - `journal` imitates Proxmox's `mini-journalreader`. It filters by Unix time or by cursors, and its response is
+ *   always compressed.
  */
 import { fail, type PveFault } from '../../base/fault.ts'
 import { Reply } from '../../base/reply.ts'
@@ -18,12 +19,12 @@ export const routes: Routes = {
   'GET /nodes/{node}/journal': readJournal,
 }
 
-/** A limit of 0 also selects this default. In the log of a task, 0 means no limit. */
+/** The number of lines per page if `limit` is omitted or 0. This differs from task logs, where 0 means no limit. */
 const DEFAULT_LIMIT = 50
 
 const UNIT_ALIASES: Record<string, string> = { postfix: 'postfix@-', sshd: 'ssh' }
 
-/** A page counts from the oldest line, so the newest ones need `total` first. */
+/** Returns one page of lines. `start` counts from the oldest line, so a client needs `total` to fetch the newest. */
 function readSyslog(ctx: Context): Reply {
   const { entries } = updateJournal(ctx)
   const since = readTime(ctx, 'since') ?? 0
@@ -51,7 +52,10 @@ function readTime(ctx: Context, name: 'since' | 'until'): number | undefined {
   return seconds
 }
 
-/** Lines of the kernel belong to no unit. A pattern that matches no unit is an error, a plain name is not. */
+/**
+ * Filters the entries by the `service` parameter, a unit name or a pattern with `*`. Kernel messages belong to no unit.
+ * A pattern without any match is an error, but a plain name without any match isn't.
+ */
 function selectUnit(ctx: Context, entries: JournalEntry[]): JournalEntry[] {
   const service = ctx.optStr('service')
   if (!service) return entries
@@ -62,6 +66,7 @@ function selectUnit(ctx: Context, entries: JournalEntry[]): JournalEntry[] {
     return entries.filter((entry) => entry.unit === unit)
   }
 
+  // Escape all special characters except `*`, which matches any text.
   const pattern = new RegExp(`^${name.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`)
   const matching = entries.filter(({ unit }) => unit !== undefined && pattern.test(unit))
   if (matching.length === 0) throw journalctlFailure(ctx)
@@ -76,7 +81,9 @@ function journalctlFailure({ params }: Context): PveFault {
   return fail(`command '${command}' failed: exit code 1`)
 }
 
-/** Further lines of a message have no time, and are indented as far as its first one. */
+/**
+ * Formats entries like `journalctl -o short`. Continuation lines have no prefix and are aligned with the first line.
+ */
 function formatShort(ctx: Context, entries: JournalEntry[]): string[] {
   const formatPrefix = createPrefixer(ctx)
   const lines: string[] = []
@@ -84,9 +91,9 @@ function formatShort(ctx: Context, entries: JournalEntry[]): string[] {
     if (isOfAnotherBoot(entry, entries[index - 1])) lines.push(`-- Boot ${entry.bootId} --`)
 
     const prefix = formatPrefix(entry)
-    const [first, ...further] = entry.text.split('\n')
+    const [first, ...continuationLines] = entry.text.split('\n')
     lines.push(prefix + first)
-    for (const line of further) lines.push(' '.repeat(prefix.length) + line)
+    for (const line of continuationLines) lines.push(' '.repeat(prefix.length) + line)
   }
   return lines
 }
@@ -94,12 +101,13 @@ function formatShort(ctx: Context, entries: JournalEntry[]): string[] {
 const isOfAnotherBoot = (entry: JournalEntry, previous: JournalEntry | undefined): boolean =>
   previous !== undefined && previous.bootId !== entry.bootId
 
+/** Returns a function that formats the start of a log line: the time, then for example `pve1 sshd[812]: `. */
 function createPrefixer({ node }: Context): (entry: JournalEntry) => string {
   const stamp = createStamper(node.timezone)
   return ({ time, program, pid }) => `${stamp(time)} ${node.name} ${program}${pid === undefined ? '' : `[${pid}]`}: `
 }
 
-/** Later versions of journalctl no longer begin with this line. */
+/** Formats the "Journal begins at" line, which only older versions of `journalctl` print. */
 function formatHeader({ node }: Context, entries: JournalEntry[]): string {
   const zoneFormat = new Intl.DateTimeFormat('en', { timeZone: node.timezone, weekday: 'short', timeZoneName: 'short' })
   const formatTime = ({ time }: JournalEntry): string => {
@@ -109,9 +117,9 @@ function formatHeader({ node }: Context, entries: JournalEntry[]): string {
   return `-- Journal begins at ${formatTime(entries[0]!)}, ends at ${formatTime(entries.at(-1)!)}. --`
 }
 
-/** The lines stand between two cursors. A message of several lines is one text. */
+/** Returns the selected entries, with a cursor before and after them. A multi-line message stays a single string. */
 function readJournal(ctx: Context): Reply {
-  // mini-journalreader exits with a usage error, which the shell's pipe hides, so the API sends an empty answer.
+  // `mini-journalreader` exits with a usage error, but a shell pipe hides it, so the API sends an empty response.
   if (hasConflictingRange(ctx)) return new GzipReply('')
 
   const { entries } = updateJournal(ctx)
@@ -125,7 +133,7 @@ function readJournal(ctx: Context): Reply {
     data.push(formatPrefix(entry) + entry.text)
   }
 
-  // The reader stops on the first entry after the range, and also marks a reboot before that entry.
+  // The reader stops at the first entry after the range, and also marks a reboot just before that entry.
   const stoppedOn = entries[end] ?? entries.at(-1)
   if (stoppedOn && isOfAnotherBoot(stoppedOn, selected.at(-1))) data.push('-- Reboot --')
   if (stoppedOn) data.push(formatCursor(stoppedOn))
@@ -138,18 +146,18 @@ function hasConflictingRange({ params }: Context): boolean {
   return starts.length > 1 || ends.length > 1
 }
 
-/** Indexes, as `slice` takes them. `until` and both cursors are not part of the range. */
+/** Returns the requested range as indexes for `slice`. Entries at `until` and at either cursor are excluded. */
 function findRange(ctx: Context, entries: JournalEntry[]): { start: number; end: number } {
-  const firstFrom = (seconds: number): number => entries.findLastIndex(({ time }) => time < seconds) + 1
+  const firstIndexFrom = (seconds: number): number => entries.findLastIndex(({ time }) => time < seconds) + 1
   const indexOfCursor = (cursor: string): number => entries.findIndex((entry) => formatCursor(entry) === cursor)
   const { since, until, lastentries, startcursor, endcursor } = ctx.params
 
   let end = entries.length
-  if (until) end = firstFrom(Number(until))
+  if (until) end = firstIndexFrom(Number(until))
   if (endcursor) end = Math.max(0, indexOfCursor(String(endcursor)))
 
   let start = 0
-  if (since) start = firstFrom(Number(since))
+  if (since) start = firstIndexFrom(Number(since))
   if (startcursor) start = indexOfCursor(String(startcursor)) + 1
   if (lastentries) start = Math.max(0, end - Number(lastentries))
   return { start, end }

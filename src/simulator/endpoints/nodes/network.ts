@@ -1,11 +1,12 @@
 /**
- * The network interfaces of a node. Changes are in `interfaces.new` until they are applied or reverted.
+ * Simulates the endpoints for a node's network interfaces.
  *
- * As in Proxmox, the list shows the interfaces with their pending changes, and has the difference as `changes`. `PUT
- * /nodes/{node}/network` applies all of them in one task.
+ * As in Proxmox, edits don't take effect immediately. They are collected in `interfaces.new` (here `pendingInterfaces`)
+ * until `PUT /nodes/{node}/network` applies them all in one task, or `DELETE` discards them. The list shows the
+ * interfaces with their pending edits, and includes a diff as `changes`.
  *
- * Only a bridge with a missing port makes that task fail. A wrong address does not cut the simulated node off; that
- * takes `cutNetwork` in node-power.ts.
+ * The only mistake that makes that task fail is a bridge with a missing port. A wrong address doesn't disconnect the
+ * simulated node. To do that, use `cutNetwork` in `node-power.ts`.
  */
 import { badParams } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
@@ -15,32 +16,32 @@ import type { Context, Routes } from '../../requests/router.ts'
 import { lineDiff, renderInterfaces } from '../../system/interfaces-file.ts'
 
 export const routes: Routes = {
-  'GET /nodes/{node}/network': list,
-  'POST /nodes/{node}/network': create,
-  'PUT /nodes/{node}/network': apply,
+  'GET /nodes/{node}/network': listInterfaces,
+  'POST /nodes/{node}/network': createInterface,
+  'PUT /nodes/{node}/network': applyChanges,
   'DELETE /nodes/{node}/network': ({ node }) => void delete node.pendingInterfaces,
-  'GET /nodes/{node}/network/{iface}': read,
-  'PUT /nodes/{node}/network/{iface}': update,
-  'DELETE /nodes/{node}/network/{iface}': remove,
+  'GET /nodes/{node}/network/{iface}': showInterface,
+  'PUT /nodes/{node}/network/{iface}': updateInterface,
+  'DELETE /nodes/{node}/network/{iface}': deleteInterface,
 }
 
 const isBridge = ({ type }: NetworkInterface) => type === 'bridge' || type === 'OVSBridge'
 
-function list(ctx: Context) {
+function listInterfaces(ctx: Context) {
   const type = ctx.optStr('type')
   const { interfaces, pendingInterfaces: pending } = ctx.node
   const shown = (pending ?? interfaces)
-    .filter((iface) => type === undefined || matches(iface, type))
-    .filter((iface) => !isBridge(iface) || mayUse(ctx, iface.iface))
+    .filter((iface) => type === undefined || matchesType(iface, type))
+    .filter((iface) => !isBridge(iface) || maySeeBridge(ctx, iface.iface))
     .map((iface) => (iface.type === 'vlan' ? { exists: null, ...iface } : { ...iface }))
   if (type === 'any_bridge' || type === 'include_sdn' || type === 'vnet') shown.push(...listVnets(ctx))
   return pending ? new Reply(shown, { changes: renderChanges(interfaces, pending) }) : shown
 }
 
-/** `get_local_vnets` in pve-network. */
+/** Lists the node's SDN virtual networks that the caller may see, like `get_local_vnets` in pve-network. */
 const listVnets = (ctx: Context): NetworkInterface[] =>
   (ctx.node.vnets ?? [])
-    .filter(({ name, zone }) => mayUse(ctx, name, zone))
+    .filter(({ name, zone }) => maySeeBridge(ctx, name, zone))
     .map(({ name, isVlanAware }) => ({
       iface: name,
       type: 'vnet',
@@ -56,13 +57,13 @@ const renderChanges = (current: NetworkInterface[], next: NetworkInterface[]) =>
     lineDiff(renderInterfaces(current), renderInterfaces(next)),
   ].join('\n')
 
-function matches(iface: NetworkInterface, type: string) {
+function matchesType(iface: NetworkInterface, type: string) {
   if (type === 'any_bridge' || type === 'any_local_bridge') return isBridge(iface)
   return type === 'include_sdn' || iface.type === type
 }
 
-/** Only users who may connect guests to a bridge, or to one of its VLANs, see it. */
-function mayUse(ctx: Context, bridge: string, zone = 'localnetwork') {
+/** Returns whether the caller may see a bridge, which takes `SDN.Use` or `SDN.Audit` on it or on one of its VLANs. */
+function maySeeBridge(ctx: Context, bridge: string, zone = 'localnetwork') {
   const path = `/sdn/zones/${zone}/${bridge}`
   const vlanPaths = ctx.config.access.acl.map((entry) => entry.path).filter((other) => other.startsWith(`${path}/`))
   return [path, ...vlanPaths].some((candidate) => ctx.can(candidate, 'SDN.Audit') || ctx.can(candidate, 'SDN.Use'))
@@ -70,28 +71,28 @@ function mayUse(ctx: Context, bridge: string, zone = 'localnetwork') {
 
 const allInterfaces = ({ node }: Context) => node.pendingInterfaces ?? node.interfaces
 
-function findInterface(ctx: Context): NetworkInterface {
+function requireInterface(ctx: Context): NetworkInterface {
   const found = allInterfaces(ctx).find(({ iface }) => iface === ctx.str('iface'))
   if (!found) throw badParams({ iface: 'interface does not exist' })
   return found
 }
 
-function read(ctx: Context) {
-  const { iface: _, ...rest } = findInterface(ctx)
+function showInterface(ctx: Context) {
+  const { iface: _, ...rest } = requireInterface(ctx)
   return rest
 }
 
-function create(ctx: Context) {
-  const all = allInterfaces(ctx)
-  if (all.some(({ iface }) => iface === ctx.str('iface'))) throw badParams({ iface: 'interface already exists' })
+function createInterface(ctx: Context) {
+  const interfaces = allInterfaces(ctx)
+  if (interfaces.some(({ iface }) => iface === ctx.str('iface'))) throw badParams({ iface: 'interface already exists' })
   checkConflicts(ctx)
 
-  const priority = 1 + Math.max(2, ...all.map((other) => Number(other.priority)))
+  const priority = 1 + Math.max(2, ...interfaces.map((other) => Number(other.priority)))
   const defaults = ctx.str('type') === 'bridge' ? { bridge_ports: '', bridge_stp: 'off', bridge_fd: '0' } : {}
-  ctx.node.pendingInterfaces = [...all, withImpliedOptions({ ...defaults, ...readInterface(ctx), priority })]
+  ctx.node.pendingInterfaces = [...interfaces, withImpliedOptions({ ...defaults, ...readInterface(ctx), priority })]
 }
 
-/** Adds what Proxmox writes into the file unasked, and what it reads from a name such as `vmbr1.30`. */
+/** Adds the defaults that Proxmox writes to the file, and a VLAN's device and ID from a name such as `vmbr1.30`. */
 function withImpliedOptions(iface: NetworkInterface): NetworkInterface {
   if (iface.type === 'bond') return { bond_miimon: '100', ...iface }
   if (iface.type === 'bridge') {
@@ -106,12 +107,12 @@ function withImpliedOptions(iface: NetworkInterface): NetworkInterface {
 const listPorts = (iface: Record<string, unknown>): string[] =>
   [iface.bridge_ports, iface.slaves].flatMap((ports) => splitList(String(ports ?? '')))
 
-/** A node has one default gateway, and a port belongs to one bridge or bond. */
+/** Throws if the request would add a second default gateway, or use a port of another bridge or bond. */
 function checkConflicts(ctx: Context): void {
   const others = allInterfaces(ctx).filter(({ iface }) => iface !== ctx.str('iface'))
-  const router = others.find(({ gateway }) => gateway !== undefined)
-  if (router && ctx.params.gateway) {
-    throw badParams({ gateway: `Default gateway already exists on interface '${router.iface}'.` })
+  const gatewayInterface = others.find(({ gateway }) => gateway !== undefined)
+  if (gatewayInterface && ctx.params.gateway) {
+    throw badParams({ gateway: `Default gateway already exists on interface '${gatewayInterface.iface}'.` })
   }
 
   const parameter = ctx.params.bridge_ports ? 'bridge_ports' : 'slaves'
@@ -121,12 +122,13 @@ function checkConflicts(ctx: Context): void {
   }
 }
 
-/** Settings that are not in the call keep their values. */
-function update(ctx: Context) {
-  const before = findInterface(ctx)
+/** Updates an interface. Settings that the request doesn't mention keep their values. */
+function updateInterface(ctx: Context) {
+  const before = requireInterface(ctx)
   checkConflicts(ctx)
 
   const kept = Object.fromEntries(Object.entries(before).filter(([key]) => !ctx.list('delete').includes(key)))
+  // `address` and `netmask` are derived from `cidr`, so drop them here and recompute them below.
   const { address: _, netmask: __, ...rest } = kept
   const cidr = ctx.optStr('cidr') ?? kept.cidr?.toString()
 
@@ -142,8 +144,8 @@ function update(ctx: Context) {
 const withoutUndefined = (fields: Record<string, unknown>) =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as NetworkInterface
 
-function remove(ctx: Context) {
-  const removed = findInterface(ctx)
+function deleteInterface(ctx: Context) {
+  const removed = requireInterface(ctx)
   ctx.node.pendingInterfaces = allInterfaces(ctx).filter((iface) => iface !== removed)
 }
 
@@ -165,7 +167,7 @@ const COPIED_PARAMS = [
   'ovs_bonds',
 ]
 
-/** The parameters of a call as the list shows them. */
+/** Converts the request's parameters to an interface in the form that the list returns. */
 function readInterface(ctx: Context): NetworkInterface {
   const type = ctx.str('type')
   const cidr = ctx.optStr('cidr')
@@ -190,8 +192,11 @@ function splitCidr(cidr: string | undefined) {
   return { cidr, address, netmask }
 }
 
-/** Proxmox makes the pending file the real one before it runs `ifreload`, so a failed reload leaves nothing pending. */
-function apply(ctx: Context) {
+/**
+ * Starts the task that applies the pending changes. Proxmox replaces the real file before it runs `ifreload`, so
+ * nothing stays pending even if the reload fails.
+ */
+function applyChanges(ctx: Context) {
   return ctx.task('srvreload', 'networking', async (task) => {
     await task.sleep(2)
     const { node } = ctx
@@ -210,7 +215,7 @@ function apply(ctx: Context) {
 }
 
 function listMissingPorts(interfaces: NetworkInterface[]): string[] {
-  // A VLAN such as `eno1.20` needs only its device.
+  // A VLAN port such as `eno1.20` only needs its underlying device to exist.
   const exists = (port: string) => interfaces.some(({ iface }) => iface === port || port.startsWith(`${iface}.`))
   return interfaces.filter(isBridge).flatMap((bridge) =>
     listPorts(bridge)
