@@ -1,18 +1,22 @@
+/**
+ * A scenario of `npm run proof` that checks Quorum's incident messages (cards) during random node failures.
+ *
+ * Each seed builds a simulated cluster of 2, 3 or 5 nodes, cuts and restores their power and network at random, and
+ * finally repairs everything. No card may contradict what the simulator is doing, and every guest that the failures
+ * left stopped must get a Start button.
+ */
 import { createRandom, type Random } from '../../../src/simulator/base/random.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { CardChecker } from '../../features/incidents/card-checker.ts'
 import { type Fault, type LabGuest, OutageLab } from '../../features/incidents/outage-lab.ts'
 import type { Scenario } from '../scenario.ts'
 
-/**
- * No incident card may contradict the simulator, and every stopped guest must get a Start button. A point is a seeded
- * sequence of faults on 2, 3 or 5 nodes.
- */
+/** The `outages` scenario. Each case is a range of seeds, and each seed counts as one point in the results. */
 export const outages: Scenario = {
   name: 'outages',
   what: 'Nodes lose power or network at random',
-  // In 14 and 668, a node resets itself and votes again before a reading has missed it.
-  // In 862, a guest runs on a node that is cut off, between two downtimes.
+  // The short run includes three seeds for special situations. In 14 and 668, a node resets itself and rejoins the
+  // quorum before any poll has seen it missing. In 862, a guest runs on a disconnected node between two downtimes.
   cases: async ({ short }) =>
     short
       ? ['seeds 1 to 9', 'seeds 14 to 14', 'seeds 668 to 668', 'seeds 862 to 862']
@@ -25,12 +29,18 @@ export const outages: Scenario = {
   },
 }
 
-/** Around the times at which something happens: the watchdog, the expiry of HA's locks, and the loss of names. */
+/**
+ * The possible waits after each round of faults. They lie around the times at which something happens to a failed node:
+ * its watchdog fires, its HA locks expire, and Proxmox forgets the names of its guests.
+ */
 const waitsSeconds = [10, 20, 45, 60, 70, 130, 200, 320]
 
 const pick = <T>(random: Random, items: readonly T[]) => items[random.int(items.length)]!
 
-/** Returns the first failure, with the steps that led to it. */
+/**
+ * Plays the faults that `seed` determines. Returns the first failure with the steps that led to it, or an empty array
+ * if all checks passed.
+ */
 async function runSequence(seed: number): Promise<string[]> {
   const random = createRandom(seed)
   const nodeCount = [2, 3, 5][seed % 3]!
@@ -43,7 +53,8 @@ async function runSequence(seed: number): Promise<string[]> {
   const checker = new CardChecker(lab, guests)
   lab.afterPoll = () => checker.check()
   const steps: string[] = []
-  for (let left = 2 + random.int(4); left > 0; left--) {
+  // Play two to five rounds. Each changes the state of one to three nodes, may restart the worker, and then waits.
+  for (let roundsLeft = 2 + random.int(4); roundsLeft > 0; roundsLeft--) {
     for (const node of random.shuffle(lab.sim.nodes).slice(0, pick(random, [1, 1, 2, 3]))) {
       const fault = nextFault(node, random)
       lab.apply(fault, node.name)
@@ -54,12 +65,13 @@ async function runSequence(seed: number): Promise<string[]> {
     steps.push(`${seconds} s`)
     await lab.pass(seconds)
   }
-  const remains = await repair(lab, guests)
-  return [...checker.failures, ...remains]
+  const unresolved = await repair(lab, guests)
+  return [...checker.failures, ...unresolved]
     .slice(0, 1)
     .map((failure) => `seed ${seed} (${steps.join(', ')}): ${failure}`)
 }
 
+/** Picks the next thing to happen to a node, which may also be a repair. */
 function nextFault({ power, network }: SimNode, random: Random): Fault {
   if (power === 'off') return 'powerOn'
   return pick<Fault>(
@@ -68,7 +80,10 @@ function nextFault({ power, network }: SimNode, random: Random): Fault {
   )
 }
 
-/** Repairs all nodes and starts what the cards offer to start. Returns what is still wrong a quarter of an hour later. */
+/**
+ * Repairs all nodes and starts each stopped guest for which a card has a Start button. Returns the guests that are
+ * still stopped and the incidents that are still open after 15 simulated minutes.
+ */
 async function repair(lab: OutageLab, guests: readonly LabGuest[]): Promise<string[]> {
   const nodes = lab.sim.nodes.map(({ name }) => name)
   lab.apply('healNetwork', ...nodes)
@@ -79,11 +94,11 @@ async function repair(lab: OutageLab, guests: readonly LabGuest[]): Promise<stri
     await lab.pass(20)
     const cards = lab.incidents.filter(({ state }) => state !== 'resolved').map((incident) => lab.card(incident))
     const stopped = guests.filter(({ vmid, start }) => start !== 'never' && !lab.runningOn(vmid))
-    const remains = [
+    const unresolved = [
       ...stopped.map(({ name }) => `${name} stays stopped`),
       ...cards.map(({ title }) => `"${title}" stays open`),
     ]
-    if (remains.length === 0 || lab.now() > deadline) return remains
+    if (unresolved.length === 0 || lab.now() > deadline) return unresolved
     const buttons = cards.flatMap(({ actions = [] }) => actions.map(({ id }) => id))
     for (const { vmid } of stopped) if (buttons.includes(`run.vm.start.${vmid}`)) await lab.startGuest(vmid)
   }

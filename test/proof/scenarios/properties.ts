@@ -1,6 +1,8 @@
 /**
- * Runs the test files that have properties with a new seed, whereas the tests always use the same one. Each case names its seed,
- * and `PROOF_SEED=N npm test -- FILE` repeats it. Files that try only a sample of their inputs (sample.ts) try all of them here.
+ * A scenario of `npm run proof` that reruns the property-based test files with a new random seed. Normal test runs
+ * always use the same seed. Each case has its seed in its name, and `PROOF_SEED=N npm test -- FILE` reproduces it.
+ *
+ * Files that normally try only a sample of their inputs (see sample.ts) try all of them here.
  */
 import { execFile } from 'node:child_process'
 import { randomInt } from 'node:crypto'
@@ -13,11 +15,11 @@ const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vites
 
 function listFilesWithProperties(): string[] {
   const files = readdirSync('test', { recursive: true, encoding: 'utf8' }).map((file) => `test/${file}`)
-  return files.filter((file) => file.endsWith('.test.ts') && choosesInputs(file))
+  return files.filter((file) => file.endsWith('.test.ts') && usesRandomOrSampledInputs(file))
 }
 
-/** Itself, or through a helper in its folder. */
-function choosesInputs(file: string): boolean {
+/** Returns whether the test file imports `fast-check` or sample.ts, directly or through a helper in its own folder. */
+function usesRandomOrSampledInputs(file: string): boolean {
   const source = readFileSync(file, 'utf8')
   const helpers = [...source.matchAll(/ from '(\.\/[\w-]+\.ts)'$/gm)].map(([, path]) => join(dirname(file), path!))
   return [file, ...helpers].some((path) => / from '(?:fast-check|[./]+\/sample\.ts)'/.test(readFileSync(path, 'utf8')))
@@ -34,7 +36,7 @@ export const properties: Scenario = {
   },
   async run(name) {
     const [file = '', seed] = name.split(' with seed ')
-    // Cases run side by side, and must not each merge dist/ into the same folder.
+    // Use the program in dist/ as it is. Cases run in parallel, and must not each merge dist/ into the same folder.
     const env = { ...process.env, PROOF_SEED: seed, QUORUM_TEST_PROGRAM: 'dist', REDIS_URL: undefined, NO_COLOR: '1' }
     try {
       await promisify(execFile)(process.execPath, [...vitest, file], { env })

@@ -1,3 +1,13 @@
+/**
+ * A scenario of `npm run proof` in which Redis fails over behind a single address: a replica is promoted, and the
+ * address moves to it. There are two failovers in a row, one while jobs are running and one as a Proxmox node fails. No
+ * job may be lost or repeated, and the next command and the node's alert must get through in time.
+ *
+ * The cases differ in how the failover goes:
+ * - `demoted`: the old primary stays up as a replica.
+ * - `address lags`: the same, but the address points to the old primary for a few more seconds.
+ * - `frozen`: the old primary stops responding without closing its connections.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { RedisServers, swapRoles, untilReplicated } from '../../engine/store/redis-servers.ts'
@@ -7,25 +17,23 @@ import { withAlerts } from '../loss-notice.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 import { Workload } from '../workload.ts'
 
+/** How long Quorum may take to work again after a failover begins. */
 const maxHealMs = 20_000
-/** A frozen server refuses nothing, so Quorum leaves it only after this time. */
+/** The extra time allowed for a frozen server. It returns no errors, so Quorum only disconnects after this long. */
 const silenceMs = 15_000
 const addressLagMs = 5000
 
-/**
- * The replica is promoted, and the address moves to it. The old primary stays up as a replica, or freezes. There are two
- * failovers in a row: one during jobs, and one as a node fails. A point is a job, the next command, or the alert.
- */
+/** The `redis-failover` scenario. Its result counts one point for each job, the next command and the alert. */
 export const redisFailover: Scenario = {
   name: 'redis-failover',
   what: 'Redis fails over behind one address',
-  // The short form is test/engine/store/failover.test.ts.
+  // `npm test` covers this with test/engine/store/failover.test.ts instead.
   cases: async ({ short }) => (short ? [] : ['demoted', 'address lags', 'frozen']),
   async run(name) {
     const installation = await TestInstallation.start({ speed: 0 })
     const servers = new RedisServers(installation.folder)
     try {
-      const { points, failures } = await play(name, installation, servers)
+      const { points, failures } = await runFailovers(name, installation, servers)
       return { points, failures: failures.map((failure) => `${name}: ${failure}`) }
     } finally {
       servers.close()
@@ -34,7 +42,7 @@ export const redisFailover: Scenario = {
   },
 }
 
-async function play(name: string, installation: TestInstallation, servers: RedisServers): Promise<Tried> {
+async function runFailovers(name: string, installation: TestInstallation, servers: RedisServers): Promise<Tried> {
   const { cluster } = installation.sim
   const [first, second] = await servers.startPair()
   const address = await servers.openAddress(first)
@@ -44,7 +52,10 @@ async function play(name: string, installation: TestInstallation, servers: Redis
     installation.worker('proof', withAlerts, [], env),
   ])
 
-  /** `disturb` runs when the old primary has stopped taking writes. */
+  /**
+   * Performs one failover, and returns a failure if `untilHealed` resolves too late. `disturb` runs once the old
+   * primary has stopped accepting writes.
+   */
   async function failOver(disturb: () => unknown, untilHealed: () => Promise<unknown>): Promise<string[]> {
     const primary = address.server
     const replica = primary === first ? second : await servers.start([`replicaof 127.0.0.1 ${primary.port}`])
@@ -64,15 +75,16 @@ async function play(name: string, installation: TestInstallation, servers: Redis
     return tookMs <= maxHealMs + (name === 'frozen' ? silenceMs : 0) ? [] : [`it took ${tookMs} ms`]
   }
 
-  // Three jobs wait for their tasks, three for the answer to their change, and three are on their way.
+  // Set up nine jobs: three wait for their Proxmox tasks, three wait for the response to their change request, and
+  // three have only just been requested.
   const jobs = new Workload(installation)
   await jobs.order(bot, 3)
   await jobs.untilSent()
-  const answer = jobs.holdAnswers()
+  const releaseResponses = jobs.holdAnswers()
   await jobs.order(bot, 3)
   await jobs.untilSent()
   await jobs.order(bot, 3)
-  const lateCommand = await failOver(answer, () => untilCommandWorks(bot))
+  const lateCommand = await failOver(releaseResponses, () => untilCommandWorks(bot))
   cluster.clock.setSpeed(5)
   const lostJobs = await jobs.findFailures(bot)
 

@@ -1,4 +1,7 @@
-/** Plays generated sequences of commands, each from a seed of its own. `PROOF_SEED` sets the first. */
+/**
+ * A scenario of `npm run proof` that plays randomly generated sequences of related commands, one per seed. `PROOF_SEED`
+ * sets the first seed. The checks are described in ../sequences/play.ts.
+ */
 import { randomInt } from 'node:crypto'
 import type { Scenario } from '../scenario.ts'
 import { playSeed } from '../sequences/play.ts'

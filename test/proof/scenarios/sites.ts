@@ -1,4 +1,7 @@
-/** The catalogue's examples on small sites and on a slow cluster. CI types a sample, in commands/sites/catalogue.long.test.ts. */
+/**
+ * Two scenarios of `npm run proof` that type the examples of every command: one on small installations of one or two
+ * nodes, and one on a cluster that responds slowly. CI runs a sample, in commands/sites/catalogue.long.test.ts.
+ */
 import type { Language } from '../../../src/core/language.ts'
 import { exampleLines } from '../../commands/dead-ends.ts'
 import { findSiteFaults } from '../../commands/sites/site-faults.ts'
@@ -16,6 +19,7 @@ export const sites: Scenario = {
   },
 }
 
+/** The names of the `slow-cluster` cases. The examples are divided evenly among them. */
 const parts = ['1', '2', '3', '4']
 
 export const slowCluster: Scenario = {

@@ -1,3 +1,8 @@
+/**
+ * A scenario of `npm run proof` that tests a rolling upgrade. It builds an earlier version of Quorum from git, runs
+ * that version's worker next to a current one, and kills the old worker while jobs are in flight. Every job must
+ * complete exactly once, and Quorum must not report any data loss.
+ */
 import { execFile, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -8,18 +13,22 @@ import { Workload } from '../workload.ts'
 
 const run = promisify(execFile)
 
-/** The commit of 0.5.0, since a clone need not have tags. Update it after a release. */
+/** The commit of version 0.5.0. We use a hash because a clone may not have tags. Update it after each release. */
 const lastRelease = '20640770'
 
-/** The last release knows every kind of job, so an older one shows that a job waits for a worker that knows it. */
+/**
+ * The commit of a version that doesn't know every kind of job, unlike the last release. It lets us check that a job
+ * waits for a worker that can run it.
+ */
 const olderRelease = 'd245b1b'
+/** A command whose job the worker of `olderRelease` can't run. */
 const unknownToOlder = 'vm create app template:debian-12-template vmid:500 start:false'
 
-/** A point is a job in flight. */
+/** The `upgrade` scenario. Each case is the old version's commit, and each job counts as one point in the results. */
 export const upgrade: Scenario = {
   name: 'upgrade',
   what: 'A worker of the previous version dies next to a new one',
-  // Needs the history of the repository, and installs the packages of the previous version.
+  // Skip the short run, because this needs the repository's history and installs the old version's packages.
   cases: async ({ short }) => (short ? [] : [lastRelease, olderRelease].filter(isInHistory)),
   async run(commit) {
     const installation = await TestInstallation.start({ speed: 5 })
@@ -31,6 +40,7 @@ export const upgrade: Scenario = {
       await jobs.order(bot, 1)
       await bot.card(({ state }) => state === 'ok', 'the first VM', 'load0', 90_000)
 
+      // Stop the simulated clock, so that the following jobs are still running when the old worker is killed.
       installation.sim.cluster.clock.setSpeed(0)
       await bot.say('operator', unknownToOlder)
       await jobs.order(bot, 3)
@@ -58,7 +68,7 @@ function isInHistory(commit: string): boolean {
   return isFound
 }
 
-/** Returns the path of the program. */
+/** Checks out and builds `commit` in `folder`, and returns the path of its CLI. */
 async function build(commit: string, folder: string): Promise<string> {
   await run('git', ['clone', '--no-checkout', '.', folder])
   await run('git', ['checkout', commit], { cwd: folder })

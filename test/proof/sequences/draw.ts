@@ -1,35 +1,41 @@
 /**
- * Draws lines that have to do with each other from the examples of the catalogue.
+ * Generates random sequences of related commands for play.ts, using the examples in the command catalogue.
  *
- * The examples name different guests, so few random pairs would meet. A topic selects examples by their words and gives them
- * the same names: about db1, `vm stop web1` becomes `vm stop db1`. It never asks the product what a line is about.
+ * The examples are about different guests, so two random ones would rarely affect each other. Each topic therefore
+ * selects examples by regular expression and gives them the same names: in a sequence about db1, `vm stop web1` becomes
+ * `vm stop db1`. We go by the text alone, and never ask the code under test what a command is about.
  */
 import fc from 'fast-check'
 import type { Catalogue } from '../../../src/syntax/catalogue.ts'
 import { danger, precaution } from './precautions.ts'
 
-/** manners.ts plays these. */
+/** How the users type the commands and answer the confirmation questions. Implemented in manners.ts. */
 type Manner = 'typed ahead' | 'at once' | 'cancelled' | 'pasted' | 'answered late' | 'declined late'
 
 export interface Sequence {
   manner: Manner
-  /** More than are needed, since a line that is refused in its turn is left out. */
+  /** The command lines to try, in order. There are spare ones, because a command that Quorum rejects is left out. */
   candidates: readonly string[]
+  /** The maximum number of candidates to play. */
   length: number
-  /** Whether a destroying line is typed before the precautions that precede it among the candidates. */
+  /**
+   * Whether to type a destructive command before the precautions (such as a snapshot) that precede it in `candidates`.
+   */
   isDangerFirst: boolean
   /**
-   * Which line is cancelled, or confirmed late beside a colleague, and how many moments after its card first offers
-   * that. Of several questions that were left open, `index` chooses the next to be answered.
+   * `index` selects the command that is cancelled, or confirmed late when two users type. `afterTicks` is how many
+   * polls to wait after its button appears. If several questions are open, `index` selects the next one to answer.
    */
   click: { index: number; afterTicks: number }
 }
 
-/** These need root, a person, minutes of real time, or the id from an earlier answer. */
+/**
+ * Commands that we leave out because they need root, a human, minutes of real time or an ID from an earlier response.
+ */
 const unfitCommands =
   /^(?:node (?:update|sync-time|renew-certificate|rescue|wake)|backup (?:test|verify)|vm device|access realm sync)\b/
-/** An example that is refused for such a reason succeeds after another line. */
-const passingRefusals = [
+/** Error codes of examples that are rejected on their own, but can succeed after another command. */
+const temporaryRefusals = [
   'not-running',
   'already-running',
   'not-drained',
@@ -39,9 +45,12 @@ const passingRefusals = [
   'leave-online',
 ]
 
+/** Matches the name of an existing guest, such as `web1` in `vm stop web1`. */
 const knownGuest = /(?<= |guests:)(?:web1|db1|app1|dns1|ha1)\b/
+/** Matches the name of a new guest, such as `web2` in `vm create web2` or `web5` in `vm clone web1 name:web5`. */
 const createdGuest = /(?<=^(?:vm|ct) (?:create|clone \S+) (?:name:)?)\w+\b(?!:)/
 
+/** Returns the usable examples of the commands that change something, as one array of lines per command. */
 function listExamples({ entries }: Catalogue): string[][] {
   return entries
     .filter(
@@ -50,20 +59,27 @@ function listExamples({ entries }: Catalogue): string[][] {
     .filter(({ path, command }) => !unfitCommands.test(path) && command.risk !== 'reads')
     .map(({ command }) =>
       command.examples
-        .filter(({ plans, refuses = '', input }) => plans || passingRefusals.includes(refuses) || needsNoJob(input))
+        .filter(({ plans, refuses = '', input }) => plans || temporaryRefusals.includes(refuses) || needsNoJob(input))
         .map(({ input }) => input.replace(createdGuest, 'new1').replace(/\b(?:before-upgrade|clean)\b/, 'clean'))
-        // A directory's account would need a person to enter its password.
+        // Remove the bind account of a directory, because a human would have to enter its password.
         .map((line) => line.replace(/ bind:\S+/, '')),
     )
 }
 
-/** Without guests, a group is only stored in Quorum. A cluster that is on has nothing to start. */
+/**
+ * Returns whether this example is usable although it queues no job on its own. A group without guests is only stored in
+ * Quorum, and a running cluster has nothing to start.
+ */
 const needsNoJob = (line: string): boolean => /^(?:ha group create databases|cluster start)/.test(line)
 
+/**
+ * Returns a fast-check generator of sequences. Nine in ten are related commands on one topic. The rest are a
+ * destructive command followed by precautions for the same guest.
+ */
 export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
   const examples = listExamples(catalogue)
 
-  /** Each command is equally likely, however many examples it has. */
+  /** Generates an example that matches `pattern`. Each command is equally likely, however many examples it has. */
   function drawLine(pattern: RegExp): fc.Arbitrary<string> {
     const byCommand = examples.map((lines) => lines.filter((line) => pattern.test(line)))
     return fc.oneof(...byCommand.filter((lines) => lines.length > 0).map((lines) => fc.constantFrom(...lines)))
@@ -72,6 +88,7 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     fc.uniqueArray(fc.oneof(...patterns.map(drawLine)), { minLength: 8, maxLength: 8 })
   const beginWith = (pattern: RegExp, rest: fc.Arbitrary<string[]>): fc.Arbitrary<string[]> =>
     fc.tuple(drawLine(pattern), rest).map(([first, lines]) => [first, ...lines])
+  /** Replaces the first match of `pattern` in every line with the same randomly chosen name. */
   const rename = (drawn: fc.Arbitrary<string[]>, pattern: RegExp, ...names: string[]): fc.Arbitrary<string[]> =>
     fc.tuple(drawn, fc.constantFrom(...names)).map(([lines, name]) => lines.map((line) => line.replace(pattern, name)))
 
@@ -81,6 +98,7 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
   const groupLines = drawLines(group, /^ha /, startsOrMoves)
   const storageLines = drawLines(/^storage /, /NASAccess|\.iso|^backup /)
 
+  // Everyday topics, in order: one guest, bulk commands, a new guest, HA groups, a new HA group, storage and nodes.
   const everydayLines = fc.oneof(
     { arbitrary: rename(guestLines, knownGuest, 'web1', 'db1', 'app1', 'dns1', 'ha1'), weight: 3 },
     drawLines(/tag:lab|node:pve1|tags:/, / (?:web1|db1)\b/),
@@ -91,7 +109,7 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     rename(drawLines(/^node /, /pve\d/, createdGuest), /\bpve[23]\b/, 'pve2', 'pve3'),
   )
 
-  /** Puts some lines first, or second after one of the others. */
+  /** Inserts the `inserted` lines into `others`, either at the start or after the first line. */
   const insert = (inserted: fc.Arbitrary<string[]>, others: fc.Arbitrary<string[]>): fc.Arbitrary<string[]> =>
     fc.tuple(inserted, others, fc.nat(1)).map(([some, lines, index]) => lines.toSpliced(index, 0, ...some))
   const drawInOrder = (...patterns: RegExp[]): fc.Arbitrary<string[]> => fc.tuple(...patterns.map(drawLine))
@@ -105,6 +123,7 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
   )
   const onCeph = rename(drawLines(/^vm .*\bStorage\b/, /^storage /, /^node /), /\bStorage\b/, 'ceph')
   const accessLines = drawLines(/^access (?:grant|revoke)/, /^access /, /^vm (?:delete|set|clone) (?:web1|db1)/)
+  // Cluster-wide topics: a failure drill, a shutdown and start, the removal of a node, Ceph and access control.
   const clusterLines = fc.oneof(
     insert(drawInOrder(/^drill run/), aboutPve1),
     insert(drawInOrder(/^cluster shutdown/, /^cluster start/), guestLines),
@@ -113,25 +132,25 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     insert(drawInOrder(/^access /), rename(accessLines, /(?<=^access realm \w+ )\w+/, 'school')),
   )
 
-  // The danger comes last here, because no precaution would succeed after `vm delete`. The snapshot `clean` exists
-  // already.
+  // Put the destructive command last for now, because no precaution would succeed after `vm delete`. The snapshot is
+  // renamed to `safe` because one called `clean` already exists.
   const precautions = fc.uniqueArray(drawLine(precaution), { minLength: 1, maxLength: 2 })
   const dangerLines = fc
     .tuple(fc.array(drawLine(knownGuest), { maxLength: 1 }), precautions, drawLine(danger))
-    .map(([before, saving, destroying]) => {
-      const guest = danger.exec(destroying)![1]!
-      // Of the guests that are destroyed, only db1 has the tag.
+    .map(([before, precautionLines, destructiveLine]) => {
+      const guest = danger.exec(destructiveLine)![1]!
+      // Point the precautions at the guest that is destroyed. Of those guests, only db1 has the tag `lab`.
       const source = guest === 'db1' ? /debian-12-template/ : /debian-12-template|tag:lab/
-      const renamed = saving.map((line) => line.replace(/\bclean\b/, 'safe').replace(source, guest))
-      return [...before, ...renamed, destroying].map((line) => line.replace(knownGuest, guest))
+      const renamed = precautionLines.map((line) => line.replace(/\bclean\b/, 'safe').replace(source, guest))
+      return [...before, ...renamed, destructiveLine].map((line) => line.replace(knownGuest, guest))
     })
 
-  const separately: Manner[] = ['typed ahead', 'at once', 'answered late']
+  const separateManners: Manner[] = ['typed ahead', 'at once', 'answered late']
   const click = fc.record({ index: fc.nat(11), afterTicks: fc.constantFrom(0, 1, 2, 3, 5, 8) })
   const related = fc.record({
     manner: fc.constantFrom<Manner>(
-      ...separately,
-      ...separately,
+      ...separateManners,
+      ...separateManners,
       'cancelled',
       'cancelled',
       'pasted',
@@ -143,12 +162,12 @@ export function drawSequences(catalogue: Catalogue): fc.Arbitrary<Sequence> {
     isDangerFirst: fc.constant(false),
     click,
   })
-  const reminded = fc.record({
-    manner: fc.constantFrom(...separately),
+  const dangerFirst = fc.record({
+    manner: fc.constantFrom(...separateManners),
     candidates: dangerLines,
     length: fc.constant(4),
     isDangerFirst: fc.constant(true),
     click,
   })
-  return fc.noBias(fc.oneof({ arbitrary: related, weight: 9 }, reminded))
+  return fc.noBias(fc.oneof({ arbitrary: related, weight: 9 }, dangerFirst))
 }

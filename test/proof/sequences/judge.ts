@@ -1,4 +1,10 @@
-/** Reads the truth from the simulator's memory, and compares other trials and Quorum's answers with it. */
+/**
+ * The checks for sequences of commands (see play.ts), which take the simulator's in-memory state as the truth.
+ *
+ * `describeState` turns a cluster into lines of text, so that two runs can be compared. `judgeAnswers` runs `status`,
+ * `down`, `health` and `ha status`, and checks their responses (cards) against the cluster. Each `judge…` function
+ * returns a list of faults, which is empty if the card is correct.
+ */
 import { type Message, opensForm } from '../../../src/core/message.ts'
 import { findProcess, formatSid, type GuestConfig } from '../../../src/simulator/model/guests.ts'
 import type { SimCluster } from '../../../src/simulator/model/model.ts'
@@ -8,20 +14,23 @@ import type { Trial } from './trial.ts'
 
 const listGuests = ({ nodes }: SimCluster): GuestConfig[] => [...nodes[0]!.config.guests.values()]
 
-/** Each snapshot as `100@clean`. */
+/** Returns all snapshots, each in the form `100@clean`. */
 export const listSnapshots = (cluster: SimCluster): string[] =>
   listGuests(cluster).flatMap(({ vmid, snapshots }) => snapshots.map(({ name }) => `${vmid}@${name}`))
 
-/** Proxmox answers for a guest only through its own node. */
+/** Returns the guests, except templates, whose node is on. Proxmox can only query a guest through its own node. */
 function listReadableGuests(cluster: SimCluster): GuestConfig[] {
   const isOn = (node: string): boolean => cluster.nodes.some(({ name, power }) => name === node && power === 'on')
   return listGuests(cluster).filter(({ template, node }) => !template && isOn(node))
 }
 
-/** The examples' cluster leaves these free, and Quorum may give any of them to a new guest. */
+/** Matches the VMIDs 102 to 109, which are free in the test cluster. Quorum may assign any of them to a new guest. */
 const newVmid = /(?<!\d|\d\.)10[2-9](?!\d)/g
 
-/** The state of a cluster, without times, the order of lists and the VMIDs of new guests. */
+/**
+ * Returns the cluster's state as sorted lines of text. Leaves out what may differ between equivalent runs: timestamps,
+ * the order of lists and the VMIDs of new guests.
+ */
 export function describeState(cluster: SimCluster): string[] {
   const guests = listGuests(cluster)
   const names = new Map(guests.map((guest) => [String(guest.vmid), currentName(guest)]))
@@ -37,13 +46,16 @@ export function describeState(cluster: SimCluster): string[] {
     .filter((line) => !/\.rules\.[^.]+\.order:|^configs\.0\.acl\./.test(line))
     .map((line) =>
       line
+        // Remove the list index of a volume.
         .replace(/^((?:shared|nodes\.\w+\.volumes)\..*?)\.\d+: /, '$1: ')
+        // Mask dates, Unix times and generated IDs.
         .replace(/\d{4}-\d\d-\d\d[T ][\d:.]+|\b\d{10}\b|(?<=quorum-|backup-)[\w-]{8,}/g, '…')
         .replace(newVmid, (vmid) => names.get(vmid) ?? 'new'),
     )
     .sort()
 }
 
+/** Returns the missing lines prefixed with `-` and the extra lines prefixed with `+`. Order is ignored. */
 export function listDifferences(expected: readonly string[], found: readonly string[]): string[] {
   const missing = [...expected]
   const extra: string[] = []
@@ -57,7 +69,10 @@ export function listDifferences(expected: readonly string[], found: readonly str
 const readField = ({ fields = [] }: Message, name: string): string =>
   fields.find((field) => field.name.startsWith(name))?.value ?? ''
 
-/** No trial breaks anything, but lines can: HA may be told to start or move a guest where it cannot run. */
+/**
+ * Returns whether a task of `root@pam`, the user that HA acts as, has failed. The test injects no faults, but its
+ * commands can tell HA to start or move a guest where it can't run.
+ */
 export const hasFault = ({ nodes }: SimCluster): boolean =>
   nodes.some(({ tasks }) => tasks.some(({ user, exitstatus = 'OK' }) => user === 'root@pam' && exitstatus !== 'OK'))
 
@@ -78,9 +93,10 @@ function judgeStatus(card: Message, cluster: SimCluster): string[] {
   return faults
 }
 
-/** Only a line of the trial can have stopped these. */
+/** The VMIDs that are running when the test begins. Only one of its commands can have stopped them. */
 const runningAtFirst = [100, 110, 111, 112]
 
+/** Checks that `down` lists each stopped or paused guest under the right heading, and no running guest. */
 function judgeDown(card: Message, cluster: SimCluster): string[] {
   const guests = listReadableGuests(cluster)
   const headings: Record<string, string> = { stopped: 'Stopped on request', paused: 'Paused' }
@@ -134,13 +150,16 @@ function judgeHaStatus(card: Message, cluster: SimCluster): string[] {
   return listDifferences(expected, shown)
 }
 
-/** After `cluster shutdown`, no node can be asked, and every answer must say why. */
+/** Checks a response after `cluster shutdown`. No node can be queried then, and the response must say why. */
 const judgeShutDown = (card: Message): string[] =>
   /shut down/.test(JSON.stringify(card)) ? [] : ['does not say that the cluster was shut down']
 
 const judges = { status: judgeStatus, down: judgeDown, health: judgeHealth, 'ha status': judgeHaStatus }
 
-/** What is wrong with the incidents, the four answers and their buttons, in a cluster that has come to rest. */
+/**
+ * Checks a cluster that has settled: no incident may be open, the four status commands must be correct, and none of
+ * their buttons may be rejected. Returns the faults, and skips the checks if `hasFault` is true.
+ */
 export async function judgeAnswers(trial: Trial): Promise<string[]> {
   if (hasFault(trial.cluster)) return []
 
@@ -159,7 +178,7 @@ export async function judgeAnswers(trial: Trial): Promise<string[]> {
       if (action.line !== undefined && !opensForm(action.id)) buttonLines.add(action.line)
   }
 
-  // Each is only planned, so that it does not change the cluster for the next.
+  // Use `--explain`, so that one button doesn't change the cluster for the next.
   for (const line of buttonLines) {
     const { state, error } = await trial.ask(`${line} --explain`)
     if (state === 'refused') faults.push(`the button "${line}" is refused: ${error?.says}`)

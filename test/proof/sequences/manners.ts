@@ -1,20 +1,30 @@
-/** The ways in which people type the lines of a sequence and answer their questions. */
+/**
+ * Acts out the different ways ("manners") in which users type a sequence of commands and answer Quorum's confirmation
+ * questions. For example, in `typed ahead` the user types all commands without waiting and confirms each question as it
+ * appears, while in `answered late` the questions stay open until the last command has been typed.
+ *
+ * play.ts calls `playInManner`, and then checks the resulting state of the cluster.
+ */
 import type { Sequence } from './draw.ts'
 import { describeSent, hasEnded, isAsking, type Sent, type Trial } from './trial.ts'
 
 export interface Played {
+  /** Each command with the latest state of the chat message (card) that responds to it. */
   sent: Sent[]
-  /** The lines that waited although only questions were open when they were typed. */
+  /** The commands that had to wait although nothing but open questions was pending when they were typed. */
   heldBack: Sent[]
   faults: string[]
 }
 
-/** A card may lag behind the work that it has waited for. This is long enough for it to catch up on a busy machine. */
+/** How long a card may lag behind the work that it was waiting for. This is enough even on a busy machine. */
 const catchUpMs = 10_000
-/** How long a person reads a question, on the cluster's clock. */
+/** How long a user takes to read a question, on the simulated clock. */
 const readingSeconds = 2
 
-/** Types all lines without a pause, and confirms each question when it appears. */
+/**
+ * Types all commands without pausing, and confirms each question when it appears. In `at once`, two users take turns
+ * and one confirmation is delayed. In `cancelled`, one command is cancelled.
+ */
 async function typeWithoutPause(trial: Trial, lines: readonly string[], { manner, click }: Sequence): Promise<Played> {
   const sent: Sent[] = []
   for (const [index, line] of lines.entries())
@@ -31,33 +41,37 @@ async function typeWithoutPause(trial: Trial, lines: readonly string[], { manner
   return { sent, heldBack: [], faults: [] }
 }
 
-/** A job in the queue has the same state, but its own title. */
+/**
+ * Returns whether the command is waiting for an earlier one. A queued job has the same state, but a different title.
+ */
 const isWaiting = ({ message }: Sent): boolean => message?.state === 'queued' && message.title.startsWith('Waiting')
 
 const hasOnlyCancel = ({ message }: Sent): boolean => (message?.actions ?? []).every(({ id }) => id === 'cancel')
 
 /**
- * Answers nothing, and returns when no work is left but questions and the lines behind them.
- * @returns a fault for each waiting card that then has Cancel as its only way out
+ * Waits, without answering anything, until only open questions and the commands waiting for them are left.
+ * @returns a fault for each waiting card whose only button is then Cancel
  */
 async function waitForStandstill(trial: Trial, sent: readonly Sent[]): Promise<string[]> {
-  const listDeadEnds = (): Sent[] => sent.filter((one) => isWaiting(one) && hasOnlyCancel(one))
+  const listDeadEnds = (): Sent[] => sent.filter((command) => isWaiting(command) && hasOnlyCancel(command))
   let movedAtMs = Date.now()
 
   await trial.follow(sent, () => {
     if (sent.every(hasEnded)) return true
 
-    const isIdle = sent.every((one) => hasEnded(one) || isWaiting(one) || isAsking(one))
+    const isIdle = sent.every((command) => hasEnded(command) || isWaiting(command) || isAsking(command))
     const isStandstill = isIdle && sent.some(isAsking)
     if (!isStandstill) movedAtMs = Date.now()
     return isStandstill && (listDeadEnds().length === 0 || Date.now() - movedAtMs > catchUpMs)
   })
-  return listDeadEnds().map((one) => `only a question holds it, and it offers only Cancel: ${describeSent(one)}`)
+  return listDeadEnds().map(
+    (command) => `only a question holds it, and it offers only Cancel: ${describeSent(command)}`,
+  )
 }
 
 /**
- * Answers one question at each standstill, not always the oldest. In the manner `declined late`, the first answer is
- * Cancel.
+ * Answers one question each time that nothing else is happening, not always the oldest. In `declined late`, the first
+ * answer is Cancel. Returns the faults that `waitForStandstill` found.
  */
 async function answerOneByOne(trial: Trial, sent: readonly Sent[], { manner, click }: Sequence): Promise<string[]> {
   const faults: string[] = []
@@ -72,7 +86,7 @@ async function answerOneByOne(trial: Trial, sent: readonly Sent[], { manner, cli
   }
 }
 
-/** Reads the answer to each line before typing the next, but leaves all questions open until the last line is typed. */
+/** Waits for the response to each command before typing the next, but answers questions only after the last command. */
 async function typePastQuestions(trial: Trial, lines: readonly string[], sequence: Sequence): Promise<Played> {
   const played: Played = { sent: [], heldBack: [], faults: [] }
   for (const line of lines) {
@@ -80,7 +94,8 @@ async function typePastQuestions(trial: Trial, lines: readonly string[], sequenc
     played.sent.push(typed)
     played.faults.push(...(await waitForStandstill(trial, played.sent)))
     if (isWaiting(typed)) played.heldBack.push(typed)
-    // Proxmox dates a snapshot in whole seconds, so the next line must not fall into the second of this question.
+    // Proxmox's snapshot times are in whole seconds, so don't type the next command in the same second as this
+    // question.
     if (isAsking(typed)) await trial.cluster.clock.advance(readingSeconds)
   }
 
@@ -102,7 +117,7 @@ const players: Record<Sequence['manner'], typeof pasteBlock> = {
   'declined late': typePastQuestions,
 }
 
-/** Returns when all lines have ended and the cluster has come to rest. */
+/** Plays the commands in the sequence's manner, and returns when all have finished and the cluster has settled. */
 export async function playInManner(trial: Trial, lines: readonly string[], sequence: Sequence): Promise<Played> {
   const played = await players[sequence.manner](trial, lines, sequence)
   await trial.rest()

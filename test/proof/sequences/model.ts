@@ -1,26 +1,32 @@
 /**
- * Works out how a sequence must end. The model is Quorum itself, given the lines one by one with a rest after each.
+ * Works out what state the cluster should be in after a sequence of commands, for play.ts to compare against. The
+ * reference (the model) is Quorum itself, given the commands one at a time with a pause after each.
  *
- * The order of the lines is decided here, from what people typed and clicked. It never follows from what a card waits
- * for.
+ * Commands that ask for confirmation may run in a different order than they were typed in. This file derives the
+ * expected order only from what the users typed and clicked, never from what Quorum says a command is waiting for. The
+ * ordering rules are listed in docs/develop/sequences.md.
  */
 import { describeState, hasFault, listDifferences, listSnapshots } from './judge.ts'
 import type { Played } from './manners.ts'
 import { danger, precaution } from './precautions.ts'
 import { hasSucceeded, type Sent, type Site, Trial } from './trial.ts'
 
+/** The result of running commands one at a time. */
 export interface Model {
-  /** The lines that have succeeded. */
+  /** The commands that succeeded. */
   lines: string[]
-  /** Those of them that have asked a question. */
+  /** The successful commands that asked for confirmation. */
   askingLines: string[]
+  /** The cluster's final state, from `describeState`. */
   state: string[]
   hasFailedJob: boolean
 }
 
+/** Matches a command that renames a guest, such as `vm set web1 name:web9`, and captures both names. */
 const rename = /^(?:vm|ct) set (\w+) name:(\w+)/
 const snapshotDeletion = /^(?:vm|ct) delsnapshot /
 
+/** Types one command, confirms its questions and, if it ran a job, waits for the cluster to settle. */
 async function playAlone(trial: Trial, line: string): Promise<Sent> {
   const sent = await trial.type(line)
   await trial.finish([sent])
@@ -28,7 +34,10 @@ async function playAlone(trial: Trial, line: string): Promise<Sent> {
   return sent
 }
 
-/** Like the `check` of a command in fast-check's model-based tests, a refusal leaves the line out. */
+/**
+ * Runs the candidates one at a time on a fresh cluster until `length` of them have succeeded. A rejected command is
+ * left out, like one whose `check` fails in fast-check's model-based tests.
+ */
 export function playOneByOne(site: Site, candidates: readonly string[], length: number): Promise<Model> {
   return Trial.run(site, 'unwatched', async (trial) => {
     const model: Model = { lines: [], askingLines: [], state: [], hasFailedJob: false }
@@ -39,31 +48,39 @@ export function playOneByOne(site: Site, candidates: readonly string[], length: 
       if (hasSucceeded(message!)) model.lines.push(line)
       if (hasSucceeded(message!) && answerNumber !== undefined) model.askingLines.push(line)
       if (message!.state === 'failed' && message!.job) model.hasFailedJob = true
-      // HA drops every request for a guest that it keeps failing to move, so further jobs would only run out of time.
+      // Stop here. HA ignores all requests for a guest that it keeps failing to move, so further jobs would only time
+      // out.
       if (hasFault(trial.cluster)) return { ...model, hasFailedJob: true, state: describeState(trial.cluster) }
     }
     return { ...model, state: describeState(trial.cluster) }
   })
 }
 
-/** A question is about a guest, not its name. So a line that was asked before a rename may be carried out after it. */
+/**
+ * Rewrites `line` to use the guest's new name if `renameLine` is a rename. A confirmation applies to the guest rather
+ * than its name, so a command that asked before a rename may still run after it.
+ */
 function applyRename(line: string, renameLine: string): string {
   const [, oldName, newName] = rename.exec(renameLine) ?? []
   return oldName === undefined ? line : line.replace(oldName, newName!)
 }
 
 /**
- * Lines that have asked nothing keep their typed order. The others follow, each at its last Confirm, Approve or Cancel.
+ * Sorts commands into the order in which they should run. Those that asked no question come first, as typed. The others
+ * follow in the order of their last Confirm, Approve or Cancel.
  */
 const sortByRules = (sent: readonly Sent[]): Sent[] =>
   sent.toSorted((a, b) => (a.answerNumber ?? 0) - (b.answerNumber ?? 0))
 
 /**
- * Plays one person's lines in the only order that the rules allow. A line that is refused while an earlier question is
- * open is held back, and tried again after each answer. The exception is a precaution, which never waits for a danger.
+ * Plays one user's commands in the only order that the rules allow. Returns the final state and the commands that had
+ * to wait.
  *
- * A Confirm does not cover a snapshot that was taken after its question. If a line turns out to delete such a snapshot,
- * it must be refused, so the others are played again without it.
+ * A command that is rejected while an earlier question is open is held back, and retried after each answer. The
+ * exception is a precaution, such as a snapshot, which never waits for a destructive command.
+ *
+ * A Confirm doesn't cover a snapshot that was taken after the question. If a `delsnapshot` turns out to delete such a
+ * snapshot, Quorum must reject it, so we play the other commands again without it.
  */
 async function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: string[]; heldBack: Set<Sent> }> {
   const outdated = new Set<Sent>()
@@ -74,65 +91,73 @@ async function playByRules(site: Site, sent: readonly Sent[]): Promise<{ state: 
     const heldBack = new Set<Sent>()
     const waiting: Sent[] = []
 
-    async function tryLine(one: Sent): Promise<void> {
-      if (one.isCancelled || hasFault(trial.cluster)) return
+    async function tryLine(command: Sent): Promise<void> {
+      if (command.isCancelled || hasFault(trial.cluster)) return
 
-      const index = sent.indexOf(one)
-      const overtakers = one.answerNumber === undefined ? [] : sent.slice(index + 1).filter((l) => succeeded.has(l))
-      const line = overtakers.reduce((text, later) => applyRename(text, later.line), one.line)
+      const index = sent.indexOf(command)
+      // Find the commands that were typed after this one, but succeeded while its question was open.
+      const overtakers =
+        command.answerNumber === undefined ? [] : sent.slice(index + 1).filter((later) => succeeded.has(later))
+      const line = overtakers.reduce((text, later) => applyRename(text, later.line), command.line)
       const before = listSnapshots(trial.cluster)
       const { message } = await playAlone(trial, line)
       const after = listSnapshots(trial.cluster)
 
       const taken = after.filter((snapshot) => !before.includes(snapshot))
-      takenSnapshots.set(one, taken)
+      takenSnapshots.set(command, taken)
       const newer = overtakers.flatMap((later) => takenSnapshots.get(later)!)
       const deletesNewer = newer.some((snapshot) => before.includes(snapshot) && !after.includes(snapshot))
-      if (deletesNewer && snapshotDeletion.test(line)) outdated.add(one)
+      if (deletesNewer && snapshotDeletion.test(line)) outdated.add(command)
 
-      if (hasSucceeded(message!)) succeeded.add(one)
+      if (hasSucceeded(message!)) succeeded.add(command)
       if (hasSucceeded(message!) || message!.job) return
 
+      // The command was rejected. Hold it back if the answer to an earlier question could still make it succeed.
       const questions = sent.slice(0, index).filter((earlier) => openQuestions.has(earlier))
       const guardsAgainstLoss = precaution.test(line) && questions.some((question) => danger.test(question.line))
       if (questions.length === 0 || guardsAgainstLoss) return
 
-      heldBack.add(one)
-      waiting.push(one)
+      heldBack.add(command)
+      waiting.push(command)
     }
 
-    for (const one of sortByRules(sent)) {
-      const isAnswer = openQuestions.delete(one)
+    for (const command of sortByRules(sent)) {
+      const isAnswer = openQuestions.delete(command)
       const released = isAnswer ? waiting.splice(0) : []
-      for (const next of [one, ...released]) await tryLine(next)
+      for (const next of [command, ...released]) await tryLine(next)
     }
     return { state: describeState(trial.cluster), heldBack }
   })
   if (outdated.size === 0) return result
 
-  const withoutOutdated = sent.map((one) => (outdated.has(one) ? { ...one, isCancelled: true } : one))
+  const withoutOutdated = sent.map((command) => (outdated.has(command) ? { ...command, isCancelled: true } : command))
   return playByRules(site, withoutOutdated)
 }
 
-/** Compares the end of one person's separate lines with the one order that the rules prescribe. */
+/**
+ * Checks the result of commands that one user typed separately against the order that the rules prescribe. Returns the
+ * faults, or an empty array if the result matches.
+ */
 export async function compareWithRules(site: Site, played: Played, state: string[], model: Model): Promise<string[]> {
   const order = sortByRules(played.sent)
   const isModelsOrder = order.every(({ line, isCancelled }, index) => line === model.lines[index] && !isCancelled)
   const expected = isModelsOrder ? { ...model, heldBack: new Set<Sent>() } : await playByRules(site, played.sent)
 
-  // The model tries a line that asks only at its answer, so it cannot tell whether that line had to wait before.
+  // Only check the commands that asked no question. The model runs the others only when they are answered, so it can't
+  // tell whether they had to wait before that.
   const faults = played.heldBack
-    .filter((one) => one.answerNumber === undefined && !expected.heldBack.has(one))
+    .filter((command) => command.answerNumber === undefined && !expected.heldBack.has(command))
     .map(({ line }) => `"${line}" waited for a question that it does not need`)
   faults.push(...listDifferences(expected.state, state))
   return faults.length === 0 ? [] : [`by the rules: ${order.map(({ line }) => line).join('; ')}`, ...faults]
 }
 
-function listOrders(lines: readonly string[]): string[][] {
+function listPermutations(lines: readonly string[]): string[][] {
   if (lines.length === 0) return [[]]
-  return lines.flatMap((line, index) => listOrders(lines.toSpliced(index, 1)).map((rest) => [line, ...rest]))
+  return lines.flatMap((line, index) => listPermutations(lines.toSpliced(index, 1)).map((rest) => [line, ...rest]))
 }
 
+/** Returns a variant in which the commands after the first rename use the new name, or none if there is no rename. */
 function followRename(lines: readonly string[]): string[][] {
   const renameIndex = lines.findIndex((line) => rename.test(line))
   if (renameIndex < 0) return []
@@ -140,11 +165,12 @@ function followRename(lines: readonly string[]): string[][] {
 }
 
 /**
- * Whether the lines of two people have ended as some order of them does. The order in which they ended is tried first.
+ * Returns whether running two users' commands one at a time, in any order, can produce `state`. Tries the order in
+ * which they finished first.
  */
 export async function matchesSomeOrder(site: Site, sent: readonly Sent[], state: readonly string[]): Promise<boolean> {
-  const ended = sent.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
-  for (const order of listOrders(ended).flatMap((lines) => [lines, ...followRename(lines)])) {
+  const finishedLines = sent.toSorted((a, b) => a.endedAtMs! - b.endedAtMs!).map(({ line }) => line)
+  for (const order of listPermutations(finishedLines).flatMap((lines) => [lines, ...followRename(lines)])) {
     const model = await playOneByOne(site, order, order.length)
     if (listDifferences(model.state, state).length === 0) return true
   }

@@ -1,9 +1,13 @@
 /**
- * Checks that commands know of each other. It plays a sequence in its manner, and compares the cluster with model.ts.
+ * Checks that related commands behave correctly when they overlap, such as `vm start web1` typed while `vm stop web1`
+ * is still running. We play a sequence in its "manner" (the way it is typed and confirmed), and compare the resulting
+ * cluster with running the commands one at a time (model.ts):
  *
- * Pasted as one block, the lines must leave the cluster as they do one by one. Typed separately by one person, they
- * must leave it as the one order does that the rules for questions prescribe. Typed by two people at once, they must
- * leave it as some order does. In all cases, and after a cancel, Quorum's answers must be true.
+ * - Pasted as one block, they must give the same result as in their written order.
+ * - Typed separately by one user, they must give the result of the order that the rules for confirmations prescribe.
+ * - Typed by two users at once, they must give the result of some order.
+ *
+ * In all cases, and after a cancellation too, Quorum's status commands must describe the cluster correctly.
  */
 import fc from 'fast-check'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
@@ -15,11 +19,12 @@ import { judgePrecautions, putDangerFirst } from './precautions.ts'
 import { describeSent, type Site, Trial } from './trial.ts'
 
 /**
- * If no line follows a question, typing past questions would only repeat the model. Such lines are typed ahead instead.
+ * Returns the manner to use for these commands, which may differ from the generated one. If no command follows a
+ * question, answering late would only repeat the model, so the commands are typed ahead instead.
  */
 function chooseManner({ manner }: Sequence, lines: readonly string[], { askingLines }: Model): Sequence['manner'] {
-  // A battery may be running out, so `cluster shutdown` neither waits for other jobs nor holds them back. Lines that
-  // are confirmed while it runs have no definite order, so people wait for each job before they answer again.
+  // A UPS battery may be running out, so `cluster shutdown` neither waits for other jobs nor holds them back. Commands
+  // that are confirmed while it runs have no definite order, so the user waits for each job before answering again.
   if (lines.includes('cluster shutdown') && manner !== 'pasted' && manner !== 'cancelled') {
     return manner === 'declined late' ? manner : 'answered late'
   }
@@ -29,6 +34,7 @@ function chooseManner({ manner }: Sequence, lines: readonly string[], { askingLi
   return needsQuestion && !followsQuestion ? 'typed ahead' : manner
 }
 
+/** Returns how the final state differs from what the manner requires. Any state is allowed after `cancelled`. */
 async function judgeState(
   site: Site,
   manner: Sequence['manner'],
@@ -43,7 +49,10 @@ async function judgeState(
   return (await matchesSomeOrder(site, played.sent, state)) ? [] : differences
 }
 
-/** Returns what did not hold. A sequence is `unfit` unless two of its lines succeed one by one. */
+/**
+ * Plays a sequence and returns the faults found. Returns `unfit` if fewer than two of its commands succeed when run one
+ * at a time, or if a job fails in that run.
+ */
 export async function playSequence(site: Site, sequence: Sequence): Promise<string[] | 'unfit'> {
   const model = await playOneByOne(site, sequence.candidates, sequence.length)
   if (model.lines.length < 2 || model.hasFailedJob) return 'unfit'
@@ -63,7 +72,9 @@ export async function playSequence(site: Site, sequence: Sequence): Promise<stri
   return faults.length === 0 ? [] : [manner, ...sent.map(describeSent), ...faults]
 }
 
-/** Plays the first fit sequence of a seed. Returns what did not hold, with the command that repeats it. */
+/**
+ * Plays the first usable sequence that `seed` generates. Returns the failure, if any, with a command to reproduce it.
+ */
 export async function playSeed(site: Site, seed: number): Promise<string[]> {
   const property = fc.asyncProperty(drawSequences(await loadCatalogue()), async (sequence) => {
     const faults = await playSequence(site, sequence).catch((error) => [String(error), JSON.stringify(sequence)])
@@ -71,7 +82,7 @@ export async function playSeed(site: Site, seed: number): Promise<string[]> {
     if (faults.length > 0) throw new Error(faults.join('\n    '))
   })
 
-  // Four lines need no shrinking, which would take minutes.
+  // Skip shrinking, which would take minutes and isn't needed for four commands.
   const { failed, errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure: true })
   return failed ? [`PROOF_SEED=${seed} npm test -- sequences.long -t 'seed ${seed}$'\n    ${errorInstance}`] : []
 }

@@ -1,11 +1,19 @@
-/** Knows which lines destroy a guest's data and which save it. It goes by their words, and never asks the product. */
+/**
+ * Recognizes the commands that destroy a guest's data ("dangers", such as `vm delete`) and the commands that save it
+ * first ("precautions", such as `vm snapshot`). The sequence tests use this to check that a precaution finishes before
+ * the data is destroyed. We go by the command's text, and never ask the code under test.
+ */
 import { hasSucceeded, type Sent } from './trial.ts'
 
-/** The first group of each pattern is the guest. */
+/** Matches a destructive command, such as `vm delete db1`, and captures the guest. */
 export const danger = /^(?:(?:vm|ct) (?:delete|rollback|disk delete)|backup restore(?=.* overwrite:true)) (\S+)/
+/** Matches a command that saves a guest's data, such as `backup run db1`, and captures the guest. */
 export const precaution = /^(?:(?:vm|ct) (?:snapshot|clone)|backup run) (\S+)/
 
-/** Moves each destroying line before the first precaution, as if its question had reminded the person to take one. */
+/**
+ * Moves the destructive commands in front of the first precaution, as if the confirmation question had reminded the
+ * user to save the data.
+ */
 export function putDangerFirst(lines: readonly string[]): string[] {
   const firstIndex = lines.findIndex((line) => precaution.test(line))
   if (firstIndex < 0) return [...lines]
@@ -16,8 +24,8 @@ export function putDangerFirst(lines: readonly string[]): string[] {
 }
 
 /**
- * Lists the lines that have destroyed data before a precaution had ended. Every line was typed before the first
- * Confirm.
+ * Returns a fault for each command that destroyed a guest's data before a precaution for that guest had finished.
+ * Assumes that all commands were typed before the first Confirm.
  */
 export function judgePrecautions(sent: readonly Sent[]): string[] {
   const destroyers = sent.filter(({ line, message, isCancelled }) => {
@@ -29,7 +37,7 @@ export function judgePrecautions(sent: readonly Sent[]): string[] {
     return (
       sent
         .filter((other) => precaution.exec(other.line)?.[1] === guest && other.endedAtMs! > endedAtMs!)
-        // A precaution that asks a question of its own is ordered only by its Confirm.
+        // Skip a precaution that asked a question itself and was confirmed later, since its Confirm sets its place.
         .filter((other) => (other.answerNumber ?? 0) <= answerNumber)
         .map((other) => `"${line}" ran before "${other.line}"`)
     )
