@@ -1,6 +1,9 @@
 /**
- * The suite's own client of Proxmox. It shares only the certificate check with Quorum's, so that a mistake in Quorum's reading
- * cannot also be the judge's. Guests are read from their nodes, because /cluster/resources is up to 10 seconds old.
+ * A minimal Proxmox API client with which the acceptance test checks what Quorum has really done to the cluster, and
+ * cleans up afterwards.
+ *
+ * It shares only the certificate check with Quorum's own client, so a bug in how Quorum reads the API can't hide itself
+ * from the test. Guests are queried from their nodes, because `/cluster/resources` can be up to 10 seconds old.
  */
 import { isIPv6 } from 'node:net'
 import { Agent } from 'undici'
@@ -45,6 +48,7 @@ interface HaGroup {
   name: string
   path: string
   nodes: string[]
+  /** The HA resource IDs of the group's guests, such as `vm:100`. */
   sids: string[]
 }
 
@@ -54,9 +58,9 @@ interface Endpoint {
 }
 
 const connectTimeoutMs = 10_000
-/** A node gives up on a request to another node after 30 seconds. */
-const answerTimeoutMs = 40_000
-/** Proxmox closes an idle connection after 5 seconds. */
+/** Longer than the 30 seconds after which a node gives up on a request that it forwarded to another node. */
+const responseTimeoutMs = 40_000
+/** In milliseconds. Must be below the 5 seconds after which Proxmox closes an idle connection. */
 const keepAliveTimeout = 2000
 
 const openEndpoint = (origin: string, trust: TlsTrust): Endpoint => ({
@@ -68,7 +72,7 @@ export const pathOfGuest = ({ node, type, vmid }: Guest): string => `/nodes/${no
 
 export class Witness {
   readonly site: Site
-  /** The one that has answered last comes first. */
+  /** The API endpoints in the order in which we try them, starting with the one that responded most recently. */
   #endpoints: Endpoint[]
 
   constructor(site: Site) {
@@ -76,7 +80,10 @@ export class Witness {
     this.#endpoints = site.endpoints.map((origin) => openEndpoint(origin, site.trust))
   }
 
-  /** Adds the addresses of all members, since the configured node may be the one that a drill shuts down. */
+  /**
+   * Adds the addresses of all cluster members, because a drill may shut down the configured node. Does nothing on a
+   * simulator, whose nodes announce addresses that aren't theirs.
+   */
   async learnMembers(): Promise<void> {
     if (this.site.isOnLoopback) return
 
@@ -88,6 +95,7 @@ export class Witness {
     }
   }
 
+  /** Sends a GET request to each endpoint in turn until one succeeds. Throws the first error if they all fail. */
   async get<T>(path: string, token: Token = this.site.tokens.read): Promise<T> {
     const failures: unknown[] = []
     for (const endpoint of this.#endpoints) {
@@ -102,15 +110,16 @@ export class Witness {
     throw failures[0]
   }
 
-  /** Sends a change once, and waits for its task if it has one. */
+  /** Sends a write request without retrying. If it starts a Proxmox task, waits for the task and throws if it fails. */
   async change(method: 'POST' | 'DELETE', path: string, form?: FormData | URLSearchParams): Promise<void> {
     const upid = await send(this.#endpoints[0]!, this.site.tokens.act, method, path, form)
     if (typeof upid !== 'string') return
 
+    // A task ID has the form `UPID:node:…`.
     const statusPath = `/nodes/${upid.split(':')[1]}/tasks/${encodeURIComponent(upid)}/status`
     const task = `the task of ${nameCall(method, path)}`
-    const exit = await waitFor(task, async () => (await this.get<{ exitstatus?: string }>(statusPath)).exitstatus)
-    if (!/^(?:OK|WARNINGS)/.test(exit)) throw new StepFailure(`Proxmox reports an error in ${task}.`, exit)
+    const exitStatus = await waitFor(task, async () => (await this.get<{ exitstatus?: string }>(statusPath)).exitstatus)
+    if (!/^(?:OK|WARNINGS)/.test(exitStatus)) throw new StepFailure(`Proxmox reports an error in ${task}.`, exitStatus)
   }
 
   async readVersion(): Promise<string> {
@@ -140,7 +149,7 @@ export class Witness {
     return this.get(`/nodes/${node}/tasks?source=active`)
   }
 
-  /** An auditor gets no disks of guests, so this takes the acting token. */
+  /** Lists a storage's volumes. Uses the `act` token, because Proxmox hides guest disks from a read-only auditor. */
   listVolumes(node: string, storage: string): Promise<Volume[]> {
     return this.get(`/nodes/${node}/storage/${storage}/content`, this.site.tokens.act)
   }
@@ -149,7 +158,10 @@ export class Witness {
     return this.get('/cluster/ha/resources')
   }
 
-  /** Proxmox VE 9 stores a group as a rule, which lists its guests. Before that, each guest names its group. */
+  /**
+   * Lists the HA groups. Proxmox VE 9 stores a group as a rule that lists its guests, whereas in earlier versions each
+   * guest refers to its group.
+   */
   async listHaGroups(): Promise<HaGroup[]> {
     const kind = Number.parseInt(await this.readVersion(), 10) >= 9 ? 'rule' : 'group'
     const rows = await this.get<Record<string, string>[]>(`/cluster/ha/${kind}s`)
@@ -163,29 +175,33 @@ export class Witness {
     }))
   }
 
-  /** What the HA manager works with, which follows the configuration by up to 10 seconds. */
+  /** Returns the HA manager's view of each resource, which can lag behind the configuration by up to 10 seconds. */
   async readHaServices(): Promise<Record<string, { state: string; node: string }>> {
     type Status = { manager_status?: { service_status?: Record<string, { state: string; node: string }> } }
     return (await this.get<Status>('/cluster/ha/status/manager_status')).manager_status?.service_status ?? {}
   }
 
-  /** A drill sets this flag of Ceph for a while. Without Ceph, the read fails. */
+  /**
+   * Returns the state of Ceph's `noout` flag, which a drill sets temporarily. `no-answer` means that the request
+   * failed, as it does on a cluster without Ceph.
+   */
   async readNoout(): Promise<'set' | 'unset' | 'no-answer'> {
     const [flags] = await Promise.allSettled([this.get<{ name: string; value: number }[]>('/cluster/ceph/flags')])
     if (flags.status === 'rejected') return 'no-answer'
     return flags.value.some(({ name, value }) => name === 'noout' && value) ? 'set' : 'unset'
   }
 
-  /** Each has the value 1 if it also holds below the path. */
+  /** Returns the token's privileges on `path`. A privilege's value is 1 if it also applies to the paths below. */
   async readPrivileges(path: string, token: Token): Promise<Record<string, number>> {
     return (
       (await this.get<Record<string, Record<string, number>>>(`/access/permissions?path=${path}`, token))[path] ?? {}
     )
   }
 
-  async askOnlineNodes<T>(ask: (node: string) => Promise<T[]>): Promise<T[]> {
+  /** Runs `query` for all online nodes in parallel and concatenates the results. */
+  async askOnlineNodes<T>(query: (node: string) => Promise<T[]>): Promise<T[]> {
     const { online } = await this.readMembers()
-    return (await Promise.all(online.map(ask))).flat()
+    return (await Promise.all(online.map(query))).flat()
   }
 }
 
@@ -197,21 +213,21 @@ async function send<T>(
   form?: FormData | URLSearchParams,
 ): Promise<T> {
   const headers: Record<string, string> = { authorization: `PVEAPIToken=${id}=${secret.reveal()}` }
-  // Proxmox refuses a chunked request, so the form is encoded beforehand.
+  // Encode the form up front, because Proxmox rejects chunked requests.
   const encoded = new Response(form)
   if (form) headers['content-type'] = encoded.headers.get('content-type')!
   const body = Buffer.from(await encoded.arrayBuffer())
 
-  const signal = AbortSignal.timeout(answerTimeoutMs)
+  const signal = AbortSignal.timeout(responseTimeoutMs)
   const call = `The suite's own ${nameCall(method, path)}`
-  const answer = await agent
+  const response = await agent
     .request({ origin, method, path: `/api2/json${path}`, headers, body, signal })
     .catch((error) => {
       throw new StepFailure(`${call} got no answer.`, `${origin}: ${error.message}`)
     })
 
-  const text = await answer.body.text()
-  if (answer.statusCode !== 200)
-    throw new StepFailure(`${call} got ${answer.statusCode}.`, `${answer.statusText} ${text}`)
+  const text = await response.body.text()
+  if (response.statusCode !== 200)
+    throw new StepFailure(`${call} got ${response.statusCode}.`, `${response.statusText} ${text}`)
   return JSON.parse(text).data
 }

@@ -1,4 +1,8 @@
-/** The main job, from three bare hosts to a passed drill, on any chat platform. */
+/**
+ * An end-to-end scenario of Quorum's main use case, which tests can run on any chat platform. Starting from three
+ * standalone simulated hosts, chat commands build a cluster, add storage, create a VM, put it under HA and run a
+ * failover drill.
+ */
 import { expect, onTestFinished } from 'vitest'
 import { guestsOf } from '../cluster/guests/installation.ts'
 import type { Person } from '../fixtures/person.ts'
@@ -6,17 +10,18 @@ import { TestInstallation } from '../fixtures/test-installation.ts'
 import { addThesisStorages } from '../fixtures/thesis-site.ts'
 import { until } from '../until.ts'
 
-/** A chat platform with two admins. The first one gives the orders, and the second one approves. */
+/** The chat platform to test on. It has two admins: the first sends the commands and the second approves them. */
 export interface Platform {
+  /** The `chat` section of the configuration. */
   chat: object
   admins: string[]
-  /** @param webUrl the address of the bot's web chat, if that is on */
+  /** Returns the first admin's client. `webUrl` is the address of the bot's web chat, if that is enabled. */
   signIn(webUrl: string | undefined): Pick<Person, 'type'>
-  /** What the bot has sent against the rules of the platform. */
+  /** The requests from the bot that broke the platform's rules. */
   violations: readonly string[]
 }
 
-/** Three hosts that are in no cluster, and a bot and a root worker in this process. */
+/** Starts three simulated standalone hosts, plus a bot and a worker with root access in this process. */
 async function startQuorum({ chat, admins, signIn }: Platform) {
   const installation = await TestInstallation.start({ scenario: 'azuay', speed: 50, transport: 'tls' })
   onTestFinished(() => installation.close())
@@ -42,6 +47,7 @@ export async function expectMainJobDone(open: () => Promise<Platform>): Promise<
   const [, pve2, pve3] = installation.sim.cluster.nodes
   const findVm = () => guestsOf(installation).find(({ name }) => name === 'web1')
 
+  /** Sends a command and expects the reply to start with a success or warning icon. */
   async function succeed(line: string): Promise<string> {
     const text = await admin.type(line)
     expect(text, line).toMatch(/^\W{0,5}(?:✅|⚠)/u)

@@ -1,20 +1,26 @@
+/**
+ * Extracts what the architecture tests need to know about a TypeScript file: its imports, whether it reads
+ * `process.env`, and whether it has a default export.
+ */
 import { posix } from 'node:path'
 import { type EcmaScriptModule, type Program, parseSync, Visitor } from 'oxc-parser'
 
 export interface Import {
-  /** As written. */
+  /** The module specifier as written in the source. */
   readonly specifier: string
-  /** Path from the root for our own files, `node:fs` for Node's modules, else the package's name without a subpath. */
+  /**
+   * The resolved target: a root-relative path for our own files, `node:fs` for a built-in, or else the package name.
+   */
   readonly to: string
   readonly kind: 'own' | 'node' | 'package'
-  /** Erased by the compiler: `import type`, `export type … from`, `import('…').Type`. */
+  /** True if the compiler erases the import: `import type`, `export type … from` or `import('…').Type`. */
   readonly typeOnly: boolean
-  /** `import()` or `require()`: runs later, if ever. */
+  /** True for `import()` and `require()`, which run later, if at all. */
   readonly lazy: boolean
 }
 
 export interface Module {
-  /** From the root, with slashes. */
+  /** The path relative to the repository root, with forward slashes. */
   readonly path: string
   readonly source: string
   readonly imports: readonly Import[]
@@ -22,12 +28,13 @@ export interface Module {
   readonly exportsDefault: boolean
 }
 
-/** What one file imports and gives, read from its syntax tree; throws when it does not parse. */
+/** Parses one source file. Throws if it has a syntax error. */
 export function parseModule(path: string, source: string): Module {
   const parsed = parseSync(path, source)
   if (parsed.errors[0]) throw new Error(`${path} does not parse: ${parsed.errors[0].message}`)
 
-  // Building the syntax tree takes most of the time, and the module record is enough for most files.
+  // Building the syntax tree is the slow part, so skip it unless the source may contain `env`, a dynamic import or a
+  // re-export. For other files, the parser's list of static imports is enough.
   const needsTree = /\benv\b|\b(?:import|require)\s*\(|^\s*export\b[^=(]*?\bfrom\s*['"]/m.test(source)
   const imports = needsTree ? importsInTree(parsed.program) : staticImports(parsed.module, source)
   const exportNames = parsed.module.staticExports.flatMap(({ entries }) => entries.map(({ exportName }) => exportName))
@@ -35,23 +42,23 @@ export function parseModule(path: string, source: string): Module {
   return {
     path,
     source,
-    imports: imports.map((found) => ({ ...found, ...target(path, found.specifier) })),
+    imports: imports.map((found) => ({ ...found, ...resolveSpecifier(path, found.specifier) })),
     readsEnvironment: needsTree && readsEnvironment(parsed.program),
     exportsDefault: exportNames.some(({ kind, name }) => String(kind) === 'Default' || name === 'default'),
   }
 }
 
-type Found = Pick<Import, 'specifier' | 'typeOnly' | 'lazy'>
+type UnresolvedImport = Pick<Import, 'specifier' | 'typeOnly' | 'lazy'>
 
-const staticImports = (module: EcmaScriptModule, source: string): Found[] =>
+const staticImports = (module: EcmaScriptModule, source: string): UnresolvedImport[] =>
   module.staticImports.map(({ start, moduleRequest }) => ({
     specifier: moduleRequest.value,
     typeOnly: source.startsWith('import type ', start),
     lazy: false,
   }))
 
-function importsInTree(program: Program): Found[] {
-  const found: Found[] = []
+function importsInTree(program: Program): UnresolvedImport[] {
+  const found: UnresolvedImport[] = []
   const add = (source: unknown, options: { typeOnly?: boolean; lazy?: boolean } = {}) => {
     const { typeOnly = false, lazy = false } = options
     if (isLiteral(source)) found.push({ specifier: source.value, typeOnly, lazy })
@@ -72,13 +79,13 @@ function importsInTree(program: Program): Found[] {
 const isLiteral = (node: unknown): node is { value: string } =>
   typeof node === 'object' && node !== null && 'value' in node && typeof node.value === 'string'
 
-function target(from: string, specifier: string): Pick<Import, 'to' | 'kind'> {
+function resolveSpecifier(from: string, specifier: string): Pick<Import, 'to' | 'kind'> {
   if (specifier.startsWith('.')) return { kind: 'own', to: posix.join(posix.dirname(from), specifier) }
   if (specifier.startsWith('node:')) return { kind: 'node', to: specifier }
   return { kind: 'package', to: specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/') }
 }
 
-/** `process.env` in each of its spellings. */
+/** Detects `process.env`, `globalThis.process.env`, `const { env } = process` and `import { env } from 'process'`. */
 function readsEnvironment(program: Program): boolean {
   let reads = false
   new Visitor({
@@ -94,12 +101,14 @@ function readsEnvironment(program: Program): boolean {
     },
     ImportDeclaration({ source, specifiers }) {
       if (!/^(node:)?process$/.test(source.value)) return
-      if (specifiers.some((one) => one.type === 'ImportSpecifier' && nameOf(one.imported) === 'env')) reads = true
+      if (specifiers.some((specifier) => specifier.type === 'ImportSpecifier' && nameOf(specifier.imported) === 'env'))
+        reads = true
     },
   }).visit(program)
   return reads
 }
 
+/** Returns the name of an identifier or the value of a literal, so that `a.env` and `a['env']` are treated alike. */
 function nameOf(node: object): unknown {
   return 'name' in node ? node.name : 'value' in node ? node.value : undefined
 }

@@ -1,18 +1,27 @@
+/**
+ * The project's architecture rules, which `architecture.test.ts` checks against the source files.
+ *
+ * Most rules restrict imports. `src/` is divided into layers (such as `src/cluster`), and each layer into topics (such
+ * as `src/cluster/ha`). Both are ordered, and a file may only import downwards. Other rules ban error-prone code
+ * patterns. Start with `rules`, which lists them all.
+ */
 import { posix } from 'node:path'
 import type { Import, Module } from './modules.ts'
 
 /**
- * One row: what the files of a folder may import, types included. `src/core/` stands for all below it, `HERE/` for the
- * folder itself, `node:` for Node's modules, `*` for every package that has no home elsewhere.
+ * Defines what a group of files may import, including type-only imports.
+ *
+ * In `may`, a path such as `src/core/` covers everything below it, `HERE/` is the layer's own folder, `node:` covers
+ * Node's built-in modules, and `*` covers all packages (which `homes` restricts further).
  */
 interface Layer {
   readonly name: string
-  /** The first row that fits a file is the file's; the match itself is `HERE/`. */
+  /** A file belongs to the first layer that matches its path. The matched text is what `HERE/` stands for. */
   readonly files: RegExp
   readonly may: readonly string[]
 }
 
-/** The layers of src/, from the top to the bottom. A layer imports only the layers below it. */
+/** The layers of `src/`, from top to bottom. A layer may only import the layers below it. */
 const layerOrder = [
   'app',
   'chat',
@@ -28,10 +37,10 @@ const layerOrder = [
   'core',
 ]
 
-/** The files of a layer that are in none of its folders count as one topic. */
+/** The pseudo-topic for the files that are directly in a layer's folder. */
 const looseFiles = '*.ts'
 
-/** The same order holds between the topics of each layer, so no folders import each other in a circle. */
+/** The topics of each layer, from top to bottom. Importing only downwards prevents cycles between folders. */
 const topicOrder: Readonly<Record<string, readonly string[]>> = {
   app: [
     'cli',
@@ -95,10 +104,10 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-/** A longer list of files is hard to search by eye, so it is split by topic. */
+/** Longer file lists are hard to scan, so a folder must be split by topic once it exceeds this. */
 export const maxFilesPerFolder = 39
 
-/** `src/config` has no slash, so that it covers both src/config.ts and the folder. */
+/** Returns a layer's path prefix. `src/config` has no trailing slash, so that it also covers `src/config.ts`. */
 const prefixOfLayer = (layer: string): string => (layer === 'config' ? 'src/config' : `src/${layer}/`)
 
 const layersBelow = (layer: string): string[] => layerOrder.slice(layerOrder.indexOf(layer) + 1).map(prefixOfLayer)
@@ -107,13 +116,13 @@ const libraries = ['node:', '*']
 
 const sharedByChats = ['cards', 'marks', 'answer-cache', 'time-limit', 'texts'].map((name) => `src/chat/${name}.ts`)
 
-/** The command language. These layers reach Proxmox and Redis only through the ports that they are given. */
+/** The layers that handle the command language. They only reach Proxmox and Redis through injected interfaces. */
 const languageLayers = ['src/dialog/', 'src/orders/', 'src/syntax/', 'src/core/']
 
-/** A chat only carries lines and cards, so it skips the layers that know a cluster. */
+/** What chat adapters may import. They only carry messages, so they can't use the layers that know about clusters. */
 const belowChats = ['src/text/', 'src/config/', ...languageLayers, ...libraries]
 
-/** Commands and workers reach Redis and the configuration only through the services that they are given. */
+/** What commands and workers may import. They only reach Redis and the configuration through injected services. */
 const belowWorkers = ['src/features/', 'src/cluster/', 'src/proxmox/', ...languageLayers, 'zod']
 
 export const layers: readonly Layer[] = [
@@ -144,7 +153,7 @@ export const layers: readonly Layer[] = [
   { name: 'syntax', files: /^src\/syntax\//, may: ['HERE/', 'src/core/', 'zod'] },
   { name: 'core', files: /^src\/core\//, may: ['HERE/', 'zod'] },
 
-  // The simulator shares no code with the product, so that it cannot share a mistake either.
+  // The simulator shares no code with the product, so that they can't share a bug either.
   {
     name: 'simulator',
     files: /^src\/simulator\//,
@@ -152,7 +161,9 @@ export const layers: readonly Layer[] = [
   },
 ]
 
-/** Packages that live in one place, tests apart. */
+/**
+ * Packages that may only be imported under the listed paths (or by tests). A key ending in `/` covers a whole scope.
+ */
 export const homes: Readonly<Record<string, readonly string[]>> = {
   '@slack/': ['src/chat/slack/'],
   'discord.js': ['src/chat/discord/'],
@@ -163,32 +174,48 @@ export const homes: Readonly<Record<string, readonly string[]>> = {
 }
 
 export interface Rule {
+  /** The rule in words. */
   readonly says: string
-  /** One line for each breach; a line begins with the file. */
+  /** Returns one message per violation, each starting with the file's path. */
   faults(modules: readonly Module[]): string[]
 }
 
-/** `.catch(() => {})` gives no value, so no claim can rest on it. */
+/**
+ * Matches a `.catch` that turns an error into a constant, such as `.catch(() => [])`. `.catch(() => {})` is allowed,
+ * because it produces no value that could be mistaken for a real result.
+ */
 const droppedError =
   /\.catch\(\s*(?:unknown|\(\w*\)(?:: [^=]+)? =>\s*(?:undefined|null|true|false|\d+|\[\]|\(\{\}\)|'[^']*'(?: as const)?)),?\s*\)/
 const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
-/** A time in a private field or a deadline stays in its process, so it needs no time of day. */
+/**
+ * Matches waits that are timed with the wall clock, such as `deadline = Date.now()`. A private field or a deadline
+ * never leaves its process, so it doesn't need the time of day.
+ */
 const wallClockWait = /(?:#\w+|\bdeadline\w*) (?:\?\?)?= Date\.now\(\)|Date\.now\(\) \*/
 
-/** Options of a call or a signal with their own milliseconds. The waits of `pollUntil` also have an interval. */
-const privateLimit =
+/**
+ * Matches ad hoc timeouts on Proxmox calls, such as `proxmox.version({ timeoutMs: 500 })` or a signal from
+ * `AbortSignal.timeout`. The options of `pollUntil`, which also have an interval, aren't meant.
+ */
+const adHocProxmoxTimeout =
   /\bproxmox\.\w+\([^()]*(?:\btimeoutMs\b|AbortSignal\.timeout)|\{ signal, timeoutMs[: ]|[oO]ptions = \{ timeoutMs\b|signal = AbortSignal\.timeout\(.*\n.*\bproxmox\b|(?<!\.)tryWithin\(.*\bproxmox\b/
 
-/** Any string fits such an annotation, so it would let a Spanish text with other placeholders through. */
+/**
+ * Matches `const es: Translation<…> = {`. Such an annotation accepts any string, so it wouldn't catch a Spanish text
+ * whose placeholders differ from the English ones.
+ */
 const annotatedTexts = /\bconst \w+: (?:Translation|Bilingual)<.*> = \{/
 
-/** These read no cluster, or are the judges themselves. */
-const needsNoEvidence = /^(?:test\/|src\/(?:simulator\/|chat\/web\/page\/|core\/evidence\/|core\/observed\.ts$))/
+/**
+ * Files that are exempt from the pattern rules, because they don't read a cluster or they implement the helpers that
+ * the rules require.
+ */
+const exemptFromPatternRules = /^(?:test\/|src\/(?:simulator\/|chat\/web\/page\/|core\/evidence\/|core\/observed\.ts$))/
 
 const findInProduct =
   (pattern: RegExp) =>
   (modules: readonly Module[]): string[] =>
-    modules.filter(({ path, source }) => !needsNoEvidence.test(path) && pattern.test(source)).map(path)
+    modules.filter(({ path, source }) => !exemptFromPatternRules.test(path) && pattern.test(source)).map(pathOf)
 
 export const rules: readonly Rule[] = [
   { says: 'a folder imports only what its layer allows', faults: (modules) => modules.flatMap(forbiddenImports) },
@@ -199,26 +226,29 @@ export const rules: readonly Rule[] = [
   },
   { says: 'a folder holds fewer than 40 files', faults: crowdedFolders },
   { says: 'a package that has a home is imported there alone', faults: (modules) => modules.flatMap(strayPackages) },
-  { says: 'only src/config.ts reads the environment', faults: (modules) => modules.filter(readsEnvironment).map(path) },
+  {
+    says: 'only src/config.ts reads the environment',
+    faults: (modules) => modules.filter(readsEnvironment).map(pathOf),
+  },
   {
     says: 'no folder is named utils',
-    faults: (modules) => modules.map(path).filter((file) => /(^|\/)utils?\//.test(file)),
+    faults: (modules) => modules.map(pathOf).filter((file) => /(^|\/)utils?\//.test(file)),
   },
   { says: 'a relative import ends in .ts', faults: (modules) => modules.flatMap(wrongEndings) },
   {
     says: 'every command and every worker is a default export',
-    faults: (modules) => modules.filter(isNamelessPiece).map(path),
+    faults: (modules) => modules.filter(isMissingDefaultExport).map(pathOf),
   },
   { says: 'a failure becomes a value only through observe or bestEffort', faults: findInProduct(droppedError) },
   { says: 'only judgeLiveness compares the status of a node', faults: findInProduct(nodeStatusComparison) },
   { says: 'a wait inside a process is measured with steadyNow', faults: findInProduct(wallClockWait) },
-  { says: 'a limit for Proxmox is a named kind of wait', faults: findInProduct(privateLimit) },
+  { says: 'a limit for Proxmox is a named kind of wait', faults: findInProduct(adHocProxmoxTimeout) },
   { says: 'a table of texts is checked by defineTexts or defineTranslation', faults: findInProduct(annotatedTexts) },
   { says: 'two files export no common name', faults: sharedNames },
-  { says: 'our files import each other in no circle', faults: circles },
+  { says: 'our files import each other in no circle', faults: findImportCycles },
 ]
 
-const path = (module: Module): string => module.path
+const pathOf = (module: Module): string => module.path
 
 function forbiddenImports(module: Module): string[] {
   const layer = layers.find(({ files }) => files.test(module.path))
@@ -229,7 +259,10 @@ function forbiddenImports(module: Module): string[] {
     .map(({ to }) => `${module.path} imports ${to}; ${layer.name} may import ${layer.may.join(' ')}`)
 }
 
-/** Gives `cluster` and `ha` for src/cluster/ha/groups.ts, and nothing for a file outside the folders of src/. */
+/**
+ * Returns a file's layer and topic, such as `cluster` and `ha` for `src/cluster/ha/groups.ts`. Returns `undefined` if
+ * the file isn't in a subfolder of `src/`.
+ */
 function locate(file: string): { layer: string; topic: string } | undefined {
   const [, layer, topic = looseFiles] = /^src\/([^/]+)\/(?:([^/]+)\/)?/.exec(file) ?? []
   return layer === undefined ? undefined : { layer, topic }
@@ -250,7 +283,10 @@ function importsOfHigherTopics({ path, imports }: Module): string[] {
   })
 }
 
-/** What the bot and the workers run whichever features exist: their own folders, the wiring, and the loose files of src/app. */
+/**
+ * Matches the code that runs regardless of which features exist: the bot, the worker, the wiring (except for the
+ * feature list) and the files directly in `src/app`.
+ */
 const genericAppFile = /^src\/app\/(?:bot\/|worker\/|wiring\/(?!feature-list\.ts$)|[^/]+$)/
 const featureFile = /^src\/(?:features\/|app\/features\/(?!types\.ts$))/
 
@@ -291,7 +327,7 @@ function strayPackages(module: Module): string[] {
 const readsEnvironment = (module: Module): boolean =>
   module.readsEnvironment && module.path !== 'src/config.ts' && !module.path.startsWith('test/')
 
-/** The scripts of npm share this file, and run before anything is compiled. */
+/** The one import that needn't end in `.ts`. The npm scripts use it too, and they run before anything is compiled. */
 const plainJavaScript = 'src/engine/store/redis-server.mjs'
 
 const wrongEndings = (module: Module): string[] =>
@@ -299,57 +335,57 @@ const wrongEndings = (module: Module): string[] =>
     .filter(({ kind, to }) => kind === 'own' && !to.endsWith('.ts') && to !== plainJavaScript)
     .map(({ specifier }) => `${module.path} imports ${specifier}`)
 
-const isNamelessPiece = (module: Module): boolean =>
+const isMissingDefaultExport = (module: Module): boolean =>
   /^(commands|workers)\//.test(module.path) && !module.path.endsWith('/group.ts') && !module.exportsDefault
 
-/** A re-export declares nothing, so it does not match. */
+/** Matches the name in an exported declaration, such as `foo` in `export const foo`. Re-exports don't match. */
 const exportedName = /(?<=^export (?:async |abstract )?(?:function\*?|const|class|interface|type) )\w+/gm
 
-/** The simulator and the browser's page are separate programs, with their own names. */
-const hasOwnNames = /^(?:test|src\/simulator|src\/chat\/web\/page)\//
+/** Tests, the simulator and the browser page are separate programs, so they may reuse the product's names. */
+const separatePrograms = /^(?:test|src\/simulator|src\/chat\/web\/page)\//
 
-/** Names that have the same role in every file that exports them. */
-const twins = new Set([
-  'configure', // Each command of the CLI.
+/** Names that several files may export, because they have the same role in each. */
+const allowedDuplicates = new Set([
+  'configure', // Exported by each CLI command.
   'texts', // A folder's own texts.
   'strings',
-  'Services', // core/command.ts passes on the interface that modules augment.
+  'Services', // `core/command.ts` re-exposes the interface that other modules augment.
   'loadKey', // src/config.ts wraps these three to supply the environment.
   'locateKey',
   'readEnvironment',
-  'Resources', // core cannot import Proxmox's types, so it derives these two from its port.
+  'Resources', // `core` can't import the Proxmox types, so it derives these two from its interface.
   'Guest',
 ])
 
-/** Slack and Discord name their matching parts alike. */
+/** Returns whether the files are one Slack file and one Discord file. Those adapters use matching names on purpose. */
 const isChatPair = (files: readonly string[]): boolean =>
   files.length === 2 && ['slack', 'discord'].every((chat) => files.some((file) => file.startsWith(`src/chat/${chat}/`)))
 
 function sharedNames(modules: readonly Module[]): string[] {
   const filesByName = new Map<string, string[]>()
   for (const { path, source } of modules) {
-    if (hasOwnNames.test(path)) continue
+    if (separatePrograms.test(path)) continue
     for (const name of new Set(source.match(exportedName)))
       filesByName.set(name, [...(filesByName.get(name) ?? []), path])
   }
 
   return [...filesByName]
-    .filter(([name, files]) => files.length > 1 && !twins.has(name) && !isChatPair(files))
+    .filter(([name, files]) => files.length > 1 && !allowedDuplicates.has(name) && !isChatPair(files))
     .map(([name, files]) => `${files.join(' and ')} export ${name}; merge them or rename one`)
 }
 
-/** Circles of imports that run while loading; types are erased and `import()` comes later. */
-function circles(modules: readonly Module[]): string[] {
+/** Finds import cycles at load time. Ignores type imports, which are erased, and `import()`, which runs later. */
+function findImportCycles(modules: readonly Module[]): string[] {
   const byPath = new Map(modules.map((module) => [module.path, module]))
   const done = new Set<string>()
   const found: string[] = []
-  const visit = (at: string, trail: readonly string[]): void => {
-    const start = trail.indexOf(at)
-    if (start >= 0) found.push([...trail.slice(start), at].join(' → '))
-    if (start >= 0 || done.has(at)) return
-    const eager = byPath.get(at)?.imports.filter(({ kind, typeOnly, lazy }) => kind === 'own' && !typeOnly && !lazy)
-    for (const { to } of eager ?? []) visit(to, [...trail, at])
-    done.add(at)
+  const visit = (file: string, trail: readonly string[]): void => {
+    const start = trail.indexOf(file)
+    if (start >= 0) found.push([...trail.slice(start), file].join(' → '))
+    if (start >= 0 || done.has(file)) return
+    const eager = byPath.get(file)?.imports.filter(({ kind, typeOnly, lazy }) => kind === 'own' && !typeOnly && !lazy)
+    for (const { to } of eager ?? []) visit(to, [...trail, file])
+    done.add(file)
   }
   for (const { path } of modules) visit(path, [])
   return found

@@ -1,23 +1,26 @@
+/**
+ * Listens to a web chat channel over server-sent events, as a browser would, and records when each message arrives. The
+ * benchmarks use this to measure how quickly the bot replies.
+ */
 import { EventSource } from 'undici'
 import type { Listed } from '../fixtures/web-chat.ts'
 
 export interface Arrival {
-  /** Milliseconds of `performance.now()`. */
+  /** The arrival time in milliseconds, from `performance.now()`. */
   at: number
   listed: Listed
 }
 
-/** A channel as a browser follows it: what comes over the stream, in the moment it comes. */
 export class ChatStream {
   readonly #source: EventSource
   readonly #arrivals: Arrival[] = []
-  #waiting: (() => void) | undefined
+  #onArrival: (() => void) | undefined
 
   private constructor(source: EventSource) {
     this.#source = source
     source.addEventListener('message', ({ data }: { data: string }) => {
       this.#arrivals.push({ at: performance.now(), listed: JSON.parse(data) as Listed })
-      this.#waiting?.()
+      this.#onArrival?.()
     })
   }
 
@@ -27,26 +30,26 @@ export class ChatStream {
     return new ChatStream(source)
   }
 
-  /** The first arrival that fits, come or to come; it and those before it are forgotten. */
-  async next(fits: (listed: Listed) => boolean, timeoutMs: number): Promise<Arrival> {
-    const giveUpAt = performance.now() + timeoutMs
+  /** Returns the first matching message, waiting for one if needed. Removes it and all earlier ones from the buffer. */
+  async next(predicate: (listed: Listed) => boolean, timeoutMs: number): Promise<Arrival> {
+    const deadline = performance.now() + timeoutMs
     for (;;) {
-      const place = this.#arrivals.findIndex(({ listed }) => fits(listed))
-      const found = this.#arrivals[place]
+      const index = this.#arrivals.findIndex(({ listed }) => predicate(listed))
+      const found = this.#arrivals[index]
       if (found) {
-        this.#arrivals.splice(0, place + 1)
+        this.#arrivals.splice(0, index + 1)
         return found
       }
-      const leftMs = giveUpAt - performance.now()
-      if (leftMs <= 0) throw new Error(`nothing that fits came over the stream within ${timeoutMs} ms`)
-      await this.#news(leftMs)
+      const remainingMs = deadline - performance.now()
+      if (remainingMs <= 0) throw new Error(`nothing that fits came over the stream within ${timeoutMs} ms`)
+      await this.#waitForArrival(remainingMs)
     }
   }
 
-  #news(timeoutMs: number): Promise<void> {
+  #waitForArrival(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, timeoutMs)
-      this.#waiting = () => {
+      this.#onArrival = () => {
         clearTimeout(timer)
         resolve()
       }

@@ -1,4 +1,7 @@
-/** The last month of a busy cluster: its tasks, and the incidents and the audit trail that Quorum has of it. */
+/**
+ * Generates a month of history for a busy cluster, so that benchmarks run against a realistic amount of data: Proxmox
+ * tasks in the simulator, and incidents and audit entries in Quorum's Redis.
+ */
 import type { Redis } from 'ioredis'
 import type { AuditEntry } from '../../src/core/audit.ts'
 import type { ClusterEvent } from '../../src/core/cluster-events.ts'
@@ -12,14 +15,14 @@ import { formatUpid } from '../fixtures/format-upid.ts'
 import { vmids } from './large-cluster.ts'
 
 const monthMs = 30 * 86_400_000
-/** As many as a node keeps in its list. */
+/** The number of tasks that a Proxmox node keeps in its list. */
 const tasksPerNode = 1000
 const jobCount = 6000
 const incidentCount = 300
 
 export const historySize = `${tasksPerNode} tasks on each node, ${jobCount} jobs and ${incidentCount} incidents in 30 days`
 
-/** Evenly spread moments, oldest first. The last is some minutes ago. */
+/** Returns evenly spaced timestamps in milliseconds, oldest first. The last one is 10 minutes ago. */
 function spreadOverMonth(count: number): number[] {
   const endMs = Date.now() - 600_000
   return Array.from({ length: count }, (_, i) => endMs - monthMs * (1 - (i + 1) / count))
@@ -27,7 +30,7 @@ function spreadOverMonth(count: number): number[] {
 
 const neverStopped = new AbortController()
 
-/** None leaves its guest stopped: the list of resources would contradict it, and Quorum would ask the node. */
+/** None of these leaves its guest stopped. That would contradict the resource list and make Quorum query the node. */
 const taskTypes = ['qmstart', 'vncproxy', 'qmconfig', 'qmsnapshot', 'qmigrate', 'vzdump', 'qmreboot']
 
 export function addTasks(sim: SimCluster): void {
@@ -37,7 +40,7 @@ export function addTasks(sim: SimCluster): void {
   }
 }
 
-/** One backup in twenty fails. */
+/** Builds a finished task. One in twenty backups fails. */
 function makeTask({ name: node }: SimNode, pid: number, atMs: number): TaskRecord {
   const type = taskTypes[pid % taskTypes.length]!
   const id = String(vmids[pid % vmids.length])
@@ -58,7 +61,10 @@ function makeTask({ name: node }: SimNode, pid: number, atMs: number): TaskRecor
   }
 }
 
-/** It writes the stream itself, because `AuditLog` lets Redis date each entry, and readers go by that date. */
+/**
+ * Writes the audit entries directly to the Redis stream. We can't use `AuditLog`, because it lets Redis timestamp each
+ * entry, and readers rely on that timestamp.
+ */
 export async function addAuditTrail(redis: Redis, prefix: string, key: Buffer): Promise<void> {
   const chain = new Chain(key, prefix)
   const writes = redis.pipeline()
@@ -79,7 +85,7 @@ export async function addAuditTrail(redis: Redis, prefix: string, key: Buffer): 
   if (error) throw error
 }
 
-/** The five entries of a job that starts one task. */
+/** Returns the five audit entries of a job that starts one Proxmox task. */
 function listJobEntries(index: number): AuditEntry[] {
   const vmid = vmids[index % vmids.length]!
   const job = {
@@ -100,7 +106,7 @@ function listJobEntries(index: number): AuditEntry[] {
   ]
 }
 
-/** In each, a node is offline for five minutes. */
+/** Stores resolved incidents, in each of which a node was offline for five minutes. */
 export async function addIncidents(store: IncidentStore, recordCrypto: RecordCrypto, sim: SimCluster): Promise<void> {
   const makeId = (value: unknown): string => recordCrypto.name(value)
 

@@ -1,3 +1,4 @@
+/** Starts child processes and creates temporary folders for a benchmark, and makes sure that they are cleaned up. */
 import { type ChildProcess, fork, type Serializable, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -5,19 +6,19 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 
-/** The folder of the compiled bench; `../../src` beside it is the product. */
+/** The folder of the compiled benchmarks. The compiled product is in `../../src`. */
 const here = import.meta.dirname
 export const cli = join(here, '../../src/cli.js')
-/** The program of the checkout that `BENCH_BASELINE` names, built with `npm run build`. Some parts run it in turn. */
+/** The CLI of another checkout to compare against, if `BENCH_BASELINE` names one. Run `npm run build` there first. */
 export const baselineCli = process.env.BENCH_BASELINE && resolve(process.env.BENCH_BASELINE, 'dist/src/cli.js')
 export const root = join(here, '../../..')
 
-/** How long a process may take to end when it is asked to. */
-const endTimeoutMs = 8000
+/** How long a process gets to exit after SIGTERM before we kill it. */
+const exitTimeoutMs = 8000
 
-/** What a part of the bench has started. All of it ends with the part, the newest first, also when the part fails. */
+/** Tracks what a benchmark has started. `end` closes it all in reverse order, even if the benchmark has failed. */
 export class BenchInstallation {
-  /** Tells the person who waits. */
+  /** Prints a progress message for the user. */
   readonly say: (line: string) => void
   readonly #closers: (() => Promise<unknown>)[] = []
   #stopped = false
@@ -26,7 +27,10 @@ export class BenchInstallation {
     this.say = say
   }
 
-  /** @throws when the bench is being stopped; what was just started is ended at once */
+  /**
+   * Registers a cleanup function.
+   * @throws if `stop` has been called, in which case the cleanup starts immediately
+   */
   defer(close: () => Promise<unknown>): void {
     this.#closers.push(close)
     if (!this.#stopped) return
@@ -40,7 +44,7 @@ export class BenchInstallation {
     }
   }
 
-  /** Ends everything, for good: nothing can be started any more. */
+  /** Cleans up like `end`, and also prevents anything new from being started. */
   async stop(): Promise<void> {
     this.#stopped = true
     await this.end()
@@ -56,7 +60,7 @@ export class BenchInstallation {
     return folder
   }
 
-  /** A program of its own, with only these variables in its environment; its lines are read until one is wanted. */
+  /** Starts a Node process with `env` added to a minimal environment. Its stdout is piped, for use with `lineWith`. */
   spawn(args: string[], env: Record<string, string>): ChildProcess {
     const child = spawn(process.execPath, args, {
       cwd: root,
@@ -67,33 +71,35 @@ export class BenchInstallation {
     return child
   }
 
-  /** A process that loads one of the bench's own programs and nothing of the product. */
-  fork(program: string, orders: Serializable): ChildProcess {
+  /** Starts one of the helper programs listed in `run.ts`, and sends it `input` as an IPC message. */
+  fork(program: string, input: Serializable): ChildProcess {
     const options = { cwd: root, env: bareEnvironment(), execArgv: [] }
     const child = fork(join(here, 'run.js'), ['--program', program], options)
-    child.send(orders)
+    child.send(input)
     this.defer(() => ended(child))
     return child
   }
 }
 
-/** Nothing of the caller's: a token or a REDIS_URL there would change what is measured. */
+/**
+ * Returns only `PATH` and `HOME`. A token or `REDIS_URL` from the caller's environment would change what we measure.
+ */
 const bareEnvironment = (): Record<string, string> => ({
   PATH: process.env.PATH ?? '',
   HOME: process.env.HOME ?? tmpdir(),
 })
 
-/** Asks a process to end, and ends it when it does not. */
+/** Stops a process with SIGTERM and waits for it to exit. Uses SIGKILL if that takes too long. */
 export async function ended(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return
   const exit = once(child, 'exit')
   child.kill('SIGTERM')
-  const timer = setTimeout(() => child.kill('SIGKILL'), endTimeoutMs)
+  const timer = setTimeout(() => child.kill('SIGKILL'), exitTimeoutMs)
   await exit
   clearTimeout(timer)
 }
 
-/** The first line of a program that contains the text. Its later lines are read and dropped. */
+/** Waits for the first line of stdout that contains `text`, and returns it. Later lines are read and discarded. */
 export async function lineWith(child: ChildProcess, text: string): Promise<string> {
   if (!child.stdout) throw new Error('the process was started without a pipe')
   const lines = createInterface({ input: child.stdout })
@@ -103,13 +109,13 @@ export async function lineWith(child: ChildProcess, text: string): Promise<strin
   })
 }
 
-/** The next thing that a forked program tells. */
+/** Waits for the next IPC message from a forked process. Rejects if the process exits first. */
 export async function told<T>(child: ChildProcess): Promise<T> {
-  const gone = new AbortController()
-  const onExit = () => gone.abort(new Error('a program of the bench ended too early'))
+  const exited = new AbortController()
+  const onExit = () => exited.abort(new Error('a program of the bench ended too early'))
   child.once('exit', onExit)
   try {
-    const [message] = await once(child, 'message', { signal: gone.signal })
+    const [message] = await once(child, 'message', { signal: exited.signal })
     return message as T
   } finally {
     child.off('exit', onExit)

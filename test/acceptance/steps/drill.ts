@@ -1,6 +1,8 @@
 /**
- * Shuts down the node of the HA guest, while the suite watches the cluster by itself. Whatever ends this step early, also
- * Ctrl-C, cancels the drill and waits until Quorum has restored the node.
+ * The acceptance test's failover drill. Quorum is told to shut down the node that runs the test's HA-managed VM, while
+ * the test polls the cluster independently to confirm that the VM really moved and came back.
+ *
+ * If anything interrupts the step, including Ctrl-C, we cancel the drill and wait until Quorum has restored the node.
  */
 import type { Message } from '../../../src/core/message.ts'
 import { pause } from '../../../src/core/pause.ts'
@@ -11,24 +13,28 @@ import type { Guest, Witness } from '../witness.ts'
 import { nameHaVm } from './ha.ts'
 import { readVm, runsOn, type Stage } from './stage.ts'
 
-/** Quorum waits two hours for somebody to power the node on. */
+/** Our timeout for the drill. It exceeds the two hours that Quorum waits for someone to power the node on. */
 const drillMinutes = 140
-const lookIntervalMs = 1000
+const pollIntervalMs = 1000
 
-/** Stopped guests and templates count too: nobody can use them while the node is off. */
+/**
+ * Lists the node's guests that this run didn't create. Includes stopped guests and templates, because they can't be
+ * used while the node is off either.
+ */
 export async function listForeignGuests(witness: Witness, node: string, mark: string): Promise<Guest[]> {
   const guests = [...(await witness.listGuestsOn(node, 'qemu')), ...(await witness.listGuestsOn(node, 'lxc'))]
   return guests.filter((guest) => !isOwnGuest(guest, mark))
 }
 
+/** Runs the drill on the node `away`, then checks the cluster, the drill's chat card and the alerts in its thread. */
 export async function runDrill(stage: Stage): Promise<void> {
   const { first, witness, home, away } = stage
   await witness.learnMembers()
-  const noout = await witness.readNoout()
+  const nooutBefore = await witness.readNoout()
 
-  const ended = new AbortController()
-  const watching = watchCluster(stage, ended.signal)
-  const { id, card, shownSteps } = await playDrill(stage).finally(() => ended.abort())
+  const stopWatching = new AbortController()
+  const watching = watchCluster(stage, stopWatching.signal)
+  const { id, card, shownSteps } = await playDrill(stage).finally(() => stopWatching.abort())
   const seen = await watching
 
   const vm = await readVm(stage, nameHaVm(stage))
@@ -36,7 +42,7 @@ export async function runDrill(stage: Stage): Promise<void> {
     'the node went offline': seen.has('node-offline'),
     'the VM ran on another node meanwhile': seen.has('vm-elsewhere'),
     'the node is back': (await witness.readMembers()).online.includes(away),
-    "Ceph's noout is as before": (await witness.readNoout()) === noout,
+    "Ceph's noout is as before": (await witness.readNoout()) === nooutBefore,
     'the VM is back on it': runsOn(vm, away),
   }
   judge(card, facts, { 'the VM': vm?.name, 'the node that took it over': home })
@@ -58,11 +64,13 @@ export async function runDrill(stage: Stage): Promise<void> {
   )
 }
 
+/** Sends `drill run` and follows it to the end. Returns the final card, its ID and the progress steps it showed. */
 async function playDrill(stage: Stage) {
   const { first, witness, away, mark } = stage
   const shownSteps = new Set<number>()
   const relayedIds = new Set<string>()
 
+  /** Calls `askForPower` once for each chat message in which Quorum asks for the node to be powered on. */
   async function relayPowerRequests(): Promise<void> {
     for (const { id, message } of await first.readChannel()) {
       if (!/please power (?:it )?on/i.test(message.title) || relayedIds.has(id)) continue
@@ -72,7 +80,7 @@ async function playDrill(stage: Stage) {
   }
 
   async function onLook(card: Message): Promise<void> {
-    // A colleague may have put a guest on the node since the run began.
+    // Check again before confirming, because someone may have put a guest on the node since the run began.
     if (hasButton(card, 'confirm') || hasButton(card, 'approve')) {
       requireFacts({
         'the node has only guests of this run': (await listForeignGuests(witness, away, mark)).length === 0,
@@ -91,11 +99,12 @@ async function playDrill(stage: Stage) {
   }
 }
 
-async function watchCluster(stage: Stage, ended: AbortSignal) {
+/** Polls the cluster until `signal` aborts. Returns whether we saw the node offline and the VM running on `home`. */
+async function watchCluster(stage: Stage, signal: AbortSignal) {
   const { witness, home, away } = stage
   const seen = new Set<'node-offline' | 'vm-elsewhere'>()
 
-  async function look(): Promise<void> {
+  async function poll(): Promise<void> {
     const { cluster, offline } = await witness.readMembers()
     if (!cluster?.quorate || !offline.includes(away)) return
     seen.add('node-offline')
@@ -104,10 +113,10 @@ async function watchCluster(stage: Stage, ended: AbortSignal) {
     if (runsOn(vm, home)) seen.add('vm-elsewhere')
   }
 
-  while (!ended.aborted) {
-    // A read may fail while a node goes down. It then proves nothing.
-    await look().catch(() => {})
-    await pause(lookIntervalMs, ended)
+  while (!signal.aborted) {
+    // Ignore errors, because requests can fail while a node is going down.
+    await poll().catch(() => {})
+    await pause(pollIntervalMs, signal)
   }
   return seen
 }

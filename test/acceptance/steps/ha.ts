@@ -1,7 +1,12 @@
-/** One person puts the pasted VM into a new HA group. The other turns its priorities around, so HA moves the VM to the drill's node. */
+/**
+ * The acceptance test's HA steps. One user puts a VM from an earlier step into a new HA group that prefers the node
+ * `home`. The other user then swaps the priorities, so that HA moves the VM to `away`, the node that the drill shuts
+ * down.
+ */
 import { type Facts, judge, waitFor } from '../verdict.ts'
 import { ejectLocalImage, readVm, runsOn, type Stage } from './stage.ts'
 
+/** Returns the name of the VM that we put under HA, which `pasteLines` has created. */
 export const nameHaVm = ({ mark }: Stage): string => `${mark}-pasted`
 
 export async function createGroup(stage: Stage): Promise<void> {
@@ -30,6 +35,7 @@ async function readGroupFacts(stage: Stage, preferred: string, other: string): P
   }
 }
 
+/** Waits until Proxmox's HA manager lists the VM as started on `node`. */
 async function waitForManager(stage: Stage, node: string): Promise<void> {
   const sid = `vm:${(await readVm(stage, nameHaVm(stage)))?.vmid}`
   const isStarted = async () => {

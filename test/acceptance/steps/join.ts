@@ -1,4 +1,7 @@
-/** Builds the cluster as a newcomer does: by the hosts' addresses, with root's passwords given to `quorum secret set`. */
+/**
+ * The acceptance test's steps that create a cluster and join hosts to it. They do it the way a new user would, by
+ * giving each host's address and entering root's passwords with `quorum secret set`.
+ */
 import type { Message } from '../../../src/core/message.ts'
 import type { BareHost } from '../hosts.ts'
 import { judge } from '../verdict.ts'
@@ -28,7 +31,11 @@ export async function joinHost(stage: Stage, { name, endpoint, fingerprint, pass
   judge(card, facts, { 'the new node': name })
 }
 
-/** @param passwords in the order in which the job asks for them */
+/**
+ * Runs a command that needs root's passwords, and returns its final chat card. Quorum asks for each password in the
+ * command's thread, with an instruction to run `quorum secret set HANDLE`.
+ * @param passwords in the order in which Quorum asks for them
+ */
 async function carryOutAsRoot({ first, enterSecret }: Stage, line: string, passwords: string[]): Promise<Message> {
   const answeredHandles = new Set<string>()
   const id = await first.type(line)
@@ -47,7 +54,8 @@ async function carryOutAsRoot({ first, enterSecret }: Stage, line: string, passw
   try {
     return await first.finish(id, { onLook: enterPasswords })
   } catch (error) {
-    // Half a join can cost the quorum. Quorum drops a join that it has not sent, and follows any other to its end.
+    // Cancel and wait, because a half-finished join can cost the cluster its quorum. Quorum drops a join that it hasn't
+    // sent yet, and otherwise follows it to the end.
     await first.uninterrupted().cancel(id)
     throw error
   }

@@ -1,25 +1,29 @@
-/** The steps on the running VM from the ISO image: two cancels, a migration and a shutdown. */
+/**
+ * The acceptance test's steps that operate on the running VM that was created from the ISO image: cancelling a
+ * confirmation prompt, migrating, cancelling a migration, and shutting down.
+ */
 import { hasButton, hasEnded } from '../admin.ts'
 import { claimsSuccess, judge, requireFacts, StepFailure, saysCancelled } from '../verdict.ts'
 import { ejectLocalImage, readVm, runsOn, type Stage } from './stage.ts'
 
 const nameVm = ({ mark }: Stage): string => `${mark}-iso`
 
+/** Cancels a `vm stop` at its confirmation prompt, and checks that a `vm start` waiting for it is dropped too. */
 export async function cancelQuestion(stage: Stage): Promise<void> {
   const { second, home } = stage
   const name = nameVm(stage)
 
-  const stopping = await second.type(`vm stop ${name}`)
-  const question = await second.watch(stopping, (card) => hasButton(card, 'confirm'))
+  const stopCardId = await second.type(`vm stop ${name}`)
+  const question = await second.watch(stopCardId, (card) => hasButton(card, 'confirm'))
   requireFacts({ 'a stop asks first': !hasEnded(question) }, question)
 
-  // The VM runs, so this line would be refused without the stop, and waits for it.
-  const starting = await second.type(`vm start ${name}`)
-  const waiting = await second.watch(starting, (card) => hasButton(card, 'cancel'))
+  // The VM is running, so `vm start` only makes sense after the pending stop. Quorum should make it wait.
+  const startCardId = await second.type(`vm start ${name}`)
+  const waiting = await second.watch(startCardId, (card) => hasButton(card, 'cancel'))
   requireFacts({ 'the line behind it waits': !hasEnded(waiting) }, waiting)
 
-  const cancelled = await second.cancel(stopping)
-  const dropped = await second.watch(starting, hasEnded)
+  const cancelled = await second.cancel(stopCardId)
+  const dropped = await second.watch(startCardId, hasEnded)
 
   const vm = await readVm(stage, name)
   requireFacts(
@@ -45,18 +49,23 @@ export async function migrate(stage: Stage): Promise<void> {
   judge(card, facts, { 'the new node': vm?.node })
 }
 
-/** A small VM migrates in seconds, so a cancel may come too late. The last tries therefore do not wait for Proxmox's task. */
+/**
+ * When to press Cancel in each attempt. A small VM migrates in seconds, so a cancellation can come too late. The later
+ * attempts therefore don't wait for Proxmox's task to appear.
+ */
 const cancelMoments = ['during the task', 'during the task', 'at once', 'at once', 'at once'] as const
 
 export async function cancelMigration(stage: Stage): Promise<void> {
-  for (const [lateCount, moment] of cancelMoments.entries()) {
+  for (const [attempt, moment] of cancelMoments.entries()) {
     if ((await tryToCancel(stage, moment)) === 'too-late') continue
-    return stage.note(`Cancelled ${moment}, in try ${lateCount + 1}.`)
+    return stage.note(`Cancelled ${moment}, in try ${attempt + 1}.`)
   }
   throw new StepFailure(`None of ${cancelMoments.length} cancels stopped its migration.`)
 }
 
-/** Either way, the card must say what has happened. */
+/**
+ * Starts a migration and cancels it. Whether or not that is in time, the chat card must report what really happened.
+ */
 async function tryToCancel(stage: Stage, moment: (typeof cancelMoments)[number]): Promise<'stopped' | 'too-late'> {
   const { first, witness, home, away } = stage
   const name = nameVm(stage)
@@ -67,25 +76,28 @@ async function tryToCancel(stage: Stage, moment: (typeof cancelMoments)[number])
       ({ type, id }) => type === 'qmigrate' && Number(id) === before?.vmid,
     )
 
-  const migrating = await first.type(`vm migrate ${name} ${target}`)
-  if (moment === 'during the task') await first.watch(migrating, isMigrating)
-  const card = await first.cancel(migrating)
+  const cardId = await first.type(`vm migrate ${name} ${target}`)
+  if (moment === 'during the task') await first.watch(cardId, isMigrating)
+  const card = await first.cancel(cardId)
 
   const vm = await readVm(stage, name)
-  const atRest = { 'the task has ended': !(await isMigrating()), 'the VM is unlocked': !vm?.lock }
+  const idleFacts = { 'the task has ended': !(await isMigrating()), 'the VM is unlocked': !vm?.lock }
   if (vm?.node === target) {
-    judge(card, { ...atRest, 'the VM runs': runsOn(vm, target) }, { 'the new node': target })
+    judge(card, { ...idleFacts, 'the VM runs': runsOn(vm, target) }, { 'the new node': target })
     return 'too-late'
   }
 
   requireFacts(
-    { ...atRest, 'the VM runs where it was': runsOn(vm, source), 'the card says cancelled': saysCancelled(card) },
+    { ...idleFacts, 'the VM runs where it was': runsOn(vm, source), 'the card says cancelled': saysCancelled(card) },
     card,
   )
   return 'stopped'
 }
 
-/** Only the program on the image answers the power button, so this proves the boot, and that the VM survived its migration. */
+/**
+ * Shuts the VM down cleanly. Only the program on our boot image reacts to the power button, so success also proves that
+ * the VM booted and survived its migration.
+ */
 export async function shutDown(stage: Stage): Promise<void> {
   const card = await stage.second.carryOut(`vm shutdown ${nameVm(stage)}`)
   const vm = await readVm(stage, nameVm(stage))

@@ -1,4 +1,4 @@
-/** What a step has at hand, and the commands and readings that several steps share. */
+/** The context that each step of the acceptance test receives (`Stage`), and helpers that several steps share. */
 import type { Message } from '../../../src/core/message.ts'
 import type { Admin } from '../admin.ts'
 import { tag } from '../marks.ts'
@@ -9,23 +9,29 @@ import { type Guest, pathOfGuest, type Witness } from '../witness.ts'
 
 export interface Stage extends Survey {
   plan: Plan
+  /** The unique name prefix of everything that this run creates. */
   mark: string
+  /** A Proxmox client that is independent of Quorum, for checking results. */
   witness: Witness
+  /** `first` and `second` are the two chat users, who approve each other's requests. */
   first: Admin
   second: Admin
   signal: AbortSignal
   enterSecret(handle: string, secret: string): Promise<unknown>
   askForPower(node: string): Promise<void>
-  /** Adds a sentence to the step's row of the report. It must not quote the cluster. */
+  /** Adds a sentence to the step's row in the report. The report is shared, so don't include data from the cluster. */
   note(sentence: string): void
 }
 
 export type Vm = Guest & { config: Record<string, string> }
 
-/** Fails the step if two VMs have the name, since a command was then carried out twice. */
+/**
+ * Finds a VM by name and loads its configuration. Fails the step if two VMs have that name, because a command must then
+ * have run twice.
+ */
 export async function readVm({ witness }: Stage, name: string): Promise<Vm | undefined> {
-  const [vm, ...namesakes] = (await witness.listVms()).filter((guest) => guest.name === name)
-  requireFacts({ 'only one VM has the name': namesakes.length === 0 })
+  const [vm, ...duplicates] = (await witness.listVms()).filter((guest) => guest.name === name)
+  requireFacts({ 'only one VM has the name': duplicates.length === 0 })
   return vm && { ...vm, config: await witness.get(`${pathOfGuest(vm)}/config`) }
 }
 
@@ -38,7 +44,7 @@ export interface NewVm {
   node: string
   memoryMib: number
   status: 'running' | 'stopped'
-  /** Without it, the VM is made from the ISO image. */
+  /** The name of the template to clone. If omitted, the VM is created from the ISO image. */
   template?: string
 }
 
@@ -48,6 +54,7 @@ export function writeCreateLine(stage: Stage, { name, node, memoryMib, status, t
   return `vm create ${name} node:${node} ${source} memory:${memoryMib}M tags:${tag} start:${status === 'running'}`
 }
 
+/** Fails the step unless the VM exists as specified and the chat card reports that correctly. */
 export async function judgeNewVm(stage: Stage, wanted: NewVm, card: Message): Promise<void> {
   const vm = await readVm(stage, wanted.name)
   if (!vm) return judge(card, { 'the VM exists': false })
@@ -68,13 +75,18 @@ export async function judgeNewVm(stage: Stage, wanted: NewVm, card: Message): Pr
   judge(card, facts, { 'the VMID': vm.vmid, 'the node': vm.node })
 }
 
-/** A local image ties a VM to its node. Without the image, the VM would next try to boot from the user's network. */
+/**
+ * Ejects the ISO image if it is on local storage, because it would tie the VM to its node. We first restrict booting to
+ * the disk, since the VM would otherwise try to boot from the user's network.
+ */
 export async function ejectLocalImage(stage: Stage, name: string): Promise<void> {
   if (stage.isoStorage?.shared) return
 
-  const ordered = await stage.first.carryOut(`vm set ${name} boot:scsi0`)
-  judge(ordered, { 'the VM boots only from its disk': (await readVm(stage, name))?.config.boot === 'order=scsi0' })
+  const bootOrderCard = await stage.first.carryOut(`vm set ${name} boot:scsi0`)
+  judge(bootOrderCard, {
+    'the VM boots only from its disk': (await readVm(stage, name))?.config.boot === 'order=scsi0',
+  })
 
-  const ejected = await stage.first.carryOut(`vm cdrom ${name} eject`)
-  judge(ejected, { 'the drive is empty': /^none\b/.test((await readVm(stage, name))?.config.ide2 ?? '') })
+  const ejectCard = await stage.first.carryOut(`vm cdrom ${name} eject`)
+  judge(ejectCard, { 'the drive is empty': /^none\b/.test((await readVm(stage, name))?.config.ide2 ?? '') })
 }

@@ -1,3 +1,4 @@
+/** Helpers for tests that run `quorum check` as a child process against the Proxmox simulator. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,10 +8,11 @@ import { type RunningSim, type SimOptions, startSim } from '../../../src/simulat
 import { childEnv } from '../../fixtures/child-env.ts'
 
 export interface WatchedSim extends RunningSim {
-  /** Each request that has arrived, as `GET /version`. */
+  /** Every request that the simulator has received, such as `GET /version`. */
   requests: string[]
 }
 
+/** Starts a simulator that records its requests and is closed when the test finishes. */
 export async function startWatchedSim(options: SimOptions = {}): Promise<WatchedSim> {
   const sim = await startSim({ port: 0, seed: 1, ...options })
   onTestFinished(() => sim.close())
@@ -22,6 +24,7 @@ export async function startWatchedSim(options: SimOptions = {}): Promise<Watched
   return Object.assign(sim, { requests })
 }
 
+/** Returns the command-line arguments for connecting to a simulated node and trusting its certificate. */
 export const trusting = (sim: RunningSim, node = 0) => [sim.endpoints[node]!, '--fingerprint', sim.fingerprints[node]!]
 export const asRoot = (sim: RunningSim) => ({ PVE_ROOT_PASSWORD: sim.root.password })
 
@@ -31,7 +34,7 @@ function makeFolder(): string {
   return folder
 }
 
-/** Runs `quorum check` with nothing but Node on the path, and expects that it leaves its home folder empty. */
+/** Runs `quorum check` with only Node on the `PATH`, and asserts that it writes nothing to its home folder. */
 export async function runQuorumCheck(executable: string, args: string[], variables: Record<string, string> = {}) {
   const [home, bin] = [makeFolder(), makeFolder()]
   symlinkSync(process.execPath, join(bin, 'node'))

@@ -1,11 +1,14 @@
-/** Builds the Dockerfile with buildah, on a base image made of this machine's programs, so that nothing is pulled. */
+/**
+ * Builds the project's Dockerfile with buildah, for the tests of the container image. We assemble the base image from
+ * this machine's own programs, so that no image has to be pulled.
+ */
 import { execFile } from 'node:child_process'
 import { chmod, cp, mkdir, realpath } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import type { ContainerSetup, Launcher } from './dockerfile.ts'
 
-/** What the lines of the Dockerfile and npm's scripts call, apart from Node and npm. */
+/** The programs that the Dockerfile and the npm scripts need, besides Node and npm. */
 const basePrograms = ['sh', 'env', 'find', 'gzip', 'install', 'ln', 'mkdir', 'mv', 'rm', 'tar']
 const baseImage = 'localhost/quorum-test-base'
 const image = 'localhost/quorum-test'
@@ -17,17 +20,19 @@ async function run(program: string, args: string[], env = process.env): Promise<
 
 const findProgram = async (name: string): Promise<string> => realpath(await run('sh', ['-c', `command -v ${name}`]))
 
+/** Returns the paths of the shared libraries that the binaries depend on. */
 async function listLibraries(binaries: string[]): Promise<Set<string>> {
   const libraries = new Set<string>()
   for (const binary of binaries) {
-    // Packages also ship addons for other systems, which ldd cannot read.
+    // Ignore failures, because npm packages also ship addons for other platforms, which `ldd` can't read.
     const output = await run('ldd', [binary]).catch(() => '')
+    // Take the path from lines such as `libc.so.6 => /lib/libc.so.6 (0x00007f…)`.
     for (const [path] of output.matchAll(/\/\S+(?= \(0x)/g)) libraries.add(path)
   }
   return libraries
 }
 
-/** `vfs` copies all files for each container. `overlay` needs no copies, but not every machine may mount it. */
+/** `vfs` copies all files for each container. `overlay` avoids that, but some machines aren't allowed to mount it. */
 type StorageDriver = 'overlay' | 'vfs'
 
 export class Buildah {
@@ -35,16 +40,19 @@ export class Buildah {
   readonly #storageOptions: string[]
   readonly #env: NodeJS.ProcessEnv
 
-  /** Images, containers and temporary files all stay in `folder`. */
+  /** Keeps all images, containers and temporary files inside `folder`. */
   private constructor(folder: string, driver: StorageDriver) {
     this.#folder = folder
     const storage = join(folder, `storage-${driver}`)
     this.#storageOptions = ['--root', storage, '--runroot', `${storage}-run`, `--storage-driver=${driver}`]
-    // With chroot, buildah needs no container runtime, and containers use this machine's network.
+    // With chroot isolation, buildah needs no container runtime, and containers use this machine's network.
     this.#env = { ...process.env, TMPDIR: folder, XDG_DATA_HOME: folder, BUILDAH_ISOLATION: 'chroot' }
   }
 
-  /** @throws if buildah is missing, or may not make and run containers here */
+  /**
+   * Creates the base image, falling back to the `vfs` driver if `overlay` fails.
+   * @throws if buildah is missing or isn't allowed to create and run containers here
+   */
   static async openWithBaseImage(folder: string, checkout: string): Promise<Buildah> {
     const open = async (driver: StorageDriver) => {
       const buildah = new Buildah(folder, driver)
@@ -69,7 +77,7 @@ export class Buildah {
       'npm_config_prefer_offline=true',
       `npm_config_registry=${registry}`,
     ]
-    // A company's registry or proxy has its own certificate authority, which the image must trust as this machine does.
+    // Pass on this machine's extra CA certificates, which a company's registry or proxy may require.
     const authorities = process.env.NODE_EXTRA_CA_CERTS
     if (authorities) {
       await this.#run('copy', '--chmod=644', container, await realpath(authorities), '/authorities.pem')
@@ -81,6 +89,7 @@ export class Buildah {
     await this.#run('commit', '--rm', container, baseImage)
   }
 
+  /** Copies Node, npm, `basePrograms` and the shared libraries they need into a folder, and returns its path. */
   async #collectBaseFiles(checkout: string): Promise<string> {
     const root = join(this.#folder, 'base')
     const add = (source: string, target: string) =>
@@ -101,7 +110,10 @@ export class Buildah {
     return root
   }
 
-  /** Packages come from npm's cache on this machine, and from its registry if the cache lacks them or their metadata. */
+  /**
+   * Builds the image, creates a container from it and returns how to run it. Packages come from this machine's npm
+   * cache, or from its registry if the cache is missing a package or its metadata.
+   */
   async build(checkout: string, setup: ContainerSetup): Promise<Launcher> {
     const cacheVolume = `--volume=${await run('npm', ['config', 'get', 'cache'])}:/npm-cache`
     await this.#run('build', '--pull-never', `--build-arg=BASE=${baseImage}`, cacheVolume, `--tag=${image}`, checkout)
@@ -114,7 +126,9 @@ export class Buildah {
     return { commandLine: (words = Cmd) => [...start, ...words], env: this.#env }
   }
 
-  /** Without root, the files of containers belong to other user ids, and only buildah can delete them. */
+  /**
+   * Deletes all containers and images. Without root, their files belong to other user IDs, so only buildah can do it.
+   */
   async removeImages(): Promise<void> {
     await this.#run('rm', '--all')
     await this.#run('rmi', '--all', '--force')

@@ -1,4 +1,7 @@
-/** Runs the lines of the Dockerfile without a container, in folders that stand for the file systems of its stages. */
+/**
+ * Emulates a build of the project's Dockerfile for machines that can't run containers. The instructions run directly on
+ * this machine, with a folder standing in for the root file system of each of the two stages.
+ */
 import { execFile } from 'node:child_process'
 import { cp, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,19 +12,20 @@ interface Instruction {
   text: string
 }
 
-/** How the image starts Quorum. */
+/** Describes how to start Quorum from the built image. */
 export interface Launcher {
-  /** The whole command line. Without `words` it runs the image's default command. */
+  /** Returns the full command line. If `words` is omitted, it runs the image's default command. */
   commandLine(words?: string[]): string[]
   env: NodeJS.ProcessEnv
 }
 
 export interface ContainerSetup {
-  /** Is mounted at /config. */
+  /** The folder to mount at `/config`. */
   configFolder: string
   env: Record<string, string>
 }
 
+/** Parses the Dockerfile into one list of instructions per `FROM` stage. */
 async function readStages(checkout: string): Promise<Instruction[][]> {
   const source = await readFile(join(checkout, 'Dockerfile'), 'utf8')
   const stages: Instruction[][] = []
@@ -32,17 +36,20 @@ async function readStages(checkout: string): Promise<Instruction[][]> {
   return stages
 }
 
-/** .dockerignore excludes everything, and then names the files and folders that the build gets. */
+/** Lists the paths in the build context. `.dockerignore` excludes everything and then allows each one with `!path`. */
 async function listContext(checkout: string): Promise<string[]> {
   const rules = await readFile(join(checkout, '.dockerignore'), 'utf8')
   return [...rules.matchAll(/^!(.+)$/gm)].map(([, path]) => path!)
 }
 
-const moveBelow = (root: string, text: string): string => text.replaceAll(/(?<=^|[\s="])\/(?=\w)/g, `${root}/`)
+/** Rewrites the absolute paths in an instruction, so that `/quorum` becomes `ROOT/quorum`. */
+const prefixAbsolutePaths = (root: string, text: string): string =>
+  text.replaceAll(/(?<=^|[\s="])\/(?=\w)/g, `${root}/`)
 
 async function runBuildStage(checkout: string, stage: Instruction[], root: string): Promise<void> {
   const context = await listContext(checkout)
-  // The variables of a surrounding `npm run` would point the stage's npm at the checkout.
+  // Drop the `npm_*` variables of an enclosing `npm run`, except for the cache and registry. They would point this
+  // stage's npm at the checkout.
   const variables = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(?:cache|registry)$)/.test(name))
   const env = { ...Object.fromEntries(variables), npm_config_prefer_offline: 'true' }
   let cwd = root
@@ -58,14 +65,14 @@ async function runBuildStage(checkout: string, stage: Instruction[], root: strin
         await cp(join(checkout, path), join(target, path), { recursive: true })
       }
     } else if (name === 'RUN') {
-      await promisify(execFile)('sh', ['-c', moveBelow(root, text)], { cwd, env })
+      await promisify(execFile)('sh', ['-c', prefixAbsolutePaths(root, text)], { cwd, env })
     } else {
       throw new Error(`${name} in the build stage is not supported without buildah`)
     }
   }
 }
 
-/** Runs the build stage, and copies from it what the last stage copies. */
+/** Runs the build stage and then applies the last stage's `COPY`, `ENV`, `ENTRYPOINT` and `CMD` instructions. */
 export async function buildWithoutContainer(
   checkout: string,
   folder: string,
@@ -81,9 +88,9 @@ export async function buildWithoutContainer(
   await cp(join(buildRoot, source), join(imageRoot, target), { recursive: true, verbatimSymlinks: true })
   await cp(setup.configFolder, join(imageRoot, 'config'), { recursive: true })
 
-  const assignments = moveBelow(imageRoot, textOf('ENV')).split(/\s+/)
+  const assignments = prefixAbsolutePaths(imageRoot, textOf('ENV')).split(/\s+/)
   const imageEnv = Object.fromEntries(assignments.map((assignment) => assignment.split('=')))
-  const entrypoint: string[] = JSON.parse(moveBelow(imageRoot, textOf('ENTRYPOINT')))
+  const entrypoint: string[] = JSON.parse(prefixAbsolutePaths(imageRoot, textOf('ENTRYPOINT')))
   return {
     commandLine: (words = JSON.parse(textOf('CMD'))) => [...entrypoint, ...words],
     env: { PATH: process.env.PATH, ...imageEnv, ...setup.env },

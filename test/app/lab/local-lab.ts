@@ -1,4 +1,7 @@
-/** A lab in the process of the test. Starting the three processes of `quorum lab` costs more than most pages of the manual. */
+/**
+ * Runs the equivalent of `quorum lab` (a simulated cluster, a bot and a worker) inside the test's process. Starting the
+ * lab's three real processes would take longer than testing most pages of the manual.
+ */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +17,11 @@ import type { OtherChat } from '../../fixtures/lone-host.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
 import { connectAllByPipes } from '../../simulator/piped-nodes.ts'
 
-/** `options` are those of `npm run lab`. The parts end with the test, the last one first. */
+/**
+ * Starts the lab and returns a client for its web chat. Everything is shut down when the test finishes.
+ * @param options command-line options, as for `npm run lab`
+ * @param other another chat platform to connect the bot to
+ */
 export async function startLocalLab(
   options: string,
   onTestFinished: TestContext['onTestFinished'],
@@ -34,6 +41,7 @@ export async function startLocalLab(
   const command = addSimulatorOptions(new Command()).addOption(languageOption()).exitOverride()
   const { sim, settings, close } = await startLabSite(command.parse(listLabArguments(options), { from: 'user' }).opts())
   onTestFinished(close)
+  // Connect the bot and the worker to the simulated nodes in-process instead of over the network.
   if (isClustered(sim)) connectAllByPipes(sim)
 
   const labTime = () => Math.round(sim.cluster.clock.now() * 1000)
