@@ -1,4 +1,7 @@
-/** The largest cluster that Quorum is meant for, and the processes of an installation in front of it. */
+/**
+ * Sets up benchmarks on the largest cluster that Quorum is designed for: a simulator scenario with 64 nodes and 10,000
+ * running VMs, and helpers to point a bot at it.
+ */
 
 import { GIB } from '../../src/simulator/base/sizes.ts'
 import { launch } from '../../src/simulator/endpoints/qemu/qemu-process.ts'
@@ -19,6 +22,7 @@ const backupsPerGuest = 3
 export const size = `${nodeCount} nodes and ${guestCount} guests`
 export const vmids = Array.from({ length: guestCount }, (_, i) => 10_000 + i)
 
+/** Returns the simulator scenario. It starts from the regular `cluster` scenario and adds the other nodes and VMs. */
 export function largeCluster(): ScenarioSetup {
   const small = createScenarioSetup('cluster', [], 'setup-with-screens')
   const hosts = Array.from({ length: nodeCount }, (_, i) => ({
@@ -48,7 +52,10 @@ export function largeCluster(): ScenarioSetup {
   }
 }
 
-/** Every tenth has no backup, every fifth no agent, every fiftieth an unused disk, and every hundredth a full file system. */
+/**
+ * Adds a running VM. Some VMs get problems for the health checks to find: every 10th has no backup, every 5th has no
+ * guest agent, every 50th has an unused disk, and every 100th has a nearly full file system.
+ */
 function addRunningVm(sim: SimCluster, vmid: number): void {
   const keys: ConfigKeys = { name: `app${vmid}`, memory: '512', scsi0: `Storage:vm-${vmid}-disk-0,size=1G` }
   if (vmid % 5 !== 3) keys.agent = '1'
@@ -58,19 +65,20 @@ function addRunningVm(sim: SimCluster, vmid: number): void {
   const guest: GuestConfig = { vmid, type: 'qemu', node: node.name, template: false, pending: {}, snapshots: [], keys }
   configOf(sim).guests.set(vmid, guest)
   launch({ sim, node }, guest)
-  // A guest that has just started has no history for a chart.
+  // Backdate the start, because a guest that has just started has no history to chart.
   node.processes.get(vmid)!.startedAt -= day / 2
 
   if (vmid % 100 === 2) fillFileSystem(sim, vmid, 0.97)
   for (let age = 0; vmid % 10 !== 0 && age < backupsPerGuest; age++) addBackup(sim, vmid, 3600 + age * day)
 }
 
-/** The `clusters` of a configuration whose watcher polls at this interval. */
+/** Returns the `clusters` section of the configuration. `poll` is the watcher's polling interval, such as `1s`. */
 export function configureClusters({ sim, folder }: TestInstallation, poll: string): object[] {
   const tokens = { read: sim.readToken, act: sim.token }
   return [{ name: 'main', endpoints: sim.endpoints.slice(0, 3), tokens, tls: { ca: `${folder}/ca.pem` }, poll }]
 }
 
+/** Runs `quorum bot` in a child process, and returns a client for its web chat once that is listening. */
 export async function startBotProcess(
   bench: BenchInstallation,
   environment: Record<string, string>,

@@ -1,3 +1,6 @@
+/**
+ * Lets a benchmark enqueue jobs directly, the way the bot does after a user's command, without going through a chat.
+ */
 import { openReaders } from '../../src/app/clusters.ts'
 import { localMembership } from '../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
@@ -6,15 +9,17 @@ import type { Enqueue } from '../../src/core/order.ts'
 import type { TestInstallation } from '../fixtures/test-installation.ts'
 import type { BenchInstallation } from './installation.ts'
 
+/** A request to run a job. */
 export type Order = Parameters<Enqueue>[0]
 
 export interface Ordering {
-  /** Queues the job as the bot does; when BullMQ was asked to add it, in milliseconds of `performance.now()`. */
+  /** Enqueues the job, and returns the `performance.now()` at which BullMQ was asked to add it. */
   order(order: Order): Promise<number>
+  /** Returns whether the job has finished. Throws if it failed. */
   ended(id: string): Promise<boolean>
 }
 
-/** The bot's side of a job in this process: the same installation and desk, signed with the same key. */
+/** Opens the bot's job queue in this process, with the test installation's configuration and signing key. */
 export async function openOrdering(
   installation: TestInstallation,
   prefix: string,
@@ -22,36 +27,37 @@ export async function openOrdering(
 ): Promise<Ordering> {
   const env = await installation.environment(prefix)
   const config = loadConfig({ role: 'bot', env })
-  const toy = await openRuntime({
+  const runtime = await openRuntime({
     config,
     environment: { ...readEnvironment({ ...env, LOG_LEVEL: 'silent' }), redis: parseRedisUrl(installation.redis.url) },
     key: Buffer.from(env.QUORUM_KEY ?? '', 'hex'),
     membership: localMembership(true),
     name: 'bench',
   })
-  bench.defer(() => toy.close())
-  const desk = openJobService(toy, openReaders(toy))
-  bench.defer(() => desk.close())
+  bench.defer(() => runtime.close())
+  const jobService = openJobService(runtime, openReaders(runtime))
+  bench.defer(() => jobService.close())
+  // Wrap `queue.add` to record the moment at which the job is handed to BullMQ.
   let addedAt = 0
-  const add = desk.queue.add.bind(desk.queue)
-  desk.queue.add = (...job) => {
+  const add = jobService.queue.add.bind(jobService.queue)
+  jobService.queue.add = (...job) => {
     addedAt = performance.now()
     return add(...job)
   }
   return {
     async order(order) {
-      await desk.enqueue(order)
+      await jobService.enqueue(order)
       return addedAt
     },
     async ended(id) {
-      const { endedAt, state, error } = await toy.runs.view(id)
+      const { endedAt, state, error } = await runtime.runs.view(id)
       if (state === 'failed') throw new Error(`job ${id} failed: ${JSON.stringify(error)}`)
       return endedAt !== undefined
     },
   }
 }
 
-/** What every order of the bench has in common. `since` is the node's own clock, in seconds. */
+/** Fills in the fields that all benchmark jobs share. `since` is a time on the node's clock, in seconds. */
 export const orderOf = (order: Pick<Order, 'id' | 'worker' | 'path' | 'payload' | 'since'>): Order => ({
   ...order,
   title: order.path,

@@ -1,52 +1,56 @@
+/** Records the API requests that reach the Proxmox simulator, so that benchmarks can count and time them. */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { IncomingMessage } from 'node:http'
 
 export interface Seen {
-  /** Milliseconds of this process's `performance.now()`. */
+  /** When the request arrived, in milliseconds of this process's `performance.now()`. */
   at: number
   method: string
-  /** Without /api2/json and without the query. */
+  /** The path without the `/api2/json` prefix and the query string. */
   path: string
-  /** `user@realm!name`, if the request has a token. */
+  /** The API token's ID (`user@realm!name`), if the request has one. */
   tokenId?: string | undefined
-  /** When the answer was written; absent while it is not. */
+  /** When the response was written. Undefined while the request is pending. */
   answeredAt?: number
 }
 
-/** Published by Node itself (documented under diagnostics_channel): a request's headers are parsed, its answer is written. */
-const started = 'http.server.request.start'
-const finished = 'http.server.response.finish'
+/** Node's built-in diagnostics channels for when a request's headers have been parsed and its response written. */
+const requestStartChannel = 'http.server.request.start'
+const responseFinishChannel = 'http.server.response.finish'
 
 /**
- * Calls back for every request that reaches the nodes of a simulator in THIS process, before the simulator looks at it:
- * nothing stands in between that would cost the request any time. Returns what ends that.
+ * Calls `listener` for each request to `endpoints`, before the simulator handles it. The simulator must run in this
+ * process. There is no proxy involved, so the request isn't delayed. Returns a function that unsubscribes.
  */
-export function onRequests(endpoints: readonly string[], seen: (request: Seen) => void): () => void {
+export function onRequests(endpoints: readonly string[], listener: (request: Seen) => void): () => void {
   const ports = new Set(endpoints.map((endpoint) => Number(new URL(endpoint).port)))
-  const open = new WeakMap<IncomingMessage, Seen>()
+  const records = new WeakMap<IncomingMessage, Seen>()
   const onStart = (message: unknown) => {
     const at = performance.now()
     const { request } = message as { request: IncomingMessage }
     if (!ports.has(request.socket.localPort ?? 0)) return
     const path = (request.url ?? '').replace(/^\/api2\/json/, '').replace(/\?.*$/s, '')
     const tokenId = /^PVEAPIToken=([^=]+)/.exec(request.headers.authorization ?? '')?.[1]
-    const one = { at, method: request.method ?? '', path, tokenId }
-    open.set(request, one)
-    seen(one)
+    const record = { at, method: request.method ?? '', path, tokenId }
+    records.set(request, record)
+    listener(record)
   }
   const onFinish = (message: unknown) => {
-    const one = open.get((message as { request: IncomingMessage }).request)
-    if (one) one.answeredAt = performance.now()
+    const record = records.get((message as { request: IncomingMessage }).request)
+    if (record) record.answeredAt = performance.now()
   }
-  subscribe(started, onStart)
-  subscribe(finished, onFinish)
+  subscribe(requestStartChannel, onStart)
+  subscribe(responseFinishChannel, onFinish)
   return () => {
-    unsubscribe(started, onStart)
-    unsubscribe(finished, onFinish)
+    unsubscribe(requestStartChannel, onStart)
+    unsubscribe(responseFinishChannel, onFinish)
   }
 }
 
-/** How long the simulator was at work on any of these requests before `until`, ms. */
+/**
+ * Returns how many milliseconds the simulator spent on these requests before `until`, counting overlapping time once.
+ * The requests must be in order of arrival.
+ */
 export function answering(requests: readonly Seen[], until: number): number {
   let busyMs = 0
   let end = 0

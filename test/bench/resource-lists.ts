@@ -1,14 +1,17 @@
+/**
+ * Caches the simulator's responses to `/cluster/resources`, so that a benchmark measures Quorum and not the simulator.
+ *
+ * The simulator takes about a second to generate the statistics of 10,000 running guests, and can't respond to anything
+ * else in the meantime. With the cache, Quorum still receives and parses the full list each time.
+ */
 import type { Reply } from '../../src/simulator/base/reply.ts'
 import type { SimCluster } from '../../src/simulator/model/model.ts'
 import { until } from '../until.ts'
 
-/** As long as the figures of pvestatd last. */
+/** How often Proxmox's `pvestatd` refreshes these statistics on a real cluster. */
 const maxAgeMs = 10_000
 
-/**
- * The simulator needs about a second to make up the figures of 10,000 running guests, and answers nothing else meanwhile.
- * So each list is sent again for as long as its figures would last. Quorum still receives and parses it in full.
- */
+/** Installs the cache in a simulated cluster, replacing any previous `intercept` hook. */
 export class ResourceLists {
   readonly #byType = new Map<unknown, { reply: Promise<Reply>; atMs: number }>()
   #renewedAtMs = 0
@@ -18,8 +21,8 @@ export class ResourceLists {
     sim.intercept = (call, carryOut) => {
       if (call.path !== '/cluster/resources') return carryOut()
 
-      const known = this.#byType.get(call.params.type)
-      if (known && (this.#isHeld || Date.now() - known.atMs < maxAgeMs)) return known.reply
+      const cached = this.#byType.get(call.params.type)
+      if (cached && (this.#isHeld || Date.now() - cached.atMs < maxAgeMs)) return cached.reply
 
       const reply = carryOut()
       this.#renewedAtMs = Date.now()
@@ -28,7 +31,10 @@ export class ResourceLists {
     }
   }
 
-  /** Waits for a list that is not out of date, and makes no new one while `work` is timed. A watcher must be polling. */
+  /**
+   * Waits until a fresh list is cached, and then keeps the cached lists from expiring while `work` runs. Quorum's
+   * watcher must be polling, since only a request refreshes the cache.
+   */
   async hold<T>(work: () => Promise<T>): Promise<T> {
     await until(() => Date.now() - this.#renewedAtMs < maxAgeMs, 'a new list of resources')
     this.#isHeld = true

@@ -1,8 +1,9 @@
 /**
- * Finds the libraries that `quorum start` loads until it is ready, by watching one start.
+ * Finds out which npm packages `quorum start` loads before it is ready, by observing one real startup.
  *
- * A list kept by hand would raise the floor with a library that is no longer loaded. The bundle hides what is a
- * library, so this start runs the compiled files. Node loads this file in that process as a hook of its module loader.
+ * The startup benchmark uses the list for its baseline. A hand-maintained list could keep a package that is no longer
+ * loaded, which would inflate that baseline. We run the unbundled files, because the bundle hides which code comes from
+ * a package. This file is also registered in the child process as a module loader hook (see `resolve`).
  */
 import { appendFileSync, readFileSync } from 'node:fs'
 import { isBuiltin, type ResolveHook } from 'node:module'
@@ -11,25 +12,28 @@ import { type BenchInstallation, ended, lineWith } from './installation.ts'
 
 const program = new URL('../../src/app/cli/program.js', import.meta.url)
 
-/** @param env the variables with which Quorum finds its configuration and its data */
+/**
+ * Starts Quorum once and returns the sorted import specifiers of the packages that it loaded.
+ * @param env the variables that point Quorum to its configuration and data
+ */
 export async function findStartLibraries(bench: BenchInstallation, env: Record<string, string>): Promise<string[]> {
-  const list = join(await bench.folder(), 'libraries')
+  const listFile = join(await bench.folder(), 'libraries')
   const script = `
     import { register } from 'node:module'
     register(${JSON.stringify(import.meta.url)})
     const { createProgram } = await import(${JSON.stringify(program)})
     await createProgram().parseAsync(['start'], { from: 'user' })`
 
-  const quorum = bench.spawn(['--input-type=module', '--eval', script], { ...env, LIBRARY_LIST: list })
+  const quorum = bench.spawn(['--input-type=module', '--eval', script], { ...env, LIBRARY_LIST: listFile })
   await lineWith(quorum, 'Quorum is ready')
-  const libraries = readFileSync(list, 'utf8').trim().split('\n')
+  const libraries = readFileSync(listFile, 'utf8').trim().split('\n')
   await ended(quorum)
 
   return [...new Set(libraries)].sort()
 }
 
 /**
- * Notes each library that one of Quorum's own files imports.
+ * The module loader hook. Appends each package that Quorum's own files import to the file `LIBRARY_LIST`.
  * @public
  */
 export const resolve: ResolveHook = (specifier, context, nextResolve) => {

@@ -1,4 +1,10 @@
-/** A chat as each person sees it: cards, the colours of their buttons, and the fields that a form marks as required. */
+/**
+ * Lets a test use Slack, Discord and the web chat through one interface, from the point of view of a single user. A
+ * `ChatWindow` lists the bot's messages (cards) with their buttons and highlighting, and the open form with its
+ * required fields.
+ *
+ * Slack and Discord are local fakes, while the web chat runs in a real browser.
+ */
 import type { Page } from 'playwright-core'
 import type { SetupFlags } from '../../src/app/wizard/context.ts'
 import { botScopes } from '../../src/chat/slack/manifest.ts'
@@ -14,7 +20,7 @@ import { listBrokenValues } from './web/measure.ts'
 
 export interface ShownButton {
   label: string
-  /** The platform's name for a highlighted button, and empty for a plain one. */
+  /** The platform's name for the style of a highlighted button, or an empty string for a plain button. */
   style: string
   press(): Promise<unknown>
 }
@@ -23,7 +29,7 @@ export interface ShownCard {
   id: string
   text: string
   buttons: ShownButton[]
-  /** `private`: a direct message, or a card that only this person sees. */
+  /** `private` means a direct message, or a message that only this user can see. */
   place: 'channel' | 'thread' | 'private'
 }
 
@@ -37,17 +43,18 @@ export interface ShownForm {
 
 export interface ChatWindow {
   type(line: string): Promise<unknown>
-  /** Includes threads and what only this person sees. */
+  /** Lists the messages in the channel, including thread replies and those that only this user can see. */
   listCards(): Promise<ShownCard[]>
   findForm(): Promise<ShownForm | undefined>
-  /** The browser's page. Slack and Discord scroll by their own rules, so their stand-ins have none. */
+  /** The browser page, for the web chat only. The Slack and Discord fakes don't model scrolling or layout. */
   page?: Page
 }
 
 export interface ChatPlatform {
-  /** The flags of `quorum setup` that connect it. */
+  /** The `quorum setup` flags that connect Quorum to this platform. */
   setupFlags: Partial<SetupFlags>
   openWindow(user: string, runQuorum: RunQuorum): Promise<ChatWindow>
+  /** The problems seen so far, such as requests that break the platform's rules. Tests expect it to be empty. */
   violations: readonly string[]
   close(): Promise<void>
 }
@@ -60,7 +67,8 @@ const describeTeam = (names: string[], language: Language) => ({
   channels: [{ name: channel }],
 })
 
-const at = <Shown>(place: ShownCard['place'], messages: Shown[]) => messages.map((message) => ({ place, message }))
+const withPlace = <Shown>(place: ShownCard['place'], messages: Shown[]) =>
+  messages.map((message) => ({ place, message }))
 
 export async function startSlackChat(names: string[], language: Language): Promise<ChatPlatform> {
   const slack = await workspace({ ...describeTeam(names, language), scopes: [...botScopes] })
@@ -73,8 +81,11 @@ export async function startSlackChat(names: string[], language: Language): Promi
       const inChannel = slack.messages(channel)
       const direct = slack.messages(directChannels.get(user)!).flatMap((message) => [message, ...message.replies])
       const placed = [
-        ...inChannel.flatMap((message) => [...at('channel', [message]), ...at('thread', message.replies)]),
-        ...at('private', [...direct, ...slack.ephemerals(user)]),
+        ...inChannel.flatMap((message) => [
+          ...withPlace('channel', [message]),
+          ...withPlace('thread', message.replies),
+        ]),
+        ...withPlace('private', [...direct, ...slack.ephemerals(user)]),
       ]
       return placed.map(({ place, message: target }) => ({
         id: target.ts,
@@ -124,10 +135,10 @@ export async function startDiscordChat(names: string[], language: Language): Pro
     async listCards() {
       const threads = discord.calls('create_thread_from_message').filter(({ outcome }) => outcome === 'ok')
       const placed = [
-        ...at('private', discord.messages(`dm-${user}`)),
-        ...at('channel', discord.messages(channel)),
-        ...threads.flatMap(({ params }) => at('thread', discord.messages(string(params.message_id)))),
-        ...at('private', discord.ephemerals(user)),
+        ...withPlace('private', discord.messages(`dm-${user}`)),
+        ...withPlace('channel', discord.messages(channel)),
+        ...threads.flatMap(({ params }) => withPlace('thread', discord.messages(string(params.message_id)))),
+        ...withPlace('private', discord.ephemerals(user)),
       ]
       return placed.map(({ place, message }) => ({
         id: message.id,
@@ -163,7 +174,7 @@ export async function startDiscordChat(names: string[], language: Language): Pro
   return { setupFlags, openWindow, violations: discord.violations, close: discord.close }
 }
 
-/** Each person signs in with the link of `quorum web-login`, in a browser of a phone's size. */
+/** Starts a browser with a phone-sized page per user. Each user signs in with a link from `quorum web-login`. */
 export async function startWebChat(_names: string[], language: Language): Promise<ChatPlatform> {
   const browser = await startBrowser()
   const violations: string[] = []

@@ -1,4 +1,9 @@
-/** What the admins `admin` and `operator` can do in each chat without a command: type words, press buttons, send forms. */
+/**
+ * Lets a test act like an admin with only a phone at hand: type text, press buttons and submit forms. There is one
+ * `Phone` implementation each for Slack, Discord and the web chat.
+ *
+ * The user `admin` does the typing. A button can also be pressed as the second admin, `operator`.
+ */
 import { forPeople } from '../../src/core/message.ts'
 import type { OtherChat } from '../fixtures/lone-host.ts'
 import type { Chat } from '../fixtures/web-chat.ts'
@@ -11,6 +16,7 @@ import { read, workspace } from './slack/installation.ts'
 import { startBrowser } from './web/browser.ts'
 
 export interface Button {
+  /** The ID of the message that has the button. */
   card: string
   id: string
   label: string
@@ -18,12 +24,15 @@ export interface Button {
 }
 
 export interface Phone {
+  /** The settings that connect the bot to this platform. Undefined for the web chat. */
   config?: OtherChat
+  /** Opens the web chat's page once the bot is running. Only the web chat needs this. */
   connect?(chat: Chat): Promise<void>
   type(line: string): Promise<unknown>
   buttons(): Promise<Button[]>
-  /** Sends the open form. Where several options can be ticked, these are added to those that are. */
+  /** Submits the open form. In a multi-select field, the given values are added to those that are already selected. */
   submit(values: Record<string, string>): Promise<unknown>
+  /** Returns the content of all messages as one string. */
   read(): Promise<string>
   violations: readonly string[]
   close(): Promise<void>
@@ -110,7 +119,7 @@ export async function openDiscordPhone(): Promise<Phone> {
   }
 }
 
-/** The admin uses the page in a browser, and the colleague its API. */
+/** Opens the web chat. `admin` uses the page in a browser, while the other user presses buttons through its API. */
 export async function openWebPhone(): Promise<Phone> {
   const browser = await startBrowser()
   const page = await browser.newPage({

@@ -1,3 +1,7 @@
+/**
+ * Sample chat messages for the tests of the renderers. `cards` has typical messages, and `worst` has extreme ones that
+ * push the platforms' size limits and escaping.
+ */
 import type { Field, Message } from '../../src/core/message.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -5,7 +9,7 @@ import { timestampMarkup } from '../../src/core/time.ts'
 const at = Date.UTC(2026, 11, 17, 8, 12, 4)
 const guayaquil = { language: 'en', tz: 'America/Guayaquil' } as const
 
-/** Neutral messages as the installation makes them, one for each thing that a card can show. */
+/** Platform-independent messages like those that Quorum produces, one for each thing that a message can show. */
 export const cards: Readonly<Record<string, Message>> = {
   info: { title: 'Quorum', state: 'info', text: 'Type `/pve help` to see what you may do.' },
   queued: {
@@ -149,7 +153,7 @@ export const cards: Readonly<Record<string, Message>> = {
 const many = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i))
 const family = '👩‍👩‍👧‍👦'
 
-/** What a large cluster, a long error and somebody with a sense of humour make of them. */
+/** Worst cases, as caused by a large cluster, a very long error or a mischievous user. */
 export const worst: Readonly<Record<string, Message>> = {
   '500 guests': {
     title: 'Machines',

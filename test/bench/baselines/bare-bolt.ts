@@ -1,3 +1,7 @@
+/**
+ * The baseline for the Slack acknowledgement benchmark: a plain Bolt app in Socket Mode, without Quorum's handlers. It
+ * runs as a forked process and receives its settings over IPC.
+ */
 import { App, LogLevel, SocketModeReceiver } from '@slack/bolt'
 import { Queue } from 'bullmq'
 import { parseRedisUrl } from '../../../src/config/redis-url.ts'
@@ -10,7 +14,7 @@ export interface BoltOrders {
   redisUrl: string
 }
 
-/** Bolt alone over one socket: `/pve` is only acknowledged, and `/store` is first added to a queue. */
+/** Starts the app. It acknowledges `/pve` immediately, and `/store` after adding the text to a BullMQ queue. */
 export function main(): void {
   process.once('message', async ({ appToken, botToken, apiUrl, redisUrl }: BoltOrders) => {
     const clientOptions = () => ({ slackApiUrl: apiUrl })

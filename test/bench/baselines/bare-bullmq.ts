@@ -1,3 +1,7 @@
+/**
+ * The baseline for the job overhead benchmark: a plain BullMQ worker with Quorum's settings. It runs as a forked
+ * process and receives its parameters over IPC.
+ */
 import { Worker } from 'bullmq'
 import { parseRedisUrl } from '../../../src/config/redis-url.ts'
 import { takeover } from '../../../src/engine/store/queues.ts'
@@ -10,13 +14,13 @@ export interface BareOrders {
 
 export interface Started {
   id: string
-  /** Nanoseconds of the machine's monotonic clock, which all its processes share. */
+  /** When the job started, in nanoseconds of the machine's monotonic clock, which all processes share. */
   at: string
 }
 
 export const bareQueue = 'bare'
 
-/** BullMQ alone: a worker with our settings whose jobs do nothing but say when they started. */
+/** Starts the worker. Its jobs do nothing except send their start time to the parent process. */
 export function main(): void {
   process.once('message', async ({ redisUrl, prefix }: BareOrders) => {
     const connection = connect(parseRedisUrl(redisUrl), 'queue', () => {})

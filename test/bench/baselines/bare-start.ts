@@ -1,13 +1,15 @@
 /**
- * The floor of `quorum start`: a process that only starts a private Redis and imports libraries from node_modules.
+ * The baseline for the `quorum start` benchmark: a process that only starts a private Redis and imports the npm
+ * packages that Quorum loads.
  *
- * Redis is started by Quorum's own function, so that both sides wait for the same server. It ends with this process.
+ * We start Redis with Quorum's own function, so that both measurements wait for the same server. Redis exits together
+ * with this process.
  */
 import { startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 
 export interface StartOrders {
   folder: string
-  /** As they are written in an import: `hono/cookie`. */
+  /** Import specifiers, such as `hono/cookie`. */
   libraries: string[]
 }
 

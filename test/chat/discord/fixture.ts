@@ -1,3 +1,7 @@
+/**
+ * A fixture for testing the Discord adapter on its own. The adapter uses the real discord.js to talk to a local fake
+ * Discord server, while Redis and Proxmox are replaced by in-memory stubs.
+ */
 import { expect, onTestFinished } from 'vitest'
 import { loadCatalogue } from '../../../src/app/runtime.ts'
 import { argumentHelp } from '../../../src/chat/discord/argument-help.ts'
@@ -13,7 +17,7 @@ import { type DiscordStandIn, type DiscordStandInOptions, startDiscord } from '.
 
 export const catalogue = await loadCatalogue()
 
-/** A cluster as completion and forms see it. */
+/** A stub cluster with just enough data for autocompletion and forms. */
 export const proxmox = {
   pace: new Pace(),
   resources: async () => ({
@@ -28,9 +32,9 @@ export const proxmox = {
   storageContents: async () => [{ volid: 'nas:iso/debian-12.iso' }],
 } as unknown as ProxmoxPort
 
-const silent = { ...proxmox, resources: () => new Promise(() => {}) } as unknown as ProxmoxPort
+const hangingProxmox = { ...proxmox, resources: () => new Promise(() => {}) } as unknown as ProxmoxPort
 
-/** One card as delivery hands it over. */
+/** A message as the outbox passes it to the adapter for delivery. */
 export interface Sent {
   key: string
   target: string
@@ -44,26 +48,31 @@ export interface Adapter {
   connection: DiscordConnection
   sender: ReturnType<DiscordConnection['sender']>
   groupsOf(identity: string): Promise<readonly string[]>
-  /** What reached the inbox, each event once; `deliveries` counts the repeated ones too. */
+  /**
+   * The typed commands that reached the inbox, without duplicates. `clicked` has the button clicks, and `deliveries`
+   * has the ID of every event, including duplicates.
+   */
   said: TypedLine[]
   clicked: Click[]
   deliveries: string[]
-  /** What is stored, for forms and the names of threads. */
+  /** The stored messages by key, which the adapter looks up for forms and thread names. */
   cards: Map<string, { message: Message }>
   logged: string[]
-  /** Makes the inbox fail. */
+  /** Set `isGone` to make writes to the inbox fail. */
   redis: { isGone: boolean }
-  /** Makes the cluster answer nothing. */
+  /** Set `hangs` to make requests for the cluster's resources never return. */
   cluster: { hangs: boolean }
-  /** A card in the channel `general`, with the key `c-1`. */
+  /** Wraps a message for delivery to the channel `general`, with the key `c-1`. */
   card(message: Message, more?: Partial<Sent>): Sent
-  /** Moves both clocks. */
+  /** Advances both the adapter's clock and the fake Discord's. */
   advance(ms: number): void
 }
 
 export const cardKeys = createCardKeys((event) => event)
 
-/** The adapter on the real discord.js, connected to a stand-in; ana is an operator by her role, eva has none. */
+/**
+ * Starts a fake Discord and connects the adapter. `ana` is an operator through her Discord role, and `eva` has no role.
+ */
 export async function adapter(
   options: Partial<DiscordStandInOptions> & { guilds?: string[]; requester?: string } = {},
   commands = catalogue,
@@ -86,7 +95,10 @@ export async function adapter(
   return connect(discord, options.guilds ?? [discord.guildId], commands, options.requester)
 }
 
-/** @param requester the name of the person who has ordered every job */
+/**
+ * Connects the adapter to a running fake Discord, and registers its slash commands.
+ * @param requester the name of the user to report as the requester of every job
+ */
 export async function connect(
   discord: DiscordStandIn,
   guilds: string[],
@@ -96,8 +108,8 @@ export async function connect(
   let offsetMs = 0
   const now = () => Date.now() + offsetMs
   const logged: string[] = []
-  const note = (about: object, text: string) => void logged.push(`${text} ${JSON.stringify(about)}`)
-  const log = { info: () => {}, warn: note, error: note }
+  const recordLog = (about: object, text: string) => void logged.push(`${text} ${JSON.stringify(about)}`)
+  const log = { info: () => {}, warn: recordLog, error: recordLog }
   const inbox = memoryInbox()
   const cards = new Map<string, { message: Message }>()
   const cluster = { hangs: false }
@@ -123,7 +135,7 @@ export async function connect(
       clusterNames: ['main'],
       access: rights,
       channels: { clusterOf: () => undefined, taken: () => undefined },
-      proxmox: () => (cluster.hangs ? silent : proxmox),
+      proxmox: () => (cluster.hangs ? hangingProxmox : proxmox),
       languageOf: async (_, locales) => (locales[0]?.startsWith('es') ? 'es' : 'en'),
       jobs: { list: async () => [] },
       incidents: { list: async () => [] },
@@ -155,24 +167,24 @@ function memoryInbox() {
   const clicked: Click[] = []
   const deliveries: string[] = []
   const redis = { isGone: false }
-  const take = async <E extends { event: string }>(list: E[], event: E) => {
+  const receive = async <E extends { event: string }>(list: E[], event: E) => {
     if (redis.isGone) throw new Error('Connection is closed.')
     deliveries.push(event.event)
     if (!list.some((known) => known.event === event.event)) list.push(event)
   }
   const ports = {
-    inbox: { said: (event: TypedLine) => take(said, event), clicked: (event: Click) => take(clicked, event) },
+    inbox: { said: (event: TypedLine) => receive(said, event), clicked: (event: Click) => receive(clicked, event) },
   }
   return { ports, said, clicked, deliveries, redis }
 }
 
-/** discord.js puts these into answers to interactions, where Discord ignores them. */
-const ownOfTheSdk = /\.(tts|enforce_nonce)$/
+/** Fields that discord.js adds to interaction responses on its own. Discord ignores them there. */
+const fieldsAddedBySdk = /\.(tts|enforce_nonce)$/
 
-/** No rule broken, nobody woken, nothing sent that Discord does not know. */
+/** Asserts that the adapter broke none of Discord's rules, sent no unknown fields and pinged nobody. */
 export function isClean(discord: DiscordStandIn): void {
   expect(discord.violations).toEqual([])
-  expect(discord.unknown.filter((key) => !ownOfTheSdk.test(key))).toEqual([])
+  expect(discord.unknown.filter((key) => !fieldsAddedBySdk.test(key))).toEqual([])
   const shown = ['general', 'flat'].flatMap((channel) => discord.messages(channel))
   expect(shown.flatMap(({ pings }) => pings)).toEqual([])
 }

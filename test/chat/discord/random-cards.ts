@@ -1,3 +1,7 @@
+/**
+ * A property test for the Discord renderer, shared by its short and long test files. Whatever text a message contains,
+ * the rendered request must be valid for Discord and must not ping anyone.
+ */
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { render, renderShort } from '../../../src/chat/discord/render.ts'
@@ -7,11 +11,13 @@ import { messageProblems, pingsOf } from '../../stand-ins/discord/message-rules.
 import { specProblems } from '../../stand-ins/discord/spec.ts'
 
 export const english = { language: 'en' } as const
+/** Text with Discord mentions and Markdown, all of which the renderer has to neutralize. */
 export const nasty =
   '@everyone <@1> <@&2> <#3> **b** __u__ ~~s~~ ||x|| `c` ```d``` [l](https://evil.example) > # - 1. \\ _'
 export const arabic = 'خادم الملفات'
 export const family = '👩‍👩‍👧‍👦'
 
+/** Lists what is wrong with a request to create a message: schema errors, unknown fields, broken limits and pings. */
 export const problemsOf = (body: unknown): string[] => {
   const { problems, unknown } = specProblems('create_message', body)
   return [...problems, ...unknown, ...messageProblems(body, { mayBeEphemeral: false, files: 0 }), ...pingsOf(body)]

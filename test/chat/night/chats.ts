@@ -1,3 +1,7 @@
+/**
+ * Lets end-to-end tests run unchanged against a fake Slack and a fake Discord. Each `Chat` has the users `ana`, `luis`,
+ * `eva` and `mallory` and three channels, and offers what a user can see and do there.
+ */
 import type { SetupFlags } from '../../../src/app/wizard/context.ts'
 import { tryReadLine } from '../../../src/orders/read-order.ts'
 import { assignArguments } from '../../../src/syntax/parse.ts'
@@ -10,35 +14,35 @@ import { until } from '../../until.ts'
 import { catalogue } from '../discord/fixture.ts'
 import { openModal, read, workspace } from '../slack/installation.ts'
 
-/** A message as it stands now. */
+/** A snapshot of a message, and the actions that a user can take on it. */
 export interface Shown {
   id: string
   text: string
   buttons: string[]
   press(user: string, button: string): Promise<unknown>
-  /** Types a line in its thread. Discord has threads only in channels. */
+  /** Sends a command in the message's thread. Discord only has threads in channels, not in direct messages. */
   reply(user: string, line: string): Promise<unknown>
   thread(): Shown[]
 }
 
-/** What people see and do in Slack or Discord. */
 export interface Chat {
   setupFlags: Partial<SetupFlags>
-  /** As quorum.yaml names a person, a channel, and the group that has luis in it. */
+  /** Returns a user's ID as written in quorum.yaml. `target` does the same for a channel. */
   identity(user: string): string
   target(channel: string): string
+  /** The ID in quorum.yaml of a user group (or Discord role) that contains `luis`. */
   group: string
-  /** How the platform writes a link to a channel. */
+  /** Returns the platform's markup for a link to a channel. */
   link(channel: string): string
-  /** The top-level messages of a channel. */
+  /** Returns the top-level messages of a channel. */
   channel(name: string): Shown[]
-  /** The direct messages of a person with their threads, and what only that person is shown. */
+  /** Returns a user's direct messages, including thread replies, and the messages that only this user can see. */
   direct(user: string): Shown[]
-  /** Without a channel: in the person's direct messages. */
+  /** Sends a command in `channel`, or as a direct message if `channel` is omitted. */
   type(user: string, line: string, channel?: string): Promise<unknown>
-  /** Sends a command without arguments in the direct messages, and fills in the form that opens. */
+  /** Sends a command without arguments as a direct message, and submits the form that opens. */
   fillIn(user: string, command: string, values: Record<string, string>): Promise<void>
-  /** The guests that are offered in the direct messages. Slack completes nothing while a command is typed. */
+  /** Returns the guests that autocompletion offers in a direct message. Slack has no autocompletion for commands. */
   completeGuest?(user: string): Promise<unknown[]>
   violations: readonly string[]
   close(): Promise<void>
@@ -61,6 +65,7 @@ export async function openSlack(): Promise<Chat> {
       buttons: elementsOf(message).map(({ element }) => string(fields(element.text).text)),
       press: (user, actionId) => slack.click({ user, target: message, actionId }),
       reply(user, text) {
+        // In Slack, the IDs of direct message channels start with `D`. Elsewhere the user has to mention the bot.
         if (!channel.startsWith('D')) return slack.mention({ user, channel, text, threadTs: ts })
         return slack.event({
           type: 'message',
@@ -109,17 +114,20 @@ export async function openDiscord(): Promise<Chat> {
 
   function isRegistered(path: string): boolean {
     const [name, subcommand] = path.split(' ')
-    const command = discord.commands().find((one) => one.name === name)
+    const command = discord.commands().find((registered) => registered.name === name)
     return (
       command !== undefined &&
       (subcommand === undefined || JSON.stringify(command.options).includes(`"name":"${subcommand}"`))
     )
   }
 
+  /**
+   * Sends a command as its own slash command, such as `/vm start`, if it is registered, and otherwise through `/pve`.
+   */
   async function slash(user: string, line: string, channel: string): Promise<unknown> {
     await discord.until(() => isRegistered('pve'))
     const exact = tryReadLine(line, catalogue)
-    // A new installation registers only the daily commands.
+    // A new installation only registers the everyday commands.
     if (!exact || !isRegistered(exact.entry.path)) return discord.slash('pve', { line }, { user, channel })
 
     const { entry, rest } = exact
@@ -146,7 +154,7 @@ export async function openDiscord(): Promise<Chat> {
     direct: (user) => [...discord.messages(`dm-${user}`), ...discord.ephemerals(user)].map(show),
     type: (user, line, channel) => slash(user, line, channel ?? `dm-${user}`),
     async fillIn(user, command, values) {
-      // The picker of a new installation lacks most commands, and `/pve` answers with a card whose button opens the form.
+      // A new installation doesn't register most commands, so use `/pve`. It replies with a button that opens the form.
       const hasForm = ({ components }: DiscordMessage) =>
         buttonsIn(components).some(({ customId }) => customId.startsWith('form.submit:'))
       await discord.slash('pve', { line: command }, { user, channel: `dm-${user}` })

@@ -1,4 +1,10 @@
-/** An installation that `quorum setup` has made, with its simulated clusters, a Redis, a bot and a worker. */
+/**
+ * A complete Quorum installation for end-to-end tests, configured by the real `quorum setup` and backed by simulated
+ * clusters and a private Redis.
+ *
+ * Call `addCluster` for each cluster. Then call either `start`, which runs the bot and a worker in this process, or
+ * `startProcess`, which runs them in a child process.
+ */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -29,7 +35,7 @@ interface Readiness {
 }
 
 interface QuorumProcess {
-  /** By an hour. */
+  /** Sets the process's wall clock back by one hour. */
   setClockBack(): Promise<void>
   readReadiness(): Promise<Readiness>
 }
@@ -42,7 +48,7 @@ export class LocalInstallation {
 
   #redisUrl = ''
 
-  /** @param chat is closed last */
+  /** @param chat the fake chat platform, which `close` shuts down last */
   constructor(chat: { close(): Promise<unknown> }) {
     this.#running = [chat]
   }
@@ -57,13 +63,16 @@ export class LocalInstallation {
     await runSetup({ language: 'en', cluster, ...login, ...flags }, dialog, this.#env)
   }
 
-  /** Runs `quorum` in a process of its own, and resolves with what it prints. Call `start` first. */
+  /** Runs `quorum` in a child process and returns its stdout. Call `start` first. */
   readonly runQuorum = async (args: string[]): Promise<string> => {
     const env = { ...childEnv, ...this.#env, REDIS_URL: this.#redisUrl }
     return (await promisify(execFile)(process.execPath, [cli, ...args], { cwd: this.#folder, env })).stdout
   }
 
-  /** @param sections replace those of quorum.yaml */
+  /**
+   * Starts Redis, a worker and the bot, and waits until the clusters are being monitored.
+   * @param sections top-level sections that replace those in quorum.yaml
+   */
   async start(sections: object = {}, workerTempo = 4): Promise<void> {
     await this.#writeConfig(sections)
 
@@ -75,7 +84,7 @@ export class LocalInstallation {
     const options = {
       takeoverMs: longTakeoverMs,
       membership: localMembership(false),
-      // Incidents wait for a minute to pass on the cluster, whose clock runs faster here.
+      // Use the simulated cluster's faster clock, because incidents wait for a minute to pass on the cluster.
       labTime: () => Math.round(this.clusters.get('main')!.cluster.clock.now() * 1000),
     }
 
@@ -85,7 +94,7 @@ export class LocalInstallation {
     await untilWatched()
   }
 
-  /** Runs `quorum start` in a process of its own, whose clock can be set without that of the chat or the cluster. */
+  /** Runs `quorum start` in a child process, so that its clock can be changed without affecting the chat or cluster. */
   async startProcess(): Promise<QuorumProcess> {
     await this.#writeConfig({})
     const untilWatched = this.#countPolls()
@@ -120,14 +129,14 @@ export class LocalInstallation {
     writeFileSync(this.#env.QUORUM_CONFIG, stringify({ ...written, clusters, http, ...sections }))
   }
 
-  /** Returns a function that waits until every cluster has been polled several times. */
+  /** Starts counting status polls. Returns a function that waits until every cluster has had more than 10. */
   #countPolls(): () => Promise<unknown> {
     const unwatched = new Set(this.clusters.keys())
-    const looksByCluster = new Map<string, number>()
+    const pollsByCluster = new Map<string, number>()
     for (const [name, { cluster }] of this.clusters) {
       cluster.intercept = ({ path }, carryOut) => {
-        if (path === '/cluster/status') looksByCluster.set(name, (looksByCluster.get(name) ?? 0) + 1)
-        if ((looksByCluster.get(name) ?? 0) > 10) unwatched.delete(name)
+        if (path === '/cluster/status') pollsByCluster.set(name, (pollsByCluster.get(name) ?? 0) + 1)
+        if ((pollsByCluster.get(name) ?? 0) > 10) unwatched.delete(name)
         return carryOut()
       }
     }

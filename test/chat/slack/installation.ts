@@ -1,8 +1,9 @@
+/** Helpers for tests that connect Quorum to a fake Slack workspace. */
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { type SlackStandIn, type SlackStandInOptions, startSlack, textsIn } from '../../stand-ins/slack/index.ts'
 
-/** A workspace with the people and channels of these tests. */
-export const workspace = (more: Partial<SlackStandInOptions> = {}): Promise<SlackStandIn> =>
+/** Starts a fake Slack workspace with the users and channels that these tests share. */
+export const workspace = (overrides: Partial<SlackStandInOptions> = {}): Promise<SlackStandIn> =>
   startSlack({
     users: [
       { name: 'ana', locale: 'es-EC' },
@@ -17,34 +18,34 @@ export const workspace = (more: Partial<SlackStandInOptions> = {}): Promise<Slac
       { name: 'still' },
       { name: 'private', isPrivate: true, hasBot: false },
     ],
-    // Exactly what the manifest asks for: what works here works with no more.
+    // Grant exactly the scopes in the app manifest, so that the tests prove that those are sufficient.
     scopes: [...botScopes],
-    ...more,
+    ...overrides,
   })
 
-/** ana and luis are operators, eva sees. */
-export function chatOf(slack: SlackStandIn, more: object = {}, how: 'socket' | 'http' = 'socket') {
+/** Returns the settings that connect Quorum to the workspace. `ana` and `luis` are operators, and `eva` is a viewer. */
+export function chatOf(slack: SlackStandIn, overrides: object = {}, transport: 'socket' | 'http' = 'socket') {
   const { botToken, appToken, apiUrl, signingSecret, users } = slack
   return {
-    chat: { slack: { botToken, apiUrl, ...(how === 'socket' ? { appToken } : { signingSecret }) }, web: webChat },
+    chat: { slack: { botToken, apiUrl, ...(transport === 'socket' ? { appToken } : { signingSecret }) }, web: webChat },
     roles: [
       { role: 'operator', who: [`slack:${users.ana}`, `slack:${users.luis}`] },
       { role: 'viewer', who: [`slack:${users.eva}`] },
     ],
-    ...more,
+    ...overrides,
   }
 }
 
 const webChat = { listen: '127.0.0.1:0', signIn: 'none' }
 
-/** What people read in a message. */
+/** Returns the visible text of a message or modal. */
 export const read = (shown: { blocks: unknown } | undefined): string => textsIn(shown?.blocks ?? []).join(' ')
 
-/** The newest message of a channel whose text fits. */
+/** Waits until a message in the channel contains `text`, and returns the newest one that does. */
 export const cardWith = (slack: SlackStandIn, channel: string, text: string) =>
   slack.until(() => slack.messages(channel).findLast((message) => read(message).includes(text)))
 
-/** Types a line that needs a form. */
+/** Sends a command that needs a form, and waits for the modal to open. */
 export async function openModal(slack: SlackStandIn, line: string, place: { user: string; channel: string }) {
   await slack.slash('/pve', line, place)
   return slack.until(() => slack.view(place.user))

@@ -1,3 +1,7 @@
+/**
+ * Fuzz tests for the Slack renderer, shared by its short and long test files. They build messages and forms from
+ * hostile text, and check that the result stays within Slack's limits and that markup in messages is escaped.
+ */
 import { expect } from 'vitest'
 import { modal } from '../../../src/chat/slack/modal.ts'
 import { render } from '../../../src/chat/slack/render.ts'
@@ -7,18 +11,20 @@ import { blockProblems, viewProblems } from '../../stand-ins/slack/index.ts'
 const english = { language: 'en' } as const
 const simulated = { language: 'en', simulated: 'SIMULATED' } as const
 
-/** Deterministic: the same seed gives the same message. */
-function dice(seed: number) {
+/**
+ * Creates a seeded random generator, so that failures are reproducible. `upTo` is inclusive, and `one` picks an item.
+ */
+function createRandom(seed: number) {
   let state = seed
   const next = () => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
     return state / 2 ** 32
   }
   const upTo = (limit: number) => Math.floor(next() * (limit + 1))
-  return { upTo, one: <T>(of: readonly T[]): T => of[upTo(of.length - 1)]! }
+  return { upTo, one: <T>(items: readonly T[]): T => items[upTo(items.length - 1)]! }
 }
 
-/** What names, comments and logs of a cluster may hold. */
+/** Awkward text that could appear in a cluster's names, comments and logs. */
 const pieces = [
   'web-1',
   '<!channel>',
@@ -45,11 +51,12 @@ const pieces = [
 
 const states: State[] = ['info', 'queued', 'running', 'waiting', 'ok', 'warning', 'failed', 'refused', 'stale']
 
-function message(seed: number): Message {
-  const { upTo, one } = dice(seed)
+function randomMessage(seed: number): Message {
+  const { upTo, one } = createRandom(seed)
   const text = () => Array.from({ length: upTo(4) }, () => one(pieces)).join(one(['', ' ']))
   const many = <T>(limit: number, make: () => T): T[] => Array.from({ length: upTo(limit) }, make)
   const actions = (['confirm', 'cancel', 'approve', 'reject', 'retry', 'log'] as const).slice(0, upTo(6))
+  // Mostly use the short pieces in table cells.
   const cell = () => (upTo(20) ? one(pieces.slice(0, 14)) : text())
   const imageUrls = ['https://x.example/a.png', 'data:image/png;base64,AA==', 'javascript:1']
   const isIncluded = () => upTo(1) === 1
@@ -68,14 +75,15 @@ function message(seed: number): Message {
 
 export function expectMessagesWithinLimits(count: number): void {
   for (let seed = 0; seed < count; seed++) {
-    const { text, blocks } = render(message(seed), 'c-12345678901234567890', seed % 2 ? simulated : english)
+    const { text, blocks } = render(randomMessage(seed), 'c-12345678901234567890', seed % 2 ? simulated : english)
     expect(blockProblems(blocks), `seed ${seed}`).toEqual([])
     expect(text.trim()).not.toBe('')
     expect(Buffer.byteLength(text)).toBeLessThan(4000)
     expect(JSON.stringify(blocks)).not.toContain('\u202E')
-    const marked = blocks.flatMap((block) => (block.type === 'table' ? [] : mrkdwnIn(block)))
+    const mrkdwnTexts = blocks.flatMap((block) => (block.type === 'table' ? [] : mrkdwnIn(block)))
+    // No `mrkdwn` text may contain an unescaped `<`, `>` or `&`.
     expect(
-      marked.filter((one) => /[<>]|&(?!amp;|lt;|gt;)/.test(one)),
+      mrkdwnTexts.filter((mrkdwn) => /[<>]|&(?!amp;|lt;|gt;)/.test(mrkdwn)),
       `seed ${seed}`,
     ).toEqual([])
   }
@@ -83,7 +91,7 @@ export function expectMessagesWithinLimits(count: number): void {
 
 export function expectFormsWithinLimits(count: number): void {
   for (let seed = 0; seed < count; seed++) {
-    const { upTo, one } = dice(seed)
+    const { upTo, one } = createRandom(seed)
     const text = () => one(pieces)
     const fields = Array.from({ length: upTo(60) }, (_, i): FormField => {
       const options = Array.from({ length: upTo(150) }, (_, n) => ({
@@ -100,7 +108,7 @@ export function expectFormsWithinLimits(count: number): void {
       if (upTo(1) === 1) field.value = one([text(), options[0]?.value ?? 'x', 'true'])
       return field
     })
-    // A boolean is asked with its two words, whatever else a list holds.
+    // Boolean fields always offer their own two choices, so remove any options.
     for (const field of fields) if (field.type === 'boolean') delete field.options
     const completes = fields.filter(() => upTo(3) === 0).map(({ name }) => name)
     const view = modal(
@@ -112,7 +120,7 @@ export function expectFormsWithinLimits(count: number): void {
   }
 }
 
-/** Every text that Slack reads its marks in. */
+/** Collects the texts that Slack parses as `mrkdwn`, and asserts that each is marked `verbatim`. */
 function mrkdwnIn(value: unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(mrkdwnIn)
   if (value === null || typeof value !== 'object') return []

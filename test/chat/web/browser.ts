@@ -1,3 +1,4 @@
+/** Launches the Chromium or Chrome that is installed on this machine, for the Playwright tests of the web chat. */
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
@@ -7,13 +8,15 @@ const executablePath = ['chromium', 'chromium-browser', 'google-chrome', 'google
   .flatMap((name) => folders.map((folder) => join(folder, name)))
   .find(existsSync)
 
-/** Where none is installed, what needs one is skipped. */
+/** Whether a browser is installed. Tests that need one are skipped otherwise. */
 export const hasBrowser = executablePath !== undefined
 
-/** A `--disable-features` here would replace Playwright's list, which avoids known hangs and background requests. */
+/**
+ * Don't add `--disable-features`. It would replace Playwright's list, which avoids known hangs and background requests.
+ */
 const args = ['--disable-gpu', '--disable-quic']
 
-/** Sends a text through the clipboard. `fill` would lose its line breaks. */
+/** Pastes text into the message box and sends it. We use the clipboard because `fill` would lose the line breaks. */
 export async function pasteAndSend(page: Page, text: string): Promise<void> {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.locator('.entry').focus()

@@ -1,7 +1,10 @@
-/** Measures what a person sees of the web chat's cards at the page's present size. */
+/** Layout checks for the web chat's browser tests. They measure what a user sees at the page's current size. */
 import type { Locator, Page } from 'playwright-core'
 
-/** The values of fields and tables that take three lines or more. A value is short or has no spaces; a sentence is none. */
+/**
+ * Returns the values in fields and table cells that wrap onto three or more lines. A value is a line of up to 48
+ * characters, or a single word of a longer line, so a long sentence may wrap freely.
+ */
 export function listBrokenValues(page: Page): Promise<string[]> {
   return page.locator('.card :is(td, dd)').evaluateAll((holders) => {
     const broken: string[] = []
@@ -20,7 +23,7 @@ export function listBrokenValues(page: Page): Promise<string[]> {
   })
 }
 
-/** Whether the whole card is seen without scrolling. One that is taller than the list must begin at its top. */
+/** Returns whether the whole card is visible without scrolling. A card taller than the list must start at its top. */
 export function isInView(card: Locator): Promise<boolean> {
   return card.evaluate((element) => {
     const tolerancePx = 2
@@ -30,9 +33,9 @@ export function isInView(card: Locator): Promise<boolean> {
   })
 }
 
-/** The labels of the chat's buttons that are filled with a colour, which is how a step is highlighted. */
+/** Returns the labels of the buttons that have a filled background, which is how the chat highlights a step. */
 export async function listFilledButtons(page: Page): Promise<string[]> {
-  // A dangerous button is also filled while the mouse is on it.
+  // Move the mouse away first, because a danger button is also filled on hover.
   await page.mouse.move(0, 0)
   return page.locator(':is(.messages, .tour) .actions button:enabled').evaluateAll((buttons: HTMLElement[]) => {
     const plainColour = getComputedStyle(document.querySelector('.entry')!).backgroundColor
