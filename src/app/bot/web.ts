@@ -1,9 +1,9 @@
 /**
- * Connects Quorum's own web chat to the bot process.
+ * Connects Quorum's built-in web chat to the bot process.
  *
- * The server in chat/web may import neither Redis nor Proxmox. It is given functions (`WebPorts`) for all that it
- * needs: the inbox, the history of each channel, sign-in, who may read what, and completion. With the course switched
- * on, classroom/web-ports.ts wraps these to keep the students' channels private.
+ * The web server in chat/web isn't allowed to import Redis or Proxmox code. Instead, this file gives it a set of
+ * functions (`WebPorts`) for everything it needs: submitting input, channel history, sign-in, read permissions and
+ * autocompletion. If the course is enabled, classroom/web-ports.ts wraps these to keep the students' channels private.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
@@ -34,17 +34,18 @@ import { createErrorExplainer } from '../explain-error.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
+/** How often we try to store the messages that were held in memory while Redis wasn't accepting writes. */
 const storeHeldIntervalMs = 1000
 const maxExtraPorts = 20
 const maxCompletions = 20
 
-/** Serves the web chat and delivers cards there. Undefined if it is not configured. */
+/** Starts the web chat's server and the delivery of messages to it. Returns `undefined` if it isn't configured. */
 export async function openWeb(parts: {
   config: Config
   environment: Environment
   runtime: Runtime
   readers: Readers
-  /** The hosts, jobs and incidents that completion offers, and the maintenance windows for the panel. */
+  /** The hosts, jobs and incidents for autocompletion, and the maintenance windows for the side panel. */
   services?: OwnLists & { oncall?: WindowSource }
   inbox: Inbox
   ends: AuditedJobEnds
@@ -55,20 +56,26 @@ export async function openWeb(parts: {
   classKeys: ClassKeys | undefined
 }): Promise<{ url: string; close(): Promise<void> } | undefined> {
   const { config, runtime } = parts
-  const at = config.chat.web?.listen
-  if (!at) return undefined
+  const address = config.chat.web?.listen
+  if (!address) return undefined
   const { queueRedis, subscriber, prefix, recordCrypto, now } = runtime
   const channels = new ChannelLog(queueRedis, subscriber, prefix, recordCrypto, now, parts.held)
   parts.deliver(webSender(channels))
-  const server = await listenFrom(openChat(parts), at, { tryNext: parts.lab, publicUrl: runtime.config.http.publicUrl })
-  const url = `http://${at.host}:${server.port}`
+  const server = await listenFrom(openChat(parts), address, {
+    tryNext: parts.lab,
+    publicUrl: runtime.config.http.publicUrl,
+  })
+  const url = `http://${address.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
 
   runtime.loops.start({ name: 'held-messages', intervalMs: storeHeldIntervalMs }, () => channels.storeHeld())
   return { url, close: () => server.close() }
 }
 
-/** Other hosts learn of used links and ended sessions from the audit trail, through `ends`. */
+/**
+ * Creates the sign-in service. Used links and ended sessions are recorded locally in the same way as finished jobs, and
+ * other hosts learn about them from the audit trail, through `ends`.
+ */
 export const openSignIn = (
   { requestRedis, prefix, recordCrypto, ended, audit }: Runtime,
   ends: AuditedJobEnds,
@@ -106,7 +113,7 @@ function createPorts({
   held,
 }: Parameters<typeof openWeb>[0]): WebPorts {
   const { requestRedis, subscriber, prefix, recordCrypto, access } = runtime
-  // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
+  // Use `requestRedis`, so that HTTP requests fail immediately while Redis is down.
   const channels = new ChannelLog(requestRedis, subscriber, prefix, recordCrypto, runtime.now, held)
   const cards = new CardStore(requestRedis, prefix, recordCrypto)
   const { clusterOf } = describeChannels(config)
@@ -124,9 +131,9 @@ function createPorts({
     listChannels: async () => addConfiguredChannels(config, await channels.list()),
     mayRead: async (identity, channel) => {
       const target = `web:${channel}`
-      const place = { cluster: clusterOf(target), channel: target }
-      const role = await access.roleOf(identity, place)
-      return role !== undefined || (await access.poolsOf(identity, place, 'viewer')).length > 0
+      const scope = { cluster: clusterOf(target), channel: target }
+      const role = await access.roleOf(identity, scope)
+      return role !== undefined || (await access.poolsOf(identity, scope, 'viewer')).length > 0
     },
     cardOf: (message) => orderCardKey(recordCrypto.name(message)),
     nameOf: (identity) => access.person(identity)?.name,
@@ -148,7 +155,7 @@ function createPorts({
   }
 }
 
-/** Adds the configured channels in which nothing was posted yet. */
+/** Returns the channels in use, plus `general` and any configured web channels that have no messages yet. */
 function addConfiguredChannels(config: Config, used: { name: string; at: string }[]): { name: string; at?: string }[] {
   const posts = config.channels.flatMap(({ post }) => post).filter((target) => target.startsWith('web:'))
   const configured = ['general', ...posts.map((target) => target.slice('web:'.length))]
@@ -156,23 +163,25 @@ function addConfiguredChannels(config: Config, used: { name: string; at: string 
   return [...used, ...[...unused].map((name) => ({ name }))]
 }
 
-/** Listens at the configured address. With `tryNext`, a port that is taken is replaced by the next free one. */
+/** Listens on the given address. With `tryNext`, tries up to `maxExtraPorts` higher ports if the port is taken. */
 async function listenFrom(
   app: ReturnType<typeof webChat>,
-  at: { host: string; port: number },
+  address: { host: string; port: number },
   { tryNext, publicUrl }: { tryNext: boolean; publicUrl: string | undefined },
 ): Promise<HttpServer> {
-  for (let port = at.port; ; port++) {
+  for (let port = address.port; ; port++) {
     try {
-      return await serveHttp(app, { host: at.host, port }, { publicUrl })
+      return await serveHttp(app, { host: address.host, port }, { publicUrl })
     } catch (error) {
       const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-      if (!isTaken || !tryNext || port >= at.port + maxExtraPorts) throw error
+      if (!isTaken || !tryNext || port >= address.port + maxExtraPorts) throw error
     }
   }
 }
 
-/** Completes a line with the commands that this person may run, and with names from the cluster. */
+/**
+ * Returns the autocompletion function, which suggests the commands that the user may run and names from the cluster.
+ */
 function createCompleter({
   runtime,
   config,
@@ -185,15 +194,16 @@ function createCompleter({
   services: OwnLists | undefined
 }) {
   const preferences = new RedisPreferences(runtime.requestRedis, runtime.prefix, runtime.access)
-  const cached = withCompletionCache(readers)
+  const cachedReaders = withCompletionCache(readers)
   const channels = describeChannels(config)
   return async (request: { identity: string; channel: string; text: string; locales: string[] }) => {
     const cluster = channels.clusterOf(request.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
-    const place = { cluster, channel: request.channel }
-    const role = await runtime.access.roleOf(request.identity, place)
-    const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(request.identity, place, 'viewer')
-    const poolRole = await runtime.access.roleOf(request.identity, { ...place, pools })
-    const proxmox = cluster === undefined ? undefined : cached.get(cluster)
+    const scope = { cluster, channel: request.channel }
+    const role = await runtime.access.roleOf(request.identity, scope)
+    // A user without a cluster-wide role may still have one in some pools, and then only sees those pools' guests.
+    const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(request.identity, scope, 'viewer')
+    const poolRole = await runtime.access.roleOf(request.identity, { ...scope, pools })
+    const proxmox = cluster === undefined ? undefined : cachedReaders.get(cluster)
     const language =
       (await preferences.language(request.identity)) ??
       runtime.access.person(request.identity)?.language ??

@@ -1,13 +1,17 @@
 /**
- * Asks the nodes about their network storages. The cluster's list calls a dead one available for five minutes, and
- * `quorum check` has no watcher that would know better.
+ * Checks the shared storages for `quorum check` by querying each node directly. Proxmox's cluster-wide list keeps
+ * showing a dead storage as available for five minutes, and unlike the bot, `quorum check` has no background monitoring
+ * that would have noticed the failure.
  */
 import { probeStorages } from '../../cluster/storage/storage-probes.ts'
 import { neverRead, type Reading } from '../../features/health/report.ts'
 import { unknown } from '../../features/health/unknown.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
 
-/** Returns the corrected list, and a part of the health report with the nodes that did not answer. */
+/**
+ * Returns the resources with corrected storage states, and a health report section listing the nodes that didn't
+ * respond.
+ */
 export async function askStorages(
   proxmox: Proxmox,
   listed: Resources,

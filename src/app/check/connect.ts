@@ -1,6 +1,6 @@
 /**
- * Connects `quorum check` to one node, with the steps of `quorum setup`: the certificate is confirmed first, and only then
- * is a password or token sent. That node answers for the whole cluster, so no other address is contacted.
+ * Connects `quorum check` to a single node, using the same steps as `quorum setup`. The certificate is confirmed before
+ * any password or token is sent. That node reports on the whole cluster, so we never contact another address.
  */
 import { createProxmox } from '../../proxmox/client.ts'
 import { readCertificate } from '../../proxmox/http/certificate.ts'
@@ -12,7 +12,10 @@ import { connectTimeoutMs, type OnlineNode, readAddress } from '../wizard/nodes.
 import { askForToken, logIn, readLoginUser, requireReadAccess } from '../wizard/proxmox-access.ts'
 import { confirmCertificate } from '../wizard/trust.ts'
 
-/** Returns a client that has no method to change anything. @throws CliError with the cause and the next step */
+/**
+ * Returns a Proxmox client that only has read methods.
+ * @throws CliError with the cause and what to do about it
+ */
 export async function connectReadOnly(
   address: string | undefined,
   context: AccessContext,
@@ -31,6 +34,7 @@ function askForNode(address: string | undefined, { dialog, translate }: AccessCo
   })
 }
 
+/** Asks for a password or an API token. The user chooses which, unless a command-line flag has already decided it. */
 async function askForAuth(node: TrustedNode, context: AccessContext): Promise<Auth> {
   const { flags, dialog, translate } = context
   const choices = [

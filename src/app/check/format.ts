@@ -1,4 +1,7 @@
-/** Lays out the result of `quorum check` for a person: findings, then the failure of each node, then what was not read. */
+/**
+ * Formats the result of `quorum check` as text: first the findings, then what would happen if each node failed, then
+ * what couldn't be checked.
+ */
 import { interpolate, type Language } from '../../core/language.ts'
 import { marks } from '../../features/doctor/report.ts'
 import { describeFindingCount } from '../../features/health/cards.ts'
@@ -10,7 +13,7 @@ import { texts } from './texts.ts'
 const severityMarks = { critical: marks.fail, warning: marks.warn, notice: '·' } as const
 const stateMarks = { failed: marks.fail, warning: marks.warn, ok: marks.pass } as const
 
-/** A large cluster has thousands of findings of one kind, which would hide the others. */
+/** A large cluster can have thousands of findings of one kind, so we limit them to keep the others visible. */
 const maxLinesPerKind = 10
 
 export function formatResult(result: CheckReport, language: Language): string[] {
@@ -39,15 +42,18 @@ export function formatResult(result: CheckReport, language: Language): string[] 
 function formatFindings(findings: readonly CheckFinding[], language: Language): string[] {
   const kinds = new Set(findings.map(({ kind }) => kind))
   return [...kinds].flatMap((kind) => {
-    const ofKind = findings.filter((finding) => finding.kind === kind)
-    const lines = ofKind
+    const findingsOfKind = findings.filter((finding) => finding.kind === kind)
+    const lines = findingsOfKind
       .slice(0, maxLinesPerKind)
       .map(({ severity, topic, text }) => `${severityMarks[severity]} ${topic}: ${text}`)
-    const count = ofKind.length - lines.length
+    const count = findingsOfKind.length - lines.length
     return count > 0 ? [...lines, `  ${interpolate(texts[language].more, { count })}`] : lines
   })
 }
 
-/** Names and errors come from the cluster, and a control character in them could rewrite the terminal. */
+/**
+ * Joins the lines, replacing control characters. Names and errors come from the cluster, and could otherwise manipulate
+ * the terminal.
+ */
 export const toTerminalText = (lines: readonly string[]): string =>
   lines.map((line) => line.replace(/[\p{Cc}\p{Cf}]/gu, ' ')).join('\n')

@@ -1,6 +1,7 @@
 /**
- * Finds what is broken now: a lost quorum, an offline node, and a guest that is paused or halted.
- * `health` leaves these to `status` and the incidents, which `quorum check` does not have.
+ * Finds what is broken right now, for `quorum check`: lost quorum, offline nodes, and paused or halted guests.
+ *
+ * In the chat, the `health` command leaves these to `status` and to incidents, but `quorum check` has neither.
  */
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
@@ -16,7 +17,7 @@ import { chatTexts, texts } from './texts.ts'
 export interface CheckFinding {
   kind: string
   severity: FindingKind['severity']
-  /** A VMID, node or storage, and after a slash the part of it. */
+  /** A VMID, node or storage, optionally followed by a slash and the affected part. */
   subject: string
   topic: string
   text: string
@@ -36,7 +37,7 @@ export function findOutages({ node, status, resources }: ClusterSurvey, language
     outages.push({ kind: 'node-offline', severity: 'critical', subject, topic: nodes, text })
   }
 
-  // The guests of an offline node are unknown, which that node's line covers.
+  // Skip the guests of offline nodes. Their state is unknown, and the node's finding already covers them.
   const isReachable = (row: { node: string }): boolean => !absentNodes.includes(row.node)
   const guests = resources.guests.filter((guest) => isReachable(guest) && isTroubled(guest))
   return [...outages, ...guests.map((guest) => describeGuest(guest, language))]

@@ -1,10 +1,11 @@
 /**
- * Judges what `quorum check` has read, and words it. The result is printed as it is with `--json`, so its fields are
- * promised to programs; docs/guide/check.md describes them.
+ * Evaluates the data that `quorum check` has collected and builds its report. `--json` prints the report as is, so
+ * scripts rely on its fields, which are documented in docs/guide/check.md.
  *
- * A cluster is `sound` only without findings and without a failed read. `unread` also names what a healthy cluster
- * does not show, such as the file systems of a VM without an agent, or the backups to an auditor. What the failure of a node would do is a
- * prediction and no finding, since a guest without HA is often meant to stay down.
+ * A cluster is only `sound` if there are no findings and no read failed. `unread` also lists things that we can't see
+ * even on a healthy cluster, such as the file systems of a VM without an agent, or backups when using a read-only
+ * account. The effect of a node failure is a prediction rather than a finding, since a guest without HA is often meant
+ * to stay down.
  */
 import { anyNodeImpactCard, type PredictedLoss } from '../../cluster/ha/prediction/any-node-card.ts'
 import { rateSurvival } from '../../cluster/ha/prediction/impact-card.ts'
@@ -36,52 +37,56 @@ export interface CheckReport {
   version: string
   nodeCount: number
   guestCount: number
-  /** Worst first. */
+  /** The findings, most severe first. */
   findings: CheckFinding[]
-  /** Worst first. */
+  /** What would happen if each node failed, worst first. */
   impact: ImpactSummary[]
+  /** Descriptions of what couldn't be checked. */
   unread: string[]
-  /** False if a read has failed. */
+  /** `false` if a read failed. */
   isComplete: boolean
 }
 
-/** On a `terminal`, findings with one cause are one finding, and predictions are worded as in the chat. */
+/** In `terminal` mode, findings with the same cause are merged, and predictions use the chat's shorter wording. */
 export type OutputMode = 'program' | 'terminal'
 
-export function judgeCluster(reading: ClusterSurvey, version: string, locale: Locale, reader: OutputMode): CheckReport {
-  const { health, resources, losses } = reading
+export function judgeCluster(survey: ClusterSurvey, version: string, locale: Locale, mode: OutputMode): CheckReport {
+  const { health, resources, losses } = survey
   const lineContext = { ...locale, checkedAtMs: health.checkedAtMs }
-  const outages = findOutages(reading, locale.language)
+  const outages = findOutages(survey, locale.language)
   const groups =
-    reader === 'terminal' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
+    mode === 'terminal' ? groupByCause(health.active, lineContext) : health.active.map((listed) => [listed])
   const findings = [
     ...outages,
-    ...groups.map((group) => limitToOwnVote(toCheckFinding(group, lineContext), reading, locale)),
+    ...groups.map((group) => limitToOwnVote(toCheckFinding(group, lineContext), survey, locale)),
   ].sort((a, b) => findingSeverities.indexOf(a.severity) - findingSeverities.indexOf(b.severity))
 
-  const unreadLosses = listUnreadLosses(reading, locale)
-  // With one address, the other nodes' view of a QDevice can never be read. It is listed, and fails no daily run.
+  const unreadLosses = listUnreadLosses(survey, locale)
+  // Don't count expected gaps as failed reads, or they would fail every daily run. With only one address, we can never
+  // read the other nodes' view of a QDevice (`out-of-reach`). These gaps are still listed in `unread`.
   const unknowns = health.unknowns.filter(
     (unknown) => !isHiddenFromAuditor(unknown) && unknown.reason !== 'out-of-reach',
   )
   const hasReadAll = unreadLosses.length === 0 && isFullyRead({ ...health, unknowns })
-  const withoutFindings = hasReadAll ? 'sound' : 'incomplete'
+  const resultIfNoFindings = hasReadAll ? 'sound' : 'incomplete'
   return {
-    result: findings.length > 0 ? 'findings' : withoutFindings,
+    result: findings.length > 0 ? 'findings' : resultIfNoFindings,
     cluster: health.cluster,
     version,
     nodeCount: resources.nodes.length,
     guestCount: resources.guests.filter(({ template }) => !template).length,
     findings,
-    impact: losses.isKnown ? describeLosses(losses.value, locale, reader) : [],
+    impact: losses.isKnown ? describeLosses(losses.value, locale, mode) : [],
     unread: [...listUnreadHealth(health, locale), ...unreadLosses],
     isComplete: hasReadAll,
   }
 }
 
+/** Converts one health finding, or several with the same cause, into a single entry of the report. */
 function toCheckFinding(group: readonly ListedFinding[], context: LineContext): CheckFinding {
   const { kind, finding, check } = group[0]!
   let text = group.length === 1 ? describeFinding(group[0]!, context) : describeSharedCause(group, context)
+  // For a group, suggest one command that fixes them all, or else the `health` command for that check.
   if (group.length > 1 && finding.fix !== undefined) {
     const fix = group.length <= maxNamesPerCause ? findSharedFix(group) : undefined
     text += ` \`/pve ${fix?.line ?? `health ${check.id}`}\``
@@ -91,37 +96,48 @@ function toCheckFinding(group: readonly ListedFinding[], context: LineContext): 
   return { kind: kind.id, severity: kind.severity, subject: finding.subject, topic, text: timestampsAsText(text) }
 }
 
-/** These findings speak of the whole cluster, and only one node of the pair was asked. */
+/**
+ * Rewords findings about QDevice votes in a two-node cluster. Their usual text speaks for the whole cluster, but we
+ * only queried one of the nodes.
+ */
 function limitToOwnVote(finding: CheckFinding, { node, partner }: ClusterSurvey, { language }: Locale): CheckFinding {
   if (partner === undefined || !['votes-too-few', 'qdevice-disconnected'].includes(finding.kind)) return finding
   return { ...finding, text: interpolate(texts[language].lacksVote, { node, partner }) }
 }
 
-/** Proxmox lists backups only to those who may also make and delete them, so no token that only reads can see their age. */
+/**
+ * Returns whether this gap is because a read-only account can't see backups. Proxmox only lists backups to accounts
+ * that may also create and delete them.
+ */
 function isHiddenFromAuditor({ check, reason, detail }: Summary['unknowns'][number]): boolean {
   return check === 'backups' && reason === 'privilege' && /^(?:VM\.Backup|Datastore\.Allocate)/.test(detail)
 }
 
-function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, reader: OutputMode): ImpactSummary[] {
+function describeLosses(losses: readonly PredictedLoss[], { language }: Locale, mode: OutputMode): ImpactSummary[] {
   if (losses.length === 0) return []
 
   const card = anyNodeImpactCard(losses, { language, strings: chatTexts[language] })
-  const { fields = [] } = reader === 'terminal' ? card.abridged! : card
+  const { fields = [] } = mode === 'terminal' ? card.abridged! : card
   return fields.map(({ name: node, value: text }) => {
     const { stop, facts } = losses.find((loss) => loss.stop.impact.node === node)!
     const guests = stop.impact.predictions.map(({ sid, outcome }) => ({ sid, outcome }))
     const state = rateSurvival(stop, facts)
     const { assumedNodes } = stop.impact.after
+    // Add a note if keeping quorum depends on a QDevice vote on a node that we couldn't query.
     if (!assumedNodes || !stop.objections.includes('quorum-unknown')) return { node, state, text, guests }
 
     const note = interpolate(texts[language].unaskedVote, { nodes: assumedNodes.join(', ') })
-    // The short form would not name the guests that stay down either way, and that decide the state.
+    // For a failed outcome, use the full text. The short one omits the guests that stay down either way, and those
+    // decide the state.
     const fullText = card.fields?.find(({ name }) => name === node)?.value
     return { node, state, text: `${state === 'failed' ? fullText : text}\n${note}`, guests }
   })
 }
 
-/** The chat's text for a missing privilege sends people to `doctor`, which needs an installation. */
+/**
+ * Returns the texts that explain failed reads. We replace the one for a missing privilege, because it refers users to
+ * `doctor`, which needs a Quorum installation.
+ */
 const getReasonTexts = ({ language }: Locale) => ({
   ...healthTexts[language].reasons,
   privilege: texts[language].privilege,
@@ -150,6 +166,7 @@ function listUnreadLosses({ health, losses }: ClusterSurvey, locale: Locale): st
   return [interpolate(strings.unreadImpact, values)]
 }
 
+/** Returns whether a prediction depends on something that we couldn't read: quorum, Ceph or a guest's outcome. */
 const isUncertain = ({ stop: { impact, cephLoss, objections } }: PredictedLoss): boolean =>
   (objections.includes('quorum-unknown') && !impact.after.assumedNodes) ||
   cephLoss.verdict === 'unknown' ||

@@ -1,4 +1,7 @@
-/** The steps of `quorum check`: connect, read the cluster, and print the result or the reason why there is none. */
+/**
+ * Runs `quorum check`, a one-off, read-only health check of a Proxmox cluster. It connects, reads the cluster, and
+ * prints either the report or the reason why it failed.
+ */
 import type { Language } from '../../core/language.ts'
 import { isOld } from '../../features/doctor/cluster-checks.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -16,13 +19,14 @@ export interface CheckFlags extends AccessFlags {
   json?: boolean
 }
 
-/** Returns the exit code. */
+/** Runs the check and returns the process's exit code. */
 export async function runCheck(address: string | undefined, flags: CheckFlags): Promise<number> {
   const { language, json } = flags
   const translate = textsIn(language, accessTexts[language])
   const { stdin: input, stderr: output } = process
 
-  // Without questions, the certificate is shown only with an error, so that a good run leaves standard error empty.
+  // In non-interactive mode, collect the certificate details and only print them with an error, so that a successful
+  // run leaves stderr empty.
   const notes: string[] = []
   const canAsk = input.isTTY && output.isTTY && !flags.yes
   const dialog = canAsk
@@ -33,17 +37,18 @@ export async function runCheck(address: string | undefined, flags: CheckFlags): 
     const context = { flags, dialog, translate }
     const proxmox = await connectReadOnly(address, context)
     const result = await checkCluster(proxmox, context).finally(() => proxmox.close())
-    console.log(json ? JSON.stringify(result, null, 2) : await formatForPerson(result, language))
+    console.log(json ? JSON.stringify(result, null, 2) : await formatAsText(result, language))
     return exitCodes[result.result]
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error)
-    const isTrustOpen = !flags.fingerprint && !flags.ca
-    console.error(toTerminalText([...(isTrustOpen ? notes : []), cause].flatMap((text) => text.split('\n'))))
+    const hasNoTrustFlag = !flags.fingerprint && !flags.ca
+    console.error(toTerminalText([...(hasNoTrustFlag ? notes : []), cause].flatMap((text) => text.split('\n'))))
     if (json) console.log(JSON.stringify({ result: 'failed', error: cause }, null, 2))
     return exitCodes.failed
   }
 }
 
+/** How long Proxmox can take to respond before we tell the user that we're waiting. */
 const noteAfterMs = 1200
 
 async function checkCluster(
@@ -60,15 +65,16 @@ async function checkCluster(
   if (isOld(version)) throw new CliError(translate('versionOld', { version: version.version }))
 
   const read = process.stderr.isTTY ? readWithBar(proxmox, language) : surveyCluster(proxmox, () => {})
-  const reading = await read.catch(explain)
+  const survey = await read.catch(explain)
   const locale = { language, tz: Intl.DateTimeFormat().resolvedOptions().timeZone }
-  return judgeCluster(reading, version.version, locale, process.stdout.isTTY && !json ? 'terminal' : 'program')
+  return judgeCluster(survey, version.version, locale, process.stdout.isTTY && !json ? 'terminal' : 'program')
 }
 
 async function readWithBar(proxmox: Proxmox, language: Language): Promise<ClusterSurvey> {
   const { progress } = await import('@clack/prompts')
   const { cancelled, reading } = texts[language]
-  // At Ctrl-C the library ends the process with 0, which would mean a sound cluster, and at a signal it goes on.
+  // Exit as failed if interrupted. On Ctrl-C the library exits with 0, which would mean a healthy cluster, and on a
+  // signal it keeps running.
   const exitAsFailed = (): never => process.exit(exitCodes.failed)
   const bar = progress({ output: process.stderr, max: 1, size: 30, cancelMessage: cancelled, onCancel: exitAsFailed })
 
@@ -86,11 +92,11 @@ async function readWithBar(proxmox: Proxmox, language: Language): Promise<Cluste
   }
 }
 
-async function formatForPerson(result: CheckReport, language: Language): Promise<string> {
+async function formatAsText(result: CheckReport, language: Language): Promise<string> {
   const lines = toTerminalText(formatResult(result, language))
   if (language === 'en' || result.findings.length === 0) return lines
 
-  // Spelling the chat commands in Spanish takes all commands, which are slow to load.
+  // Translate the chat commands in the text to Spanish. This needs all commands, which are slow to load.
   const [{ loadCatalogue }, { spellMessage }] = await Promise.all([
     import('../runtime.ts'),
     import('../../syntax/spell-message.ts'),

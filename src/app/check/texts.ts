@@ -1,11 +1,12 @@
+/** The English and Spanish texts of `quorum check`. */
 import { defineTexts } from '../../core/language.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 
-/** The runtime has these too, but it would load the libraries for Redis. */
+/** The shared chat texts. runtime.ts exports these too, but importing it would load the Redis libraries. */
 export const chatTexts = { en, es }
 
-/** These replace the texts of `quorum setup` that name that command or what it creates. */
+/** Overrides for the login texts of `quorum setup` that mention that command or what it creates. */
 export const accessTexts = defineTexts({
   en: {
     intro: 'Quorum check. It only reads, and saves nothing.',

@@ -1,12 +1,11 @@
 /**
- * Decides who gets into the web chat of `quorum class`, where nobody has an account.
+ * Decides who may join the web chat of `quorum class`, where nobody has an account.
  *
- * The teacher shows one PIN to the room. A student enters it with their name, and gets a random identity and a personal
- * PIN of eight digits, with which they can return from another browser. The teacher's link has a long key in place of a
- * PIN.
+ * The teacher shows one class PIN to the room. A student enters it with their name, and gets a random identity and a
+ * personal eight-digit PIN for returning from another browser. The teacher's link contains a long key instead of a PIN.
  *
- * A class with a list admits only the people on it, who have their records already. They may give an identifier of the
- * list in place of the name, which tells two of one name apart.
+ * If the teacher has imported a class list, only the students on it are admitted, and their records already exist. They
+ * can enter an identifier from the list instead of their name, which distinguishes students with the same name.
  */
 import { randomInt } from 'node:crypto'
 import type { Admission, Applicant } from '../../chat/web/join.ts'
@@ -20,20 +19,23 @@ import { areNamesAlike, filterByName, isShortFormOf } from '../../features/cours
 import type { Registry } from './registry.ts'
 
 export interface ClassKeys {
-  /** Everybody in the room knows it. */
+  /** The class PIN, which everyone in the room knows. */
   pin: string
-  /** Part of the teacher's link. */
+  /** The secret in the teacher's link. */
   teacherKey: string
 }
 
-// The bot imports no feature, so it takes the teacher's identity from here.
+// Re-exported for the bot, which doesn't import from features directly.
 export { teacherIdentity }
 
 const maxNameLength = 60
 
 const newPersonalPin = (): string => String(randomInt(10_000_000, 100_000_000))
 
-/** A new student needs the PIN of the class. One who returns needs their personal PIN, so that nobody can take another's name. */
+/**
+ * Returns the applicant's identity, enrolling them if they are new, or the reason for refusing them. A new student
+ * needs the class PIN. A returning student needs their personal PIN, so that nobody can take over another's name.
+ */
 export async function admit(applicant: Applicant, keys: ClassKeys, registry: Registry): Promise<Admission> {
   const pin = applicant.pin.replace(/[\s-]/g, '')
   if (pin === keys.teacherKey) return { identity: teacherIdentity }
@@ -47,7 +49,8 @@ export async function admit(applicant: Applicant, keys: ClassKeys, registry: Reg
   const returning = findReturning(students, name, pin)
   if (returning) return { identity: returning.identity }
 
-  // A wrong name and a wrong PIN get the same refusal, so that it reveals neither who is in the class nor whose PIN this is.
+  // Give the same error for a wrong name and a wrong PIN, so that it reveals neither who is in the class nor whose PIN
+  // this is.
   if (pin !== keys.pin) return { refused: 'wrong-pin' }
   if (hasClassList(students)) return admitFromList({ ...applicant, name }, registry)
 
@@ -60,13 +63,15 @@ export async function admit(applicant: Applicant, keys: ClassKeys, registry: Reg
   return seat === 'class-full' ? { refused: seat, limit: registry.size } : { identity }
 }
 
+/** Returns the enrolled student with this name and personal PIN, if there is one. */
 function findReturning(students: readonly StudentRecord[], name: string, pin: string): StudentRecord | undefined {
-  // A stored class can have names that are alike. One try must not test the PINs of both.
-  const typedIn = students.filter(({ listing }) => !listing)
-  const [named, ...others] = filterByName(typedIn, name, (student) => student.name)
+  // A saved class can contain similar names. Require a unique match, so that one attempt can't test two students' PINs.
+  const unlistedStudents = students.filter(({ listing }) => !listing)
+  const [named, ...others] = filterByName(unlistedStudents, name, (student) => student.name)
   if (named?.personalPin === pin && others.length === 0) return named
 
-  // A list may have replaced the name under which a student joined with a longer one.
+  // For a listed student, also accept a short form of the name, because the list may have replaced the name they joined
+  // with by a longer one.
   const isNamed = (student: StudentRecord): boolean =>
     filterByIdentifierOrName([student], name).length > 0 || isShortFormOf(name, student.name)
   return students.find((student) => student.listing && student.personalPin === pin && isNamed(student))

@@ -1,4 +1,7 @@
-/** Answers and refusals that the class gives by itself, without starting a student's lab. */
+/**
+ * Posts the replies and refusals that the classroom code can give directly, without starting a student's lab (their
+ * simulated cluster).
+ */
 
 import { answerCardKey, replyCardKey } from '../../core/cards/card-keys.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
@@ -9,21 +12,22 @@ import { type NoticeArguments, type NoticeCode, refusal } from '../../features/c
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { readLocale } from '../../orders/read-order.ts'
 
-/** The first word of the command that a line orders, in English. Empty if it orders none. */
+/** Returns the first word of the command in `line`, in English, or an empty string if the line isn't a command. */
 export const findCommandGroup = (line: string, { catalogue }: DispatchServices): string =>
   guessCommand(line, catalogue)?.path.split(' ')[0] ?? ''
 
-/** Answers a line where it was typed, to its author alone. */
+/** Replies to a typed message in the same channel, visible only to its author. */
 export async function answerLine(
   typed: TypedLine,
   services: DispatchServices,
-  write: (language: Language) => Message,
+  buildMessage: (language: Language) => Message,
 ): Promise<void> {
   const { language } = await readLocaleForLine(typed, services)
   const card = { key: answerCardKey(typed, services), target: typed.target, onlyTo: typed.identity, language }
-  await services.outbox.put({ ...card, message: write(language), order: CardStage.waiting })
+  await services.outbox.put({ ...card, message: buildMessage(language), order: CardStage.waiting })
 }
 
+/** Replies privately to a typed message or a click with the refusal for `code`. */
 export async function decline<Code extends NoticeCode>(
   event: TypedLine | Click,
   services: DispatchServices,

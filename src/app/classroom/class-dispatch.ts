@@ -1,10 +1,10 @@
 /**
- * Takes the lines and clicks of the class: the teacher's `class` commands run here, and all others in their author's
- * own lab.
+ * Handles the messages and clicks of a class. The teacher's `class` commands run here, and all other commands run in
+ * their author's own lab (a simulated cluster with its own Quorum).
  *
- * A student types the same commands as an operator. They run in an ordinary `Dispatch`, but with the services of that
- * student's simulated cluster. The first `learn` line enrolls a student. `doctor` is refused, because it would inspect
- * the machine and the Redis of the real installation.
+ * Students type the same commands as real operators. These run in an ordinary `Dispatch`, but with the services of the
+ * student's lab. A student's first `learn` command enrolls them. `doctor` is rejected, because it would inspect the
+ * real installation's machine and Redis.
  */
 
 import { CardStage } from '../../core/cards/outbox.ts'
@@ -24,7 +24,7 @@ import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
 
-/** A student who sends more at once would take the places of the others in the inbox. */
+/** How many events a student can have queued. Any more would take up the other students' slots in the class inbox. */
 const maxWaitingEvents = 15
 
 const toMovedEvent = (event: string): string => `${event}:moved`
@@ -38,7 +38,7 @@ export class ClassDispatch {
     this.#services = services
     this.#registry = registry
 
-    // Results are best asked for in private, so these commands are taken outside the configured channels too.
+    // Accept teachers' commands outside the configured channels too, since results are best requested in private.
     const channels = { ...services.channels, taken: () => undefined }
     const countdowns = { paths: ['class cut'], clickLater: inbox.clickLater.bind(inbox) }
     this.#teachers = new Dispatch({ ...services, channels, countdowns, teaching: registry })
@@ -60,12 +60,13 @@ export class ClassDispatch {
 
     await this.#registry.chats.copyLine(seat.record, typed)
 
-    // A student's lab answers in that student's own conversation, wherever the line was typed.
+    // The lab always replies in the student's own conversation, so redirect a message that was typed elsewhere.
     const event = isInOwnConversation(typed) ? typed.event : await this.#pointToConversation(typed)
     const { thread: _thread, ...line } = {
       ...typed,
       event,
       follows: event === typed.event ? typed.follows : typed.follows?.map(toMovedEvent),
+      // Expand short replies such as "done" into commands, and normalize a fault report.
       text: arrangeReport(expandReply(typed.text)),
       target: conversationOf(identity),
     }
@@ -79,6 +80,7 @@ export class ClassDispatch {
     if (await isOutdatedCountdown(clicked, services)) return
 
     const card = await services.outbox.find(clicked.card)
+    // A card that doesn't belong to a student came from a teacher's command.
     if (card?.student === undefined) return this.#teachers.click(clicked)
 
     if (card.student !== identity) return decline(clicked, services, 'not-your-cluster')
@@ -92,6 +94,7 @@ export class ClassDispatch {
     await this.#runInLab(seat, clicked, (dispatch) => dispatch.click({ ...clicked, target: card.target }))
   }
 
+  /** Enrolls the author. On Slack and Discord, also tells them that their direct messages are now for practice. */
   async #enroll(typed: TypedLine): Promise<Seat | 'class-full'> {
     const { identity } = typed
     const { access, outbox } = this.#services
@@ -107,7 +110,10 @@ export class ClassDispatch {
     return seat
   }
 
-  /** Says where the answer to a line is. Returns a new event id for that answer, because an event has only one card. */
+  /**
+   * Tells the student where the reply will appear. Returns a new event ID for that reply, because each event can only
+   * have one chat message.
+   */
   async #pointToConversation(typed: TypedLine): Promise<string> {
     const target = conversationOf(typed.identity)
     const code = isCourseChannel(target) ? 'moved-to-channel' : 'moved-to-direct'
@@ -120,13 +126,14 @@ export class ClassDispatch {
   async #runInLab(seat: Seat, event: TypedLine | Click, run: (dispatch: Dispatch) => Promise<void>): Promise<void> {
     const services = this.#services
     const { language } = await readLocale(event, services)
+    // Limit the student's queue, but let through the internal event that ends a wait.
     if (seat.queue.waitingCount >= maxWaitingEvents && !('endsWait' in event))
       return decline(event, services, 'too-many-lines', { count: maxWaitingEvents })
 
     try {
       await seat.use((lab) => lab.handle(language, (labServices) => run(new Dispatch(labServices))))
     } catch (error) {
-      // The inbox hands the event in again when Redis is back.
+      // Rethrow outages, so that the inbox retries the event once Redis is back.
       if (error instanceof Unavailable) throw error
       await decline(event, services, 'lab-failed', { incident: services.report(error, { student: event.identity }) })
     }

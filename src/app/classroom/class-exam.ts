@@ -1,8 +1,9 @@
 /**
- * Lets the teacher open and close the exam of a class, and give a student another try.
+ * Lets the teacher open and close a class's exam, and allow a student to retake it.
  *
- * The state is one word in a file next to the students' files, so that it outlasts a restart and is part of a backup.
- * A class without that file has a teacher who has never used these commands, and each student's first exam counts.
+ * The state is a single word in a file next to the students' files, so it survives a restart and is included in
+ * backups. If the file doesn't exist, the exam has never been opened or closed, and each student's first attempt is
+ * graded.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,7 +19,7 @@ import type { Seat } from './seat.ts'
 
 const statePath = (folder: string): string => join(studentsFolder(folder), 'exam.state')
 
-/** A damaged file reads as closed, so that no exam counts by accident. */
+/** Returns the exam's state. A corrupt file counts as `closed`, so that no attempt is graded by accident. */
 export function readExamState(folder: string): ExamState {
   if (!existsSync(statePath(folder))) return 'automatic'
   return readFileSync(statePath(folder), 'utf8').trim() === 'open' ? 'open' : 'closed'
@@ -31,14 +32,15 @@ function saveExamState(folder: string, state: 'open' | 'closed'): void {
   renameSync(`${path}.new`, path)
 }
 
-/** A class that has students, or whose teacher has opened the exam, stays as it is. */
+/** Starts a new class with the exam closed. Does nothing if the class already has students or an exam state. */
 export function closeExamOfNewClass(folder: string): void {
   const isNew = !existsSync(studentsFolder(folder)) || readdirSync(studentsFolder(folder)).length === 0
   if (isNew) saveExamState(folder, 'closed')
 }
 
+/** Access to the enrolled students. A `Seat` holds one student's record and simulated cluster. */
 interface Seats {
-  /** Returns the names of the students for whom `work` has failed. */
+  /** Runs `work` for every student, and returns the names of those for whom it failed. */
   forEach(work: (seat: Seat) => Promise<void>): Promise<string[]>
   find(identity: Identity): Seat | undefined
   post(student: StudentRecord, write: TeacherCard, act: TeacherAct): Promise<void>
@@ -55,6 +57,7 @@ export class ClassExam implements ExamControl {
 
   state = (): ExamState => readExamState(this.#folder)
 
+  /** Opens the exam, and notifies the students whose next attempt will be graded. */
   async open(act: TeacherAct): Promise<void> {
     saveExamState(this.#folder, 'open')
     await this.#seats.forEach(async ({ record }) => {
@@ -62,6 +65,7 @@ export class ClassExam implements ExamControl {
     })
   }
 
+  /** Closes the exam, and hands in every graded attempt that is still in progress. */
   async close(act: TeacherAct): Promise<ClosingResult> {
     saveExamState(this.#folder, 'closed')
 
@@ -85,9 +89,13 @@ export class ClassExam implements ExamControl {
   }
 }
 
-/** Hands in the exam that counts, and withdraws a retake that has not begun. @throws Error if the cluster is unreadable */
+/**
+ * Hands in the student's graded attempt, if one is in progress, and withdraws a retake that hasn't been started.
+ * @throws Error if the student's cluster can't be read
+ */
 async function endCountedExam(seat: Seat): Promise<'handed-in' | 'had-none'> {
-  // A line that was sent before the deadline may still begin an exam. Nobody else's cluster needs to start.
+  // Wait for the student's queued commands, since one sent before the deadline may still start an exam. Checking the
+  // record first means that we don't start the clusters of students with nothing to hand in.
   const { progress } = await seat.queue.run(async () => seat.record)
   if (!isInCountedExam(progress) && !progress.mayRetake) return 'had-none'
 

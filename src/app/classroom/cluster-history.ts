@@ -1,11 +1,16 @@
-/** Keeps what happens to the guests of a student, for checks that judge how a state came about. */
+/**
+ * Records what happens to the guests in a student's simulated cluster, for lesson checks that depend on how a state was
+ * reached and not only on the state itself.
+ */
 import type { StudentClusterEvent } from '../../features/course/classroom/student.ts'
 import { isRunning, type SimCluster, type SimEvent } from '../../simulator/model/model.ts'
 
-/** The history is a field of the cluster, so that both are saved and restored together. */
+/** The history is stored on the cluster object, so that the two are saved and restored together. */
 type ClusterWithHistory = SimCluster & { history?: StudentClusterEvent[] }
 
-/** The oldest entries stay, so that a stop cannot be pushed out by many others. */
+/**
+ * The history's maximum length. We drop new entries rather than old ones, so that a guest's stop can't be pushed out.
+ */
 const maxEntries = 2000
 
 export const readHistory = ({ history = [] }: ClusterWithHistory): readonly StudentClusterEvent[] => history

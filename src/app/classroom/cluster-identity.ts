@@ -1,6 +1,8 @@
 /**
- * Records and arguments call every student's cluster `practice`, and its nodes answer on this machine. The student sees one
- * name, the one in corosync, and the addresses that the nodes have in the simulation.
+ * Makes a student's simulated cluster look consistent in chat messages.
+ *
+ * Internally, every student's cluster is called `practice` and its nodes listen on this machine's loopback address. The
+ * student should instead see the cluster's corosync name and the nodes' simulated addresses.
  */
 import { type Message, rewriteParts } from '../../core/message.ts'
 import type { StartingState } from '../../features/course/classroom/starting-state.ts'
@@ -8,7 +10,10 @@ import { practiceCluster } from '../../features/course/classroom/student.ts'
 import { isClustered } from '../../simulator/scenarios.ts'
 import type { RunningSim } from '../../simulator/sim.ts'
 
-/** Also renames a cluster that an earlier release has saved. One that the student has created keeps its name. */
+/**
+ * Sets the corosync name of a prebuilt cluster to `practice`, including one saved by an earlier release. A cluster that
+ * the student created keeps its name.
+ */
 export function nameReadyMadeCluster({ cluster }: RunningSim, { scenario }: StartingState): void {
   if (!isClustered(scenario)) return
 
@@ -17,11 +22,15 @@ export function nameReadyMadeCluster({ cluster }: RunningSim, { scenario }: Star
   }
 }
 
-/** A title has the name anywhere, but not in an argument, in quotes, or as a part of another name. */
+/** Matches `practice` as a separate word in a title, but not in an argument, in quotes or as part of another name. */
 const nameInTitle = /(?<=^| )practice(?=$|[ :;,?])(?! cluster)/g
-/** Other texts may use the English word, so there it must follow "cluster" or be all of the text. */
+/**
+ * Matches `practice` in other text only if it follows "cluster" or "Proxmox" or is the entire text, because it may also
+ * be the ordinary English word.
+ */
 const nameInText = /^practice$|(?<=(?:[Cc]l[uú]ster|Proxmox) )practice(?![\w-])/g
 
+/** Returns the message with the internal cluster name and loopback URLs replaced by the simulated ones. */
 export function withClusterIdentity(message: Message, { cluster, endpoints }: RunningSim): Message {
   const name = cluster.nodes[0]?.config.corosync?.name ?? practiceCluster
   const addresses = new Map(cluster.nodes.map(({ ip }, index) => [endpoints[index], `${ip}:8006`]))

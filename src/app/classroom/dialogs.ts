@@ -1,9 +1,9 @@
 /**
- * Routes forms and completions to the installation's clusters or to a student's.
+ * Routes forms and autocompletion either to the real clusters or to a student's simulated cluster.
  *
- * Typed lines and clicks pass through the inbox, where the router sorts them. But Slack and Discord want a dialog or a
- * list of completions as the immediate answer to their request, so these need the same decision here. Otherwise a
- * student's form would offer the guests of a real cluster.
+ * Typed messages and clicks go through the inbox queue, where the router makes that decision. But Slack and Discord
+ * expect a dialog or a list of completions as the direct response to their request, so we have to make the same
+ * decision here. Otherwise a student's form would offer the guests of a real cluster.
  */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
 import { Forms, type OpenForm } from '../../dialog/forms.ts'
@@ -16,8 +16,10 @@ import type { Router } from './router.ts'
 export type DialogForms = Pick<Forms, keyof Forms>
 export type DialogNoteForm = NoteForm
 
+/** Returns a copy of the event that appears to come from the student's own conversation. */
 const inConversation = <T extends LineOrigin>(caller: T): T => ({ ...caller, target: conversationOf(caller.identity) })
 
+/** Wraps `forms` so that a student's requests use their own cluster. */
 export function routeForms(forms: Forms, services: DispatchServices, router: Router): DialogForms {
   async function findStudentForms(student: string): Promise<Forms | undefined> {
     const studentServices = await router.servicesOf(student)
@@ -40,7 +42,7 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
       if ('action' in event) return prepareClick(event)
 
       const group = findCommandGroup(event.text, services)
-      // The card of such a line has a button that opens the dialog.
+      // Don't open a dialog directly for course commands. Their reply has a button that opens it.
       if (group === 'learn' || group === 'class') return undefined
 
       if (!(await router.isPractice(event))) return forms.prepare(event)

@@ -1,10 +1,10 @@
 /**
- * Chooses the one bot process that runs the class, by a lease in Redis.
+ * Elects the one bot process that hosts the class, using a lease in Redis.
  *
- * A student's simulated cluster lives in the memory of one process. So every bot forwards the events of the class to a
- * separate inbox, and only the holder of the lease reads it. If the holder crashes, its lease expires and the next bot
- * loads the students from their files. Idle clusters are saved every ten seconds, and what came after the last save is
- * lost.
+ * A student's simulated cluster lives in the memory of a single process. So every bot forwards class events to a
+ * separate inbox queue, which only the lease holder reads. If the holder crashes, its lease expires and another bot
+ * loads the students from their files. Idle clusters are saved every ten seconds, and any changes since the last save
+ * are lost.
  */
 import { steadyNow } from '../../core/time.ts'
 import { type Inbox, startInbox } from '../../engine/messaging/inbox.ts'
@@ -14,7 +14,10 @@ import { ClassDispatch } from './class-dispatch.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 
-/** Takes or extends the lease `KEYS[1]` for the holder `ARGV[1]`, by `ARGV[2]` milliseconds. Returns 1 if that holder has it. */
+/**
+ * Acquires or renews the lease `KEYS[1]` for the holder `ARGV[1]`, for `ARGV[2]` milliseconds. Returns 1 on success, or
+ * 0 if another process holds it.
+ */
 const holdScript = `
 ${capLeaseLua}
 if (redis.call('GET', KEYS[1]) or ARGV[1]) ~= ARGV[1] then return 0 end
@@ -23,10 +26,13 @@ return 1`
 
 const saveIntervalMs = 10_000
 
-/** The class has an inbox of its own, so that no number of students delays a command for a real cluster. */
+/**
+ * Returns the Redis prefix of the class's inbox. It is separate so that students can't delay commands for real
+ * clusters.
+ */
 export const classPrefixOf = ({ runtime }: Host): string => `${runtime.prefix}:classroom`
 
-/** Runs the students' clusters while this process holds the lease, because a cluster lives in the memory of one process. */
+/** Keeps trying to acquire the lease, and runs the students' clusters for as long as this process holds it. */
 export async function hostClass(
   host: Host,
   registry: Registry,
@@ -39,7 +45,7 @@ export async function hostClass(
   const inboxOptions = { redis, prefix, takeoverMs, recordCrypto, log, audit: audit.log.append }
   let inbox: ReturnType<typeof startInbox> | undefined
 
-  async function followLease(): Promise<void> {
+  async function syncWithLease(): Promise<void> {
     const isHolder = (await requestRedis.eval(holdScript, 1, leaseKey, holder, takeoverMs)) === 1
     if (isHolder === registry.isOpen) return
     if (!isHolder) return stopHosting()
@@ -53,9 +59,9 @@ export async function hostClass(
     await registry.close()
   }
 
-  await followLease().catch(({ message }: Error) => log.warn({ error: message }, 'classroom'))
+  await syncWithLease().catch(({ message }: Error) => log.warn({ error: message }, 'classroom'))
 
-  const leasing = loops.start({ name: 'classroom', intervalMs: takeoverMs / 4 }, followLease)
+  const leasing = loops.start({ name: 'classroom', intervalMs: takeoverMs / 4 }, syncWithLease)
   const saving = loops.start({ name: 'classroom', intervalMs: saveIntervalMs }, () => registry.maintain(steadyNow()))
 
   return {
@@ -63,7 +69,7 @@ export async function hostClass(
       void saving.stop()
       await leasing.stop()
       await stopHosting()
-      // A lease of one millisecond lets the next process begin at once.
+      // Shorten the lease to one millisecond, so that another process can take over immediately.
       await requestRedis.eval(holdScript, 1, leaseKey, holder, 1)
     },
   }

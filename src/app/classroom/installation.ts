@@ -1,10 +1,10 @@
 /**
- * Starts a whole Quorum for one student's simulated cluster, inside the bot's process.
+ * Starts a complete Quorum installation for one student's simulated cluster, inside the bot's process.
  *
- * Students get the real jobs, watcher and incidents, so that they practise what they will use. Each installation has
- * its own key, Redis prefix and folder, and a configuration that is built from the defaults. It therefore knows no real
- * cluster, channel, person or pager. It shares the catalogue of commands, the log and two Redis connections with the
- * bot, which delivers its cards.
+ * Students get the real jobs, monitoring and incidents, so they practice with what they will later use. Each
+ * installation has its own key, Redis prefix and folder, and a configuration built from the defaults. It therefore
+ * knows nothing about any real cluster, channel, user or pager. It shares the command catalogue, the log and two Redis
+ * connections with the bot, which also delivers its chat messages (cards).
  */
 
 import { hkdfSync } from 'node:crypto'
@@ -32,15 +32,15 @@ import { localMembership } from '../membership.ts'
 import { createRuntime, type Runtime } from '../runtime.ts'
 import { runWorker } from '../worker/worker.ts'
 
-/** The bot in whose process the students' clusters run. */
+/** The bot whose process runs the students' clusters. */
 export interface Host {
   runtime: Runtime
   services: DispatchServices
   environment: Environment
   key: Buffer
-  /** The folder below which students are stored. */
+  /** The folder under which the students' data is stored. */
   folder: string
-  /** In the order of the course. */
+  /** The lessons, in course order. */
   lessons: readonly Lesson[]
 }
 
@@ -48,9 +48,9 @@ export interface StudentInstallation {
   services: DispatchServices
   /** The language in which its incidents are posted. */
   language: Language
-  /** Ends jobs and the watcher. The services work until `close`. */
+  /** Stops the jobs and the cluster monitoring. `services` keeps working until `close` is called. */
   stopWorker(): Promise<void>
-  /** Marks the cards of running jobs and open incidents as ended, for a cluster that is about to be deleted. */
+  /** Marks the cards of unfinished jobs and open incidents as ended. Call this before deleting the cluster. */
   endCards(reason: string): Promise<void>
   close(): Promise<void>
 }
@@ -86,7 +86,8 @@ export async function startInstallation(options: Options): Promise<StudentInstal
   })
   paceDrills(worker.jobServices.drills, sim)
 
-  // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
+  // Use the host's hash function, because that is how the chats find the card that replies to an event. Modify the
+  // object in place, since the worker uses it for planning too.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })
   runtime.loops.start(
     waitLoop,
@@ -108,10 +109,11 @@ function createStudentRuntime(
 ): Runtime {
   const { catalogue, queueRedis, requestRedis } = host.runtime
 
-  // Subscriptions end with their connection, so this one is not shared. The host logs when Redis is away.
+  // Use a separate connection, because subscriptions only end with their connection. Its errors are ignored, since the
+  // host already logs Redis outages.
   const subscriber = connect(environment.redis!, 'queue', () => {}).setMaxListeners(0)
 
-  // Students break their clusters on purpose, so warnings would only fill the log of the real installation.
+  // Only log errors. Students break their clusters on purpose, so warnings would flood the real installation's log.
   const log = host.runtime.log.child({ student: record.identity }, { level: 'error' })
 
   const key = Buffer.from(hkdfSync('sha256', host.key, record.clusterId, 'quorum student v1', 32))
@@ -121,7 +123,7 @@ function createStudentRuntime(
     { config, environment, key, labTime, membership: localMembership(false) },
     { log, catalogue, queueRedis, requestRedis, subscriber, disconnect: () => subscriber.disconnect() },
   )
-  // The host delivers the cards, so it must find their pictures.
+  // Share the host's picture store, because the host delivers the cards and has to find their pictures.
   const { pictures } = host.runtime
   return Object.assign(runtime, { outbox, pictures, nodes: new Map([[practiceCluster, new SimulatedNodes(sim)]]) })
 }
@@ -130,7 +132,10 @@ const simulatedDrillPollMs = 5000
 const minDrillPollMs = 150
 const maxDrillPollMs = 1000
 
-/** A whole class runs its drills at once, so each reads its cluster only every five simulated seconds, within real bounds. */
+/**
+ * Makes failure drills poll the cluster every five simulated seconds, limited to between 150 ms and one second of real
+ * time. This limits the load when a whole class runs drills at once.
+ */
 function paceDrills({ polling }: DrillServices, { cluster: { clock } }: RunningSim): void {
   const followSpeed = (): void => {
     polling.intervalMs = Math.max(minDrillPollMs, Math.min(maxDrillPollMs, simulatedDrillPollMs / clock.speed))
@@ -139,7 +144,7 @@ function paceDrills({ polling }: DrillServices, { cluster: { clock } }: RunningS
   clock.follow(followSpeed)
 }
 
-/** Deletes the jobs, incidents, reports and audit trail of a cluster whose installation is closed. */
+/** Deletes a cluster's jobs, incidents, reports and audit trail. Its installation must already be closed. */
 export async function deleteInstallation(host: Host, clusterId: string): Promise<void> {
   const redis = host.runtime.queueRedis
   for await (const keys of redis.scanStream({ match: `${studentPrefix(host, clusterId)}:*`, count: 5000 })) {
@@ -149,7 +154,9 @@ export async function deleteInstallation(host: Host, clusterId: string): Promise
   await rm(practiceFolder(host, clusterId), { recursive: true, force: true })
 }
 
-/** A connection is closed after three idle seconds, so this is the slowest poll that keeps the watcher's open. */
+/**
+ * The slowest poll interval that keeps the monitoring connection open, since idle connections close after 3 seconds.
+ */
 const pollMs = 2500
 
 const defaults = loadConfig({ role: 'lab', env: {} })
@@ -161,7 +168,8 @@ function buildConfig({ host, record, sim, language }: Options, ca: string): Conf
   const tokens = { read: toToken(sim.readToken), act: toToken(sim.token), access: toToken(sim.accessToken) }
   const password = new Secret(sim.root.password)
 
-  // Hosts that are in no cluster each answer for themselves, so the others are asked only once they have joined the first.
+  // Only configure the first host. Hosts that aren't in a cluster only report on themselves, so we don't query the
+  // others until they have joined the first.
   const endpoints = sim.endpoints.slice(0, 1)
 
   return {
@@ -177,7 +185,10 @@ function buildConfig({ host, record, sim, language }: Options, ca: string): Conf
   }
 }
 
-/** A simulated node names an address such as 172.16.1.104, which a real machine may have. Only its loopback port is used. */
+/**
+ * The known nodes of a student's cluster, taken directly from the simulator. A simulated node reports an address such
+ * as 172.16.1.104, which may belong to a real machine, so we only use its loopback endpoint.
+ */
 class SimulatedNodes extends KnownNodes {
   readonly #sim: RunningSim
 
@@ -188,13 +199,16 @@ class SimulatedNodes extends KnownNodes {
     sim.cluster.listeners.add(() => this.learn())
   }
 
-  /** TLS handshakes with its own simulators would take a third of the processor time of a class. */
+  /**
+   * Connects within the process, because TLS handshakes with the simulators would take a third of a class's CPU time.
+   */
   override connectInProcess(origin: string): Duplex | undefined {
     return this.#sim.connect(origin)
   }
 
   override learn(): void {
     const { cluster, endpoints } = this.#sim
+    // Nodes are in the same cluster if they share the same configuration object.
     const members = cluster.nodes.filter(({ config }) => config === cluster.nodes[0]!.config)
     super.learn(
       members.map((node) => ({

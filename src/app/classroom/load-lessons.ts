@@ -1,10 +1,12 @@
 /**
- * Loads the lessons of a class: the built-in ones and the teacher's own files.
+ * Loads a class's lessons: the built-in ones and the teacher's own files.
  *
- * A file can be well-formed and still ask for an impossible start, such as a VM on a storage that does not exist. So
- * each starting state is tried on a simulated cluster. A file with a fault is left out, so that the class goes on.
- * A mistake that still lets students work, such as a mistyped command in a hint, is only a warning: leaving that lesson
- * out would take its grades out of the gradebook.
+ * A lesson file can be well-formed and still describe an impossible starting state, such as a VM on a storage that
+ * doesn't exist. So we try out each starting state on a simulated cluster. A file with an error is skipped, so that the
+ * class can continue.
+ *
+ * A mistake that still lets students work, such as a mistyped command in a hint, is only a warning, because skipping
+ * the lesson would remove its grades from the gradebook.
  */
 import type { Language } from '../../core/language.ts'
 import type { Lesson, LessonTask } from '../../features/course/lesson.ts'
@@ -24,37 +26,37 @@ import { loadCatalogue, type Runtime } from '../runtime.ts'
 export type FileFault = LessonFault & { file: string }
 
 export interface LoadedLessons {
-  /** In the order of the course. */
+  /** The lessons, in course order. */
   lessons: readonly Lesson[]
-  /** Their files are left out. */
+  /** Errors that caused a file to be skipped. */
   faults: FileFault[]
-  /** Their lessons stay in the course. */
+  /** Mistakes in lessons that were loaded anyway. */
   warnings: FileFault[]
 }
 
 const maxFaultsPerFile = 20
 
-/** @param folder the teacher's lessons, if there are any */
+/** @param folder the folder with the teacher's lesson files, if there is one */
 export async function loadLessons(folder: string | undefined): Promise<LoadedLessons> {
-  const ownLessons: Lesson[] = []
+  const teacherLessons: Lesson[] = []
   const faults: FileFault[] = []
   const warnings: FileFault[] = []
 
   for (const result of folder === undefined ? [] : readOwnLessons(folder)) {
-    const inFile = (found: readonly LessonFault[]): FileFault[] =>
+    const toFileFaults = (found: readonly LessonFault[]): FileFault[] =>
       found.slice(0, maxFaultsPerFile).map((fault) => ({ ...fault, file: result.file }))
 
     const fileFaults = 'faults' in result ? result.faults : await tryStarts(result.trials.starts)
-    faults.push(...inFile(fileFaults))
+    faults.push(...toFileFaults(fileFaults))
     if ('faults' in result || fileFaults.length > 0) continue
 
-    ownLessons.push(result.lesson)
-    warnings.push(...inFile(await findWarnings(result.trials)))
+    teacherLessons.push(result.lesson)
+    warnings.push(...toFileFaults(await findWarnings(result.trials)))
   }
-  return { lessons: arrangeCourse(ownLessons), faults, warnings }
+  return { lessons: arrangeCourse(teacherLessons), faults, warnings }
 }
 
-/** Loads the lessons of an installation, and logs their faults. Without the course it has none. */
+/** Loads the lessons for quorum.yaml's `classroom` section and logs any problems. Returns none without that section. */
 export async function loadConfiguredLessons({ config, log }: Runtime): Promise<readonly Lesson[]> {
   if (!config.classroom) return []
 
@@ -64,7 +66,10 @@ export async function loadConfiguredLessons({ config, log }: Runtime): Promise<r
   return lessons
 }
 
-/** Only a cluster knows whether a storage exists or has room, so each starting state is built once. */
+/**
+ * Builds each starting state on a simulator and returns the failures. Only a cluster can tell whether a storage exists
+ * or has enough space.
+ */
 async function tryStarts(trials: readonly StartTrial[]): Promise<LessonFault[]> {
   const { StepFailed, startSimulation } = await import('./simulation.ts')
   const faults: LessonFault[] = []
@@ -80,6 +85,9 @@ async function tryStarts(trials: readonly StartTrial[]): Promise<LessonFault[]> 
   return faults
 }
 
+/**
+ * Returns warnings for commands that can't be parsed, and for the first challenge that is already solved at its start.
+ */
 async function findWarnings({ commands, challenges }: Trials): Promise<LessonFault[]> {
   const catalogue = await loadCatalogue()
   const warnings = commands.filter(({ line }) => !tryReadLine(line, catalogue)).map((trial) => trial.faultIfUnknown)
@@ -92,7 +100,10 @@ async function findWarnings({ commands, challenges }: Trials): Promise<LessonFau
   return listOncePerPlace(warnings)
 }
 
-/** Runs `learn check` for a student who has done nothing. A start that cannot be built is not met. */
+/**
+ * Returns whether `learn check` would pass for a student who has done nothing, or `false` if the starting state can't
+ * be built.
+ */
 async function isMetAtStart(task: LessonTask): Promise<boolean> {
   const { StepFailed, startSimulation } = await import('./simulation.ts')
   const { switchesOf } = await import('./run-step.ts')
@@ -112,7 +123,7 @@ async function isMetAtStart(task: LessonTask): Promise<boolean> {
   }
 }
 
-/** In the form that editors jump to: `backups.yaml:12: checks[0].state must be …`. */
+/** Formats an error so that editors can jump to it: `backups.yaml:12: checks[0].state must be …`. */
 export function describeFileFault({ file, line, path, says }: FileFault, language: Language): string {
   return [`${file}:${line}:`, path, says[language]].filter(Boolean).join(' ')
 }

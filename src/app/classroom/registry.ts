@@ -1,11 +1,12 @@
 /**
- * Knows who may study and teach, and keeps the seats of a class. A seat is one student's record and simulated cluster.
+ * Keeps track of a class: who may study or teach, and each student's `Seat`, which holds their record and simulated
+ * cluster.
  *
- * It also carries out what a teacher does to everybody: `class cut`, for example, makes the same node fail in every
- * student's cluster, except for those who are being graded.
+ * It also carries out the teacher's class-wide actions. For example, `class cut` makes the same node fail in every
+ * student's cluster, except for students who are in the middle of graded work.
  *
- * Only the bot that hosts the class has the seats, between `open` and `close`. Other bots learn from a set in Redis who
- * is enrolled.
+ * Only the bot that is hosting the class has the seats, between `open` and `close`. Other bots find out who is enrolled
+ * from a set in Redis.
  */
 
 import type { Config } from '../../config.ts'
@@ -43,13 +44,16 @@ export class Registry implements Teaching {
   readonly lessons: readonly Lesson[]
   readonly chats: StudentChats
   readonly exam: ClassExam
+  /** Whether this process is currently hosting the class. */
   isOpen = false
   readonly #host: Host
   readonly #files: StudentFiles
   readonly #seats = new Map<Identity, Seat>()
-  /** Students are viewers here and teachers admins. Neither gives a role in the installation. */
+  /**
+   * The course's own roles, in which students are viewers and teachers are admins. They grant nothing on real clusters.
+   */
   readonly #courseAccess: Access
-  /** A set in Redis, from which other bot processes learn whose direct messages are simulated. */
+  /** The key of the Redis set of enrolled students, which tells other bots whose direct messages go to a simulator. */
   readonly #enrolledKey: string
 
   constructor(host: Host, { students, teachers, size }: NonNullable<Config['classroom']>, membership: Membership) {
@@ -93,6 +97,7 @@ export class Registry implements Teaching {
     this.#seats.clear()
   }
 
+  /** Saves the running clusters and stops those that haven't been used for a while. Called periodically. */
   async maintain(nowMs: number): Promise<void> {
     this.#noteRecoveries()
     const failedNames = await this.#forEachSeat((seat) => seat.maintain(nowMs))
@@ -113,10 +118,11 @@ export class Registry implements Teaching {
     return (await this.#host.runtime.queueRedis.sismember(this.#enrolledKey, identity)) === 1
   }
 
+  /** Returns whether the user is listed as a teacher or is an admin of the whole installation. */
   async isTeacher(identity: Identity): Promise<boolean> {
-    const place = { channel: identity, everything: true }
-    if (isRoleAtLeast(await this.#courseAccess.roleOf(identity, place), 'admin')) return true
-    return isRoleAtLeast(await this.#host.runtime.access.roleOf(identity, place), 'admin')
+    const scope = { channel: identity, everything: true }
+    if (isRoleAtLeast(await this.#courseAccess.roleOf(identity, scope), 'admin')) return true
+    return isRoleAtLeast(await this.#host.runtime.access.roleOf(identity, scope), 'admin')
   }
 
   async mayStudy(identity: Identity): Promise<boolean> {
@@ -127,14 +133,17 @@ export class Registry implements Teaching {
     return isRoleAtLeast(courseRole, 'viewer') || this.isTeacher(identity)
   }
 
-  /** The seat is taken before anything is awaited, so that students who join at the same moment cannot overfill the class. */
+  /**
+   * Returns the student's seat, creating it if needed. The seat is reserved before the first `await`, so that students
+   * who join at the same moment can't overfill the class.
+   */
   async enroll(student: NewStudent): Promise<Seat | 'class-full'> {
     const existingSeat = this.seatOf(student.identity)
     if (existingSeat) return existingSeat
 
-    // A list can take all places, and its teacher still wants to try a lesson.
-    const needsPlace = student.identity !== teacherIdentity || !hasClassList(this.students())
-    if (needsPlace && this.#seats.size >= this.size) return 'class-full'
+    // A class list can fill every seat, so let its teacher join anyway to try out a lesson.
+    const countsTowardLimit = student.identity !== teacherIdentity || !hasClassList(this.students())
+    if (countsTowardLimit && this.#seats.size >= this.size) return 'class-full'
 
     const record = createRecord(student)
     const seat = new Seat(this.#host, this.#files, record)
@@ -145,7 +154,10 @@ export class Registry implements Teaching {
     return seat
   }
 
-  /** The record changes before anything is awaited, so that only one of two who join at the same moment gets the place. */
+  /**
+   * Records that a student from the class list has joined. The record is updated before the first `await`, so that if
+   * two users claim it at the same moment, only one succeeds.
+   */
   async noteFirstJoin(record: StudentRecord, joined: Pick<NewStudent, 'personalPin' | 'chatLanguage'>): Promise<void> {
     Object.assign(record, joined)
     await this.seatOf(record.identity)?.queue.run(() => this.#files.saveRecord(record))
@@ -171,12 +183,14 @@ export class Registry implements Teaching {
     await queueRedis.srem(this.#enrolledKey, identity)
   }
 
+  /** Posts the teacher's announcement to every student, and returns the number of students. */
   async announce(text: string, act: TeacherAct): Promise<number> {
     const students = this.students()
     await requestEach(students, (student) => this.#postForTeacher(student, announcementCard(text), act))
     return students.length
   }
 
+  /** Cuts or restores a node in every student's cluster, and notifies the affected students. */
   async switchAll(change: ClassSwitch, act: TeacherAct): Promise<SwitchResult> {
     let changedCount = 0
     const leftOutNames: string[] = []
@@ -197,7 +211,7 @@ export class Registry implements Teaching {
     if (isBeingGraded(record.progress)) return 'left-out'
 
     return seat.use(async (lab) => {
-      // A line that was waiting before this change may have begun a challenge.
+      // Check again, because a command that was queued before this change may have started a challenge.
       if (isBeingGraded(record.progress)) return 'left-out'
 
       lab.student.cluster.change({ kind: `${verb}-${what}`, node })
@@ -209,7 +223,10 @@ export class Registry implements Teaching {
     })
   }
 
-  /** The card does not pass through the student's lab, so it starts no cluster, and its commands do not count as hints. */
+  /**
+   * Posts a message from the teacher. It bypasses the student's lab, so it doesn't start their cluster and the commands
+   * in it don't count as hints.
+   */
   async #postForTeacher(student: StudentRecord, write: TeacherCard, { teacher, once }: TeacherAct): Promise<void> {
     const { outbox, access } = this.#host.runtime
     const { identity } = student
@@ -226,7 +243,10 @@ export class Registry implements Teaching {
     })
   }
 
-  /** Notes the nodes that are back after a `class cut`. The record is saved with its next change, or when the lab stops. */
+  /**
+   * Updates the students' records with the nodes that are back after a `class cut`. A record is saved with its next
+   * change, or when the student's lab stops.
+   */
   #noteRecoveries(): void {
     for (const { record, runningLab } of this.#seats.values()) {
       const { classCut } = record
@@ -237,7 +257,10 @@ export class Registry implements Teaching {
     }
   }
 
-  /** One student's failure is logged and stops nobody else. Returns the names of those for whom `work` has failed. */
+  /**
+   * Runs `work` for every student, and returns the names of those for whom it failed. A failure is logged and doesn't
+   * affect the others.
+   */
   async #forEachSeat(work: (seat: Seat) => Promise<void>): Promise<string[]> {
     const failedNames: string[] = []
     await requestEach([...this.#seats.values()], (seat) =>
