@@ -1,9 +1,10 @@
 /**
- * Decides for each line and click whether it is about the installation's clusters or a student's.
+ * Routes each chat message and click either to the real clusters or to a student's simulated cluster.
  *
- * One bot can serve real clusters and the course, and `vm stop web` looks the same for both. So the place decides: a
- * course channel and the direct messages of an enrolled student are practice, except in the thread of a real alert. For
- * a click, the card decides. What belongs to the class goes to its own inbox, and everything else to the commands.
+ * One bot can serve both real clusters and the course, and `vm stop web` looks the same in either case. So we go by
+ * where it was typed: a course channel or an enrolled student's direct messages mean practice, except in the thread of
+ * a real alert. For a click, we go by the chat message (card) that has the button. Class events are forwarded to the
+ * class's own inbox queue, and everything else is dispatched as a normal command.
  */
 
 import { originalCard } from '../../core/cards/card-keys.ts'
@@ -28,23 +29,23 @@ import { Registry } from './registry.ts'
 
 declare module '../../core/services.ts' {
   interface Services {
-    /** The installation offers the course, so greetings and help lead to it. */
+    /** Whether the installation offers the course, in which case greetings and help mention it. */
     hasCourse?: boolean
-    /** It exists only where the course is switched on. */
+    /** The teacher's controls for the class. Only set if the course is enabled. */
     teaching?: Teaching
-    /** Only the services of a student's lab have it. Their jobs, incidents and drills are that student's own. */
+    /** Only set in a student's lab, where the job, incident and drill services are also that student's own. */
     student?: Student
   }
 }
 
 export interface Router {
-  /** Absent while the course is switched off. */
+  /** The class's students. `undefined` if the course is disabled. */
   registry?: Registry
   handleLine(typed: TypedLine): Promise<void>
   click(clicked: Click): Promise<void>
-  /** Whether what this person types in this place must stay away from the installation's clusters. */
+  /** Returns whether this user's input in this channel is practice, and so must not reach the real clusters. */
   isPractice(speaker: LineOrigin): Promise<boolean>
-  /** Finds the services of a student's cluster, if this process runs it. */
+  /** Returns the services for a student's cluster, or `undefined` if this process doesn't host that student. */
   servicesOf(student: Identity): Promise<DispatchServices | undefined>
   close(): Promise<void>
 }
@@ -68,7 +69,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
     return !isInThreadOfRealAlert
   }
 
-  /** `quorum class` has no cluster but those of its students. */
+  /** Returns whether the command needs a cluster although there is no real one, as in `quorum class`. */
   function needsMissingCluster(line: string): boolean {
     if (services.clusterNames.length > 0) return false
     const entry = guessCommand(line, services.catalogue)
@@ -78,12 +79,13 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   const isClassLine = (line: string): boolean =>
     courseGroups.includes(findCommandGroup(line, services)) || needsMissingCluster(line)
 
+  /** Returns whether the card is waiting for the user to answer or confirm a `class` command. */
   async function isClassQuestion(card: string): Promise<boolean> {
     const pending = await services.pendingOrders.find(originalCard(card))
     return pending?.order.path.startsWith('class ') === true
   }
 
-  /** Takes a typed "yes" or "no" to a question of a `class` command as a click, because only the class can carry it out. */
+  /** Converts a typed "yes" or "no" for a pending `class` command into a click, since only the class can handle it. */
   async function findClassDecision(typed: TypedLine): Promise<Click | undefined> {
     const answer = await findTypedAnswer(typed, services)
     return answer && (await isClassQuestion(answer.click.card)) ? answer.click : undefined
@@ -100,7 +102,9 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
       if (decision) await classInbox.clicked(decision)
       else await dispatch.handleLine(typed)
     },
-    /** The card decides, not the place: a real alert in a student's direct messages keeps its real buttons. */
+    /**
+     * Routes by the card rather than the channel, so that a real alert in a student's direct messages keeps working.
+     */
     async click(clicked): Promise<void> {
       const card = await services.outbox.find(clicked.card)
       if (card?.student !== undefined) return classInbox.clicked(clicked)
@@ -119,7 +123,10 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   }
 }
 
-/** The cards and channels of a course that has ended must not begin to act on a real cluster. */
+/**
+ * Returns the router for when the course is disabled. It rejects input from leftover course channels and cards, which
+ * must not start acting on a real cluster.
+ */
 function withoutCourse(services: DispatchServices): Router {
   const dispatch = new Dispatch(services)
   const isOwnChannel = ({ identity, target }: LineOrigin): boolean =>

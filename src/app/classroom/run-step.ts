@@ -1,9 +1,9 @@
 /**
- * Carries out what lessons and students do to a simulated cluster and its hardware.
+ * Applies the changes that lessons and students make to a simulated cluster and its hardware.
  *
- * A lesson lists the steps that lead to its starting state, such as creating a VM and then filling a storage. API calls
- * go through the simulator's own routes, so a lesson is refused what a user would be refused. Faults that no API
- * causes, such as a pulled disk, change the model directly.
+ * A lesson lists the steps that produce its starting state, such as creating a VM and then filling up a storage. API
+ * calls go through the simulator's normal routes, so a lesson can't do anything that Proxmox would reject from a user.
+ * Faults that no API call can cause, such as a pulled disk, modify the simulator's model directly.
  */
 import type {
   ApiCall,
@@ -55,6 +55,7 @@ function bootFromUsb({ hardware }: SimNode): void {
   hardware.disks[0] = { ...hardware.disks[0]!, type: 'usb', model: 'USB Flash Drive', wearout: 'N/A' }
 }
 
+/** Adds a backup file that takes up all of the storage's free space. */
 function fillWithBackup(cluster: SimCluster, { node: nodeName, storage, vmid, notes }: BulkyBackup): void {
   const node = requireNode(cluster, nodeName)
   const entry = node.config.storages.get(storage)
@@ -67,8 +68,10 @@ function fillWithBackup(cluster: SimCluster, { node: nodeName, storage, vmid, no
   backing.volumes.push({ name, content: 'backup', format: 'vma', size: getFreeBytes(backing), vmid, notes, ctime })
 }
 
+/** Makes an API call as root and waits for the cluster to settle. Throws if the call's task failed. */
 async function callAsRoot(cluster: SimCluster, { method, path, params }: ApiCall): Promise<void> {
   const api = { sim: cluster, schema: loadSchema(cluster.pve.version), routes: allRoutes() }
+  // Send a `/nodes/NAME/…` request to that node, and any other request to pve1.
   const node = requireNode(cluster, /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? 'pve1')
 
   const formParams = Object.fromEntries(Object.entries(params).map(([name, value]) => [name, String(value)]))
@@ -90,11 +93,15 @@ const hardwareChanges = {
   'insert-disk': insertEmptyDisk,
 }
 
+/** Returns the hardware state that a student can change: power, network, and whether a disk is pulled. */
 export function switchesOf({ name, power, network, hardware: { pulledDisks = [] } }: SimNode): NodeSwitches {
   return { name, power, network, hasPulledDisk: pulledDisks.length > 0 }
 }
 
-/** At most one disk of a node is out, and one in use is chosen first. The first disk holds the system and stays. */
+/**
+ * Pulls a data disk, preferring one that is in use, unless the node already has a disk pulled. The first disk holds the
+ * operating system and is never pulled.
+ */
 function pullDataDisk(cluster: SimCluster, node: SimNode): void {
   if (switchesOf(node).hasPulledDisk) return
 
@@ -107,7 +114,7 @@ function reinsertDisks(cluster: SimCluster, node: SimNode): void {
   for (const { devpath } of [...(node.hardware.pulledDisks ?? [])]) reinsertDisk(cluster, node, devpath)
 }
 
-/** A disk that was pulled out is thrown away. */
+/** Inserts a new, empty disk into the first free slot. Any pulled disk is discarded. */
 function insertEmptyDisk(cluster: SimCluster, node: SimNode): void {
   const { hardware } = node
   hardware.pulledDisks = []

@@ -1,8 +1,9 @@
 /**
- * A student's place in the class, which starts their lab when it is needed and stops it after half an hour without use.
+ * A student's place in the class. It starts the student's lab (a simulated cluster with its own Quorum) on demand, and
+ * stops it after half an hour without use.
  *
- * A student can send lines from several tabs at once, while the teacher changes their cluster or a timer saves it. All
- * of these go through one queue, so that the lab does one thing at a time.
+ * A student can send commands from several tabs at once, while the teacher is changing their cluster or a timer is
+ * saving it. All of this goes through one queue, so the lab only does one thing at a time.
  */
 import { steadyNow } from '../../core/time.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
@@ -13,8 +14,8 @@ import type { StudentLab } from './student-lab.ts'
 const stopAfterIdleMs = 30 * 60_000
 
 /**
- * Only a few labs start at a time, so that answers get through while a whole class changes its lesson. One at a time would be
- * too few: a start needs hundreds of turns of the event loop, and in each it waits for all other work.
+ * Limits lab starts to three at a time, so that replies still get through while a whole class switches lessons. One at
+ * a time would be too slow: a start takes hundreds of event loop turns, and waits for all other work in each of them.
  */
 const labStarts = [new SerialQueue(), new SerialQueue(), new SerialQueue()]
 
@@ -36,31 +37,34 @@ export class Seat {
     this.record = record
   }
 
-  /** The lab, if it runs. Reading this neither starts it nor counts as use. */
+  /** The lab, or `undefined` if it isn't running. Reading this doesn't start the lab or count as using it. */
   get runningLab(): StudentLab | undefined {
     return this.#lab
   }
 
-  /** Runs `work` after all that was asked for before. */
+  /** Queues `work` to run with the lab, starting the lab first if necessary. */
   use<T>(work: (lab: StudentLab) => Promise<T> | T): Promise<T> {
     this.#usedAtMs = steadyNow()
     return this.queue.run(async () => {
       if (this.#isClosed) throw new Error('the student has been removed, or the class has ended')
 
       const result = await work(await this.#currentLab())
-      // After a reset, the new cluster is prepared while the student reads the answer.
+      // If `work` reset the cluster, prepare the new one now, while the student is reading the reply.
       await this.#currentLab()
       return result
     })
   }
 
-  /** Returns the lab without waiting for running commands, as the page, forms and completion need it. */
+  /**
+   * Returns the lab, skipping the queue if it is running. The web page, forms and autocompletion can't wait for
+   * commands.
+   */
   async open(): Promise<StudentLab> {
     this.#usedAtMs = steadyNow()
     return this.#lab && !this.#lab.isReplaced ? this.#lab : this.use((lab) => lab)
   }
 
-  /** Saves a running cluster, and stops one that nobody has used for a while. */
+  /** Stops the lab if it hasn't been used for a while, and otherwise saves its cluster if that is idle. */
   async maintain(nowMs: number): Promise<void> {
     let saving: Promise<void> | undefined
     await this.queue.run(async () => {
@@ -68,7 +72,7 @@ export class Seat {
       else saving = this.#lab?.saveIfIdle()
     })
 
-    // The disk is awaited outside the queue, so that the student's next line does not wait for it.
+    // Await the disk write outside the queue, so that it doesn't delay the student's next command.
     await saving
   }
 
@@ -87,10 +91,11 @@ export class Seat {
     await deleteInstallation(this.#host, this.record.clusterId)
   }
 
+  /** Returns the running lab, first starting one if there is none or its cluster has been reset. */
   async #currentLab(): Promise<StudentLab> {
     if (this.#lab?.isReplaced) await this.#stop()
 
-    // The simulator is loaded with the first student.
+    // Import this lazily, so that the simulator is only loaded once a student needs it.
     const { StudentLab } = await import('./student-lab.ts')
     this.#lab ??= await shortestQueue(labStarts).run(() => StudentLab.start(this.#host, this.#files, this.record))
     return this.#lab

@@ -1,11 +1,12 @@
+/** Starts a student's simulated cluster and runs the steps that set up a lesson's starting state. */
 import type { StartingState } from '../../features/course/classroom/starting-state.ts'
 import { createSharedSimOptions } from '../../simulator/side-by-side.ts'
 import { type RunningSim, startSim } from '../../simulator/sim.ts'
 import { runStartingStep } from './run-step.ts'
 
-/** A step of a starting state could not be carried out. The message is that of `cause`, such as the refusal of Proxmox. */
+/** Thrown when a setup step fails. Its message is that of `cause`, such as the error from the simulated Proxmox API. */
 export class StepFailed extends Error {
-  /** The place of the step in `steps`, from 0. */
+  /** The index of the failed step in `steps`. */
   readonly stepIndex: number
 
   constructor(stepIndex: number, cause: unknown) {
@@ -14,7 +15,10 @@ export class StepFailed extends Error {
   }
 }
 
-/** Starts a simulated cluster on free ports, in the state with which a lesson begins. @throws StepFailed */
+/**
+ * Starts a simulated cluster on free ports and brings it into the given starting state.
+ * @throws StepFailed
+ */
 export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
   const sim = await startSim({ ...(await createSharedSimOptions()), scenario, grant: 'setup-with-screens' })
 

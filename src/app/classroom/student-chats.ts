@@ -1,8 +1,8 @@
 /**
- * Keeps the chats of the students, for their teachers to read.
+ * Records the students' chats so that their teachers can read them.
  *
- * In the web chat, a student's channel already is that record. Quorum cannot read direct messages back from Slack or
- * Discord, so it copies the lines and cards of the course, and nothing else, into such a channel.
+ * In the web chat, the student's channel already is that record. Quorum can't read direct messages back from Slack or
+ * Discord, so for those we copy the course's commands and replies, and nothing else, into a web channel.
  */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
@@ -27,7 +27,10 @@ export class StudentChats {
     this.#log = new ChannelLog(requestRedis, subscriber, prefix, recordCrypto, now)
   }
 
-  /** Buttons and forms are left out, so that nothing in the result acts for the student. */
+  /**
+   * Returns the student's messages after sequence number `seq`. Buttons and forms are removed, so that the reader can't
+   * act on the student's behalf.
+   */
   async read(student: Identity, seq: number): Promise<ListedMessage[]> {
     const messages = await this.#log.after(courseChannelOf(student), seq)
     return messages.map(({ onlyTo: _onlyTo, message: { actions: _actions, form: _form, ...message }, ...listed }) => ({
@@ -36,7 +39,7 @@ export class StudentChats {
     }))
   }
 
-  /** Before the first line is copied, the student learns that teachers can read it. */
+  /** Copies what a student typed in Slack or Discord. The first time, also tells them that teachers can read it. */
   async copyLine(student: StudentRecord, { event, text }: TypedLine): Promise<void> {
     const { identity } = student
     if (identity.startsWith('web:')) return
@@ -54,7 +57,7 @@ export class StudentChats {
     await this.#log.write(channel, { id: `m-${recordCrypto.name(event)}`, author: identity, message })
   }
 
-  /** Copies the cards of the course as the sender shows them. */
+  /** Wraps a Slack or Discord sender so that it also copies every message that it posts or edits for a student. */
   follow(sender: ChatSender): ChatSender {
     if (sender.platform === 'web') return sender
 

@@ -1,11 +1,11 @@
 /**
- * A student's simulated cluster and the installation of Quorum that manages it, while they run.
+ * A student's running lab: their simulated cluster and the Quorum installation that manages it.
  *
- * The student's record names their cluster by an id. A reset, as at the start of a lesson, only writes a new id and
- * starting state to the record. `Seat` then sees `isReplaced`, discards this lab and starts another. So the command
- * that asked for the reset can still finish and answer.
+ * The student's record refers to the cluster by an ID. A reset, such as at the start of a lesson, only writes a new ID
+ * and starting state to the record. `Seat` then sees `isReplaced`, discards this lab and starts a new one. That way the
+ * command that requested the reset can still finish and reply.
  *
- * A cluster is saved to a file only while it is idle. After a crash the student gets the last saved cluster, or the
+ * A cluster is only saved to a file while it is idle. After a crash, the student gets the last saved cluster, or the
  * lesson's starting state if there is none.
  */
 
@@ -41,7 +41,7 @@ import { StepFailed, startSimulation } from './simulation.ts'
 
 const maxKeptChanges = 100
 
-/** These commands change the simulated hardware. The other `learn` commands only lead through the course. */
+/** The `learn` commands that change the simulated hardware. The other `learn` commands only navigate the course. */
 const hardwareCommands = ['learn cut', 'learn restore']
 
 export class StudentLab {
@@ -54,7 +54,7 @@ export class StudentLab {
   #lastLineAtMs = steadyNow()
   #sim!: RunningSim
   #installation!: StudentInstallation
-  /** The cluster that runs. After a reset the record names another one. */
+  /** The ID of the running cluster. After a reset, it differs from the ID in the record. */
   #clusterId!: string
 
   private constructor(host: Host, files: StudentFiles, record: StudentRecord) {
@@ -64,14 +64,14 @@ export class StudentLab {
     this.#outbox = new StudentOutbox(
       record,
       host.runtime,
-      // A notice about a damaged cluster is sent before any runs.
+      // `#sim` isn't set yet when we send the notice that a saved cluster is corrupt.
       (message) => (this.#sim ? withClusterIdentity(message, this.#sim) : message),
     )
     this.student = this.#createStudent()
   }
 
   static async start(host: Host, files: StudentFiles, record: StudentRecord): Promise<StudentLab> {
-    // The tight limit of `limitGarbage` would make a class collect its whole heap every few seconds.
+    // Relax the limit set by `limitGarbage`, which would make a class run a full garbage collection every few seconds.
     setFlagsFromString('--heap-growing-percent=100')
 
     const lab = new StudentLab(host, files, record)
@@ -97,6 +97,7 @@ export class StudentLab {
     return this.#sim
   }
 
+  /** Whether the cluster has been reset, which makes this lab obsolete. */
   get isReplaced(): boolean {
     return this.#clusterId !== this.#record.clusterId
   }
@@ -131,11 +132,12 @@ export class StudentLab {
     setLanguage: (_identity, chosenLanguage) => this.#update({ chosenLanguage }),
   }
 
-  /** Handles a line or a click of the student. */
+  /** Runs `work` for a student's message or click, and keeps track of the student's language and active time. */
   async handle(chatLanguage: Language, work: (services: DispatchServices) => Promise<void>): Promise<void> {
     if (chatLanguage !== this.#record.chatLanguage) await this.#update({ chatLanguage })
 
-    // The time is written with the next change of the record, so that a line that only reads costs no write.
+    // Only update the active time in memory. It is saved with the record's next change, so read-only commands cause no
+    // write.
     const nowMs = steadyNow()
     this.#record.progress = addActiveTime(this.#record.progress, (nowMs - this.#lastLineAtMs) / 1000)
     this.#lastLineAtMs = nowMs
@@ -145,13 +147,17 @@ export class StudentLab {
     const hasLanguageChanged = this.#installation.language !== this.#language
     if (this.isReplaced || !hasLanguageChanged) return
 
-    // A worker reads the language of incidents when it starts. Its jobs go on afterwards.
+    // Restart the installation, because the worker only reads the language for incidents at startup. Its jobs resume
+    // afterwards.
     await this.#installation.stopWorker()
     await this.#installation.close()
     await this.#startInstallation()
   }
 
-  /** Saves the cluster as it is at the call. Other calls may follow before the file is written. */
+  /**
+   * Saves a snapshot of the cluster, unless it is busy. The snapshot is taken immediately, so it is safe to use the lab
+   * while the file is being written.
+   */
   async saveIfIdle(): Promise<void> {
     if (!isIdle(this.#sim.cluster)) return
 
@@ -159,7 +165,10 @@ export class StudentLab {
     await this.#clusterWrites.run(() => this.#files.saveCluster(this.#clusterId, bytes))
   }
 
-  /** Running tasks are brought to their end first. Their jobs find the results at the next start. */
+  /**
+   * Saves and stops the lab. Running Proxmox tasks are finished first, and their jobs pick up the results on the next
+   * start.
+   */
   async stop(): Promise<void> {
     try {
       await this.#installation.stopWorker()
@@ -171,7 +180,7 @@ export class StudentLab {
     }
   }
 
-  /** Stops a cluster that has been replaced, and deletes all that is stored about it. */
+  /** Stops a cluster that has been replaced, and deletes everything stored about it. */
   async discard(): Promise<void> {
     try {
       await this.#installation.stopWorker()
@@ -184,7 +193,7 @@ export class StudentLab {
       await deleteInstallation(this.#host, this.#clusterId)
       await this.#files.deleteCluster(this.#clusterId)
     } catch (error) {
-      // The new cluster has another id, so what is left of this one must not hold up the student.
+      // Only log this. The new cluster has a different ID, so leftovers from this one don't need to block the student.
       this.#host.runtime.log.warn(
         { clusterId: this.#clusterId, err: error },
         'a replaced practice cluster was not deleted',
@@ -192,7 +201,8 @@ export class StudentLab {
     }
   }
 
-  async #keepChange({ path, line }: Order, { kind, title, explain }: ChangePlan): Promise<void> {
+  /** Adds a command to the record's list of the student's most recent changes to the cluster. */
+  async #recordChange({ path, line }: Order, { kind, title, explain }: ChangePlan): Promise<void> {
     if (kind === 'act' && !hardwareCommands.includes(path)) return
 
     const { changes = [] } = this.#record
@@ -200,7 +210,7 @@ export class StudentLab {
   }
 
   async #close(): Promise<void> {
-    // A file that is still being written would come back after it has been deleted.
+    // Wait for pending writes, or one could recreate the file after it has been deleted.
     await this.#clusterWrites.run(async () => {})
     await this.#installation.close()
     await this.#outbox.close()
@@ -212,6 +222,7 @@ export class StudentLab {
     Object.assign(this.#record, change)
   }
 
+  /** Restores the saved cluster, or builds a new one if there is none or it is corrupt. */
   async #loadCluster(): Promise<RunningSim> {
     const { clusterId } = this.#record
     try {
@@ -220,19 +231,23 @@ export class StudentLab {
       const { code, syscall, message } = error as NodeJS.ErrnoException
       if (code === 'ENOENT') return this.#buildCluster()
 
-      // A machine that is out of ports or open files says nothing about the saved cluster.
+      // A system error, such as running out of ports or file descriptors, doesn't mean that the saved cluster is
+      // corrupt.
       if (syscall) throw error
       this.#host.runtime.log.warn({ clusterId, error: message }, 'a saved practice cluster cannot be read')
     }
 
-    // The saved cluster is damaged, so the student is told and gets a new one.
+    // The saved cluster is corrupt, so tell the student and build a new one.
     await this.#notify('cluster-lost', `lost-${clusterId}`)
     await this.#update({ clusterId: newClusterId() })
     await deleteInstallation(this.#host, clusterId)
     return this.#buildCluster()
   }
 
-  /** A lesson that cannot be prepared must not lock the student out, who needs a cluster even to leave that lesson. */
+  /**
+   * Builds the lesson's starting state. If that fails, falls back to a plain cluster, because the student needs a
+   * cluster even to leave the lesson.
+   */
   async #buildCluster(): Promise<RunningSim> {
     const { clusterId, startingState, progress } = this.#record
     try {
@@ -265,7 +280,7 @@ export class StudentLab {
         student: this.student,
         preferences: this.#preferences,
         amendPlan: (plan, order, command) => withPrice(plan, order, command, this.student),
-        observeChange: (order, plan) => this.#keepChange(order, plan),
+        observeChange: (order, plan) => this.#recordChange(order, plan),
       },
     })
   }

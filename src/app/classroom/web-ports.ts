@@ -1,8 +1,8 @@
 /**
- * Adds the course to the functions (ports) through which the web chat reaches the bot: a private channel for each
- * student, the panel of their simulated cluster, and the teacher's roster and gradebook.
+ * Adds the course to the functions (`WebPorts`) through which the web chat talks to the bot: a private channel for each
+ * student, the panel for their simulated cluster, and the teacher's roster and gradebook.
  *
- * Only the bot that hosts the class has the students in memory. Any other answers requests for these with
+ * Only the bot that hosts the class has the students in memory. Other bots respond to these requests with the error
  * `class-elsewhere`.
  */
 import { ApiFault } from '../../chat/web/api-fault.ts'
@@ -27,15 +27,15 @@ import { admit, type ClassKeys, teacherIdentity } from './admission.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
 
-/** The teacher's page sends its commands to this channel. */
+/** The channel that the teacher's page sends its commands to. */
 const teachersChannel = 'class'
 
 const isOwnChannel = (identity: string, channel: string): boolean => conversationOf(identity) === `web:${channel}`
 const isPrivate = (channel: string): boolean => isCourseChannel(`web:${channel}`)
 
 /**
- * Adds the course to the web chat. A student's channel is in no list, and nobody else reads or writes there, whatever their role.
- * Only teachers list and read the teachers' channel.
+ * Adds the course to the web chat. A student's channel is never listed, and nobody else can read or write it, whatever
+ * their role. Only teachers can list and read the teachers' channel.
  */
 export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
   return {
@@ -66,7 +66,7 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
   }
 }
 
-/** The web chat of `quorum class`: people join with a PIN, and students have no channel but their own. */
+/** Adds the course for `quorum class`, where users join with a PIN and students can only write in their own channel. */
 export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys): WebPorts {
   const coursePorts = withCourse(ports, registry)
   return {

@@ -1,4 +1,6 @@
-/** The options with which `quorum setup` and `quorum check` trust a node and log in. */
+/**
+ * Defines the options that `quorum setup` and `quorum check` share for trusting a node's certificate and logging in.
+ */
 import { type Command, Option } from 'commander'
 import { languageOption } from './terminal-language.ts'
 
@@ -6,7 +8,7 @@ const help = `
 In a terminal, whatever the options leave open is asked. Give secrets by their
 variables: other users of this machine can see the options of a process.`
 
-/** Options that are added next join the group "Proxmox". */
+/** Adds the shared options. Any options added afterwards also appear in the "Proxmox" group of the help. */
 export const addAccessOptions = (command: Command, userDescription: string): Command =>
   command
     .addOption(languageOption())

@@ -1,7 +1,9 @@
 /**
- * `quorum audit` verifies, lists and exports the audit trail, the signed record of who ordered what.
+ * The `quorum audit` command, which verifies, lists and exports the audit trail (the signed record of who requested
+ * what).
  *
- * It needs no running bot. Anyone who can read the installation's key may read the whole trail here, without a role.
+ * It doesn't need a running bot, and it doesn't check roles. Anyone who can read the installation's key can read the
+ * whole trail.
  */
 
 import type { Command } from 'commander'
@@ -69,7 +71,7 @@ async function verify({ trail }: Audit, heads: string[]): Promise<void> {
   if (verdict.faults.length > 0) process.exitCode = 1
 }
 
-/** Number, time, who, event, details and result. */
+/** Formats an entry as its number, time, user, event, details and result, or as `MODIFIED` if it fails verification. */
 function toLine({ seq, record }: ReadEntry): string {
   if (!record) return `${seq}  MODIFIED`
   const { at, who, kind, result } = record

@@ -1,8 +1,9 @@
 /**
- * `quorum backup` saves Quorum's own data, not that of guests: its entries in Redis and its files in the data folder.
+ * The `quorum backup` command, which saves Quorum's own data (not the guests'): its Redis entries and its files in the
+ * data folder.
  *
- * The data is signed with the installation's key and is useless without it. So the command first checks that the key at
- * hand fits the data, and says afterwards where that key is. It never overwrites a file.
+ * The data is signed with the installation's key and is useless without it. So the command first checks that the
+ * available key matches the data, and afterwards tells the user where that key is. It never overwrites a file.
  */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -71,8 +72,8 @@ async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, lan
   if (existsSync(path)) throw new CliError(interpolate(strings.exists, { path }))
 
   await refuseNewerFormat(redis, prefix)
-  const keyPlace = locateKey({ dataDir })
-  if (keyPlace.kind === 'none') throw new CliError(interpolate(strings.otherKey, { dataDir }))
+  const keyLocation = locateKey({ dataDir })
+  if (keyLocation.kind === 'none') throw new CliError(interpolate(strings.otherKey, { dataDir }))
   const key = loadKey({ dataDir })
   if ((await checkKeyFit({ redis, prefix, key })) === 'other-key')
     throw new CliError(interpolate(strings.otherKey, { dataDir }))
@@ -92,6 +93,6 @@ async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, lan
       fileCount: backup.files.length,
     }),
   )
-  console.log(withKey ? strings.withKey : interpolate(strings.withoutKey, { place: keyPlace.file ?? 'QUORUM_KEY' }))
+  console.log(withKey ? strings.withKey : interpolate(strings.withoutKey, { place: keyLocation.file ?? 'QUORUM_KEY' }))
   console.log(strings.settings)
 }

@@ -1,3 +1,4 @@
+/** The `quorum bot` command, which runs the bot process until it receives a signal to stop. */
 import type { Command } from 'commander'
 import { addRequireKeyOption, loadSettings } from './load-settings.ts'
 import { runUntilSignal } from './run-until-signal.ts'

@@ -1,6 +1,8 @@
 /**
- * `quorum check ADDRESS` looks at a cluster once, before anything is installed. It needs no Redis, chat or file, and sends
- * nothing but reads and the login. The report goes to standard output; questions, progress and errors go to standard error.
+ * The `quorum check ADDRESS` command, which inspects a cluster once, before Quorum is installed. It needs no Redis,
+ * chat or configuration file, and only sends the login and read requests.
+ *
+ * The report goes to stdout, while prompts, progress and errors go to stderr.
  */
 import type { Command } from 'commander'
 import { exitCodes } from '../check/result.ts'
@@ -17,7 +19,7 @@ export function configure(command: Command): void {
   addAccessOptions(command, 'who logs in')
     .option('--node <address>', 'another way to give the address')
     .addHelpText('after', help)
-    // Commander ends with 1 after a mistyped option, which here means findings.
+    // Commander exits with 1 for a mistyped option, but for this command 1 means "there are findings".
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodes.failed))
     .action(async (address: string | undefined, flags: CheckFlags & { node?: string }) => {
       limitGarbage()
@@ -25,6 +27,8 @@ export function configure(command: Command): void {
     })
 }
 
-/** `--fingerprint` takes several values, so it also takes an address that is typed after it. */
+/**
+ * Recovers the address from `--fingerprint AB:CD… ADDRESS`, where the variadic option swallows it as a second value.
+ */
 const findAddressAfterFingerprint = ({ fingerprint = [] }: CheckFlags): string | undefined =>
   fingerprint.slice(1).at(-1)

@@ -1,6 +1,6 @@
 /**
- * Prepares the students of `quorum class` before it opens: reads the class list, merges it with those that the class has,
- * and tells the teacher what needs their attention.
+ * Prepares the student records before `quorum class` opens. It reads the teacher's class list, merges it with the
+ * students that are already stored, and prints anything that needs the teacher's attention.
  */
 import { classSizes } from '../../config/schema.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
@@ -55,12 +55,15 @@ export interface ClassList {
 }
 
 interface Options {
-  /** As the teacher has given it. */
+  /** The `--size` option, if the teacher gave one. */
   size?: number
   language: Language
 }
 
-/** @throws CliError with the line and the cause */
+/**
+ * Reads a class list from a file.
+ * @throws CliError if the file is invalid (with the line and the cause), or has more students than `size`
+ */
 export function readList(file: string, { size, language }: Options): ClassList {
   const entries = explainFault(file, language, () => readClassList(file))
   if (size !== undefined && size < entries.length)
@@ -76,9 +79,9 @@ export function printList({ entries }: ClassList, language: Language): void {
 }
 
 /**
- * Stores the list in the class, if one is given. No bot may be running on the folder.
- * @returns the size of the class
- * @throws CliError before anything is stored, if the list contradicts the class
+ * Merges the class list, if there is one, into the stored students. No bot may be running on this folder.
+ * @returns the number of places in the class
+ * @throws CliError if the list conflicts with the stored students, in which case nothing is saved
  */
 export async function prepareStudents(
   folder: string,
@@ -137,6 +140,7 @@ const joinNames = (people: readonly { name: string }[]): string => people.map(({
 
 const describeListing = (listing: Listing): string => [listing.name, ...listIdentifiers(listing)].join(' · ')
 
+/** Runs `read`, converting a problem in the class list to an error message in the teacher's language. */
 function explainFault<Result>(file: string, language: Language, read: () => Result): Result {
   try {
     return read()

@@ -1,8 +1,9 @@
 /**
- * `quorum class` teaches the course from one machine, such as a teacher's laptop, without Proxmox or a configuration.
+ * The `quorum class` command, which runs the course from a single machine such as a teacher's laptop, without Proxmox
+ * or a configuration file.
  *
- * It serves the web chat on this machine's address in the network of the room, and prints the link and PIN for students
- * and the teacher's link. The class has its own Redis and its own folder below the data folder.
+ * It serves the web chat on this machine's address in the classroom network, and prints the students' link and PIN and
+ * the teacher's link. The class has its own Redis server and its own subfolder of the data folder.
  */
 import { mkdirSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
@@ -98,7 +99,7 @@ export function configure(command: Command): void {
     .action((options: Options) => (options.check ? checkFiles(options) : runClass(options)))
 }
 
-/** Loads the lessons, and prints the faults and the titles of the teacher's own. */
+/** Loads the lessons, and prints any problems and the titles of the teacher's own lessons. */
 async function loadAndReport({ lessons: folder, language }: Options): Promise<LoadedLessons> {
   const { describeFileFault, loadLessons } = await import('../classroom/load-lessons.ts')
   const { lessons, faults, warnings } = await loadLessons(folder)
@@ -136,15 +137,16 @@ async function runClass(options: Options): Promise<void> {
   const dataDir = join(shell.dataDir, 'class')
   mkdirSync(dataDir, { recursive: true, mode: 0o700 })
 
-  // REDIS_URL may be that of a real installation, so a class always has its own server.
+  // Always start a separate Redis server, because `REDIS_URL` may point to a real installation.
   const [redis, { startClass }, { closeExamOfNewClass, readExamState }] = await Promise.all([
     superviseRedis(dataDir, console.error),
     import('../bot/class.ts'),
     import('../classroom/class-exam.ts'),
   ])
 
-  // Only one process gets the Redis of a folder, so no running class has its files changed here.
-  // A program that starts a class without a terminal has nobody who would open the exam.
+  // It is now safe to change the files. Only one process can own a folder's Redis, so no other class is running here.
+  //
+  // Don't close the exam if a script started the class without a terminal or class list, since nobody would open it.
   if (list || (process.stdin.isTTY && process.stdout.isTTY)) closeExamOfNewClass(dataDir)
   const size = await prepareStudents(dataDir, { ...options, list, lessons })
 
@@ -169,7 +171,10 @@ async function runClass(options: Options): Promise<void> {
   console.log(strings.exam[readExamState(dataDir)])
 }
 
-/** The likeliest first: Wi-Fi and Ethernet, then bridges of containers, VPNs and self-assigned addresses, then loopback. */
+/**
+ * Returns this machine's IPv4 addresses, most likely first: Wi-Fi and Ethernet, then container bridges, VPNs and
+ * self-assigned addresses, then loopback.
+ */
 function listLocalAddresses(): string[] {
   const interfaces = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>
     entries.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => ({ name, address })),

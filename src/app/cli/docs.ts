@@ -1,3 +1,4 @@
+/** The `quorum docs` command, which regenerates the reference pages in docs/. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
@@ -16,7 +17,7 @@ export function configure(command: Command): void {
   })
 }
 
-/** The generated pages of docs/, by their path in it. A test fails when docs/ differs from them. */
+/** Returns the generated pages by their path within docs/. A test fails if the files in docs/ differ from these. */
 export const generatedDocs = (catalogue: Catalogue, strings: Record<Language, Strings>): Map<string, string> =>
   new Map([
     ['reference/commands.md', reference(catalogue, 'en', strings.en)],

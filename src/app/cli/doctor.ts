@@ -1,8 +1,10 @@
 /**
- * `quorum doctor` checks the installation from a shell, before the chat works or when it no longer does.
+ * The `quorum doctor` command, which checks the installation from a shell, before the chat works or when it has stopped
+ * working.
  *
- * It runs the checks of the chat command, but can take nothing for granted: the configuration may have faults, Redis
- * may be down, and the key may be missing. Each of these becomes a finding, and the other checks run with what is left.
+ * It runs the same checks as the `doctor` chat command, but can't assume that anything works: the configuration may be
+ * invalid, Redis may be down, and the key may be missing. Each of these is reported as a finding, and the other checks
+ * run with whatever is available.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -59,7 +61,7 @@ interface Options {
   all: boolean
 }
 
-/** Exits with 1 if a check fails. */
+/** Sets up the command, which exits with 1 if a check fails. */
 export function configure(command: Command): void {
   command.addOption(languageOption()).option('--all', 'print every check, also those that pass', false)
   command.action(async ({ language, all }: Options) => {
@@ -78,19 +80,19 @@ function formatReport(checks: readonly DoctorCheck[], { language, all }: Options
   if (all) return tableLines(problemsFirst(checks), language)
   if (process.stdout.isTTY) return summaryLines(checks, language, process.stdout.columns || fallbackColumns)
 
-  // Scripts look for the line of a check, so a pipe also gets the whole table, in the order of the checks.
+  // When piped, also print the whole table in its original order, because scripts look for a particular check's line.
   const problems = problemLines(checks, language, fallbackColumns)
   return [...problems, '', ...tableLines(checks, language), '', ...countLines(checks, language)]
 }
 
-/** The checks of `quorum doctor`. They run with any part of the configuration that can be read, and report the rest. */
+/** Creates the checks for `quorum doctor`. They use whatever can be loaded, and report the parts that can't. */
 export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Promise<void> }> {
   const environment = catchConfigFaults(() => readEnvironment(env))
   const config = catchConfigFaults(() => loadConfig({ role: 'tool', env }))
   const hasFaults = config instanceof ConfigFaults || environment instanceof ConfigFaults
   const settings = hasFaults ? undefined : { config, environment }
 
-  // This connection refuses commands until it is ready, so it is awaited before anything is read.
+  // Wait until Redis is ready before reading anything, because this kind of connection rejects commands until then.
   const redisAddress = environment instanceof ConfigFaults ? undefined : environment.redis
   const redis = redisAddress && connect(redisAddress, 'request', () => {})
   const redisError = redis ? await requireReady(redis).catch((error: Error) => error) : new Error('REDIS_URL')
@@ -118,14 +120,15 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     oncall: stored?.oncall,
     processReports: stored?.processReports,
     misplacedSecrets: settings && listMisplacedSecrets(settings.config, env ?? readVariables()),
-    // An entry may belong to a cluster that cannot be asked.
+    // Skip the checks of per-node and per-guest entries if a cluster can't be queried, since an entry may belong to it.
     entries: unopenedClusters.length === 0 ? settings?.config : undefined,
     chat: createChatInspectors(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
     async keyFit() {
       if (!redis || redisError || !settings) return 'unknown'
 
-      // Without a key the next start would create one, which opens stored data no better than a random one.
+      // If there is no key, test a random one. The next start would generate a new key, which would match the data no
+      // better.
       const store = { redis, prefix: settings.config.redis.prefix, key: key ?? randomBytes(32) }
       return checkKeyFit(store)
     },
@@ -142,7 +145,10 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
   }
 }
 
-/** Opens what the running processes have stored: the rights that workers report, the last shutdowns, and the team that admins have added. */
+/**
+ * Opens the data that running processes have stored, such as the permissions that workers report, the last cluster
+ * shutdowns, and the users that admins have added in the chat.
+ */
 async function openStoredData(
   redis: Redis,
   key: Buffer,
@@ -162,7 +168,7 @@ async function openStoredData(
   return {
     board: new RightsReportStore(redis, prefix, recordCrypto),
     shutdowns: new ShutdownStore(redis, prefix, recordCrypto),
-    // It is only read, so there is nothing to audit.
+    // We only read this store, so there is nothing to audit.
     oncall: new OncallStore({ redis, prefix, recordCrypto, plan: team.oncall, audit: async () => {}, now: Date.now }),
     team,
     processReports: new ProcessReports({ redis, prefix, recordCrypto }),
@@ -183,9 +189,9 @@ function hasUnreadableCa(cluster: Config['clusters'][number]): boolean {
   }
 }
 
-/** Lists each fault once. Some variables are read both for the environment and for the configuration. */
-function listFaults(readings: readonly unknown[]): Fault[] {
-  const faults = readings.flatMap((reading) => (reading instanceof ConfigFaults ? reading.faults : []))
+/** Returns each error once. Some variables are validated both with the environment and with the configuration. */
+function listFaults(results: readonly unknown[]): Fault[] {
+  const faults = results.flatMap((result) => (result instanceof ConfigFaults ? result.faults : []))
   return [...new Map(faults.map((fault) => [`${fault.path} ${fault.says}`, fault])).values()]
 }
 
@@ -198,7 +204,7 @@ function catchConfigFaults<T>(read: () => T): T | ConfigFaults {
   }
 }
 
-/** Finds the key without creating one. Another check reports a key that is missing or wrong. */
+/** Returns the key without creating one, or `undefined` if it is missing or invalid. Another check reports that. */
 function findKey(dataDir: string, env: Env | undefined): Buffer | undefined {
   const key = catchConfigFaults(() =>
     locateKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir }),
@@ -210,7 +216,7 @@ async function requireReady(redis: Redis): Promise<void> {
   if (redis.status !== 'ready') await once(redis, 'ready', { signal: AbortSignal.timeout(reachTimeoutMs) })
 }
 
-/** Asks Slack and Discord directly, so that a wrong token is found before the bot starts. */
+/** Returns the checks that query Slack and Discord directly, so that a wrong token is found before the bot starts. */
 function createChatInspectors({ slack, discord }: Partial<Config['chat']>): ChatInspectors {
   const { botToken } = slack ?? {}
   const { token } = discord ?? {}
@@ -222,7 +228,7 @@ function createChatInspectors({ slack, discord }: Partial<Config['chat']>): Chat
   }
 }
 
-/** A line for each check, followed by the commands that fix it. */
+/** Formats one table row per check, each followed by the commands that fix the problem. */
 export function tableLines(checks: readonly DoctorCheck[], language: Language): string[] {
   const names = checks.map(nameOf)
   const { verdicts } = strings[language]

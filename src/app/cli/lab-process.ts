@@ -1,7 +1,10 @@
+/**
+ * The hidden `quorum lab-bot` and `quorum lab-worker` commands. `quorum lab` starts these as child processes and sends
+ * them their settings.
+ */
 import type { Command } from 'commander'
 import { runUntilSignal } from './run-until-signal.ts'
 
-/** `quorum lab` starts `lab-bot` and `lab-worker`, and sends them their settings. */
 export function configure(command: Command): void {
   command.action(async () => {
     const { runLabProcess } = await import('../lab/lab-process.ts')

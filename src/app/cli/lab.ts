@@ -1,3 +1,4 @@
+/** The `quorum lab` command, which runs a bot and a worker against a simulated Proxmox cluster. */
 import type { Command } from 'commander'
 import type { Language } from '../../core/language.ts'
 import type { SimOptions } from '../../simulator/sim.ts'

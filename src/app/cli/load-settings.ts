@@ -1,3 +1,7 @@
+/**
+ * Loads the settings for `quorum bot`, `quorum worker` and `quorum start`. Also defines the `--require-key` option of
+ * the first two.
+ */
 import type { Command } from 'commander'
 import { findUnneededSecrets } from '../../config/unneeded-secrets.ts'
 import {
@@ -16,7 +20,10 @@ import { localMembership } from '../membership.ts'
 import type { RuntimeOptions } from '../runtime.ts'
 import { listRoles } from './prepare-environment.ts'
 
-/** Configuration, environment and key of a bot or a worker. @throws CliError without REDIS_URL */
+/**
+ * Loads the configuration, environment and key for a bot or worker.
+ * @throws CliError if `REDIS_URL` isn't set
+ */
 export async function loadSettings(role: ProcessRole, command: Command): Promise<Omit<RuntimeOptions, 'labTime'>> {
   const environment = readEnvironment()
   if (!environment.redis) {
@@ -32,7 +39,10 @@ export async function loadSettings(role: ProcessRole, command: Command): Promise
   return { config, environment, key, unneededSecrets, membership: localMembership(false) }
 }
 
-/** Where the disk does not last, each start would create another key and could read nothing that was stored. */
+/**
+ * Adds `--require-key`, which refuses to start without `QUORUM_KEY`. It is meant for hosts without a persistent disk,
+ * where each start would generate a new key and be unable to read the stored data.
+ */
 export function addRequireKeyOption(command: Command): Command {
   return command.option('--require-key', 'refuse to start without QUORUM_KEY').hook('preAction', () => {
     if (!command.opts().requireKey || locateKey({ dataDir: readDataDir() }).kind === 'given') return

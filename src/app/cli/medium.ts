@@ -1,7 +1,8 @@
 /**
- * `quorum medium NODE` prints the command that builds the medium for an unattended installation of Proxmox.
+ * The `quorum medium NODE` command, which prints the shell command that builds the boot medium for an unattended
+ * Proxmox installation.
  *
- * That command contains the node's installation token, which is a secret.
+ * The output contains the node's installation token, which is a secret.
  */
 import type { Command } from 'commander'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'

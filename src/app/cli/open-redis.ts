@@ -1,3 +1,4 @@
+/** Opens Redis, the configuration and the key for short-lived subcommands such as `quorum audit`. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
@@ -6,11 +7,11 @@ import { connect, waitUntilConnected } from '../../engine/store/redis.ts'
 import { refuseOldServer } from '../../engine/store/redis-info.ts'
 import { CliError } from '../cli-error.ts'
 
-const answerTimeoutMs = 3000
+const connectTimeoutMs = 3000
 
 /**
- * Connects to Redis for a command that does one thing and ends. The caller disconnects.
- * @throws CliError if Redis does not answer within 3 s
+ * Connects to Redis and loads the configuration and key. The caller must disconnect.
+ * @throws CliError if `REDIS_URL` isn't set, or Redis doesn't respond within 3 seconds
  */
 export async function openRedis() {
   const { redis: address, dataDir } = readEnvironment()
@@ -19,7 +20,7 @@ export async function openRedis() {
   const config = loadConfig({ role: 'tool' })
   const redis = connect(address, 'request', () => {})
 
-  const timeout = delay(answerTimeoutMs, 'timed-out', { ref: false })
+  const timeout = delay(connectTimeoutMs, 'timed-out', { ref: false })
   if ((await Promise.race([waitUntilConnected(redis), timeout])) === 'timed-out') {
     redis.disconnect()
     throw new CliError('Redis does not answer at REDIS_URL. Nothing was changed.')

@@ -1,8 +1,8 @@
 /**
- * Prepares the environment of a subcommand: reads its environment files, and finds a Redis if REDIS_URL is not set.
+ * Prepares a subcommand's environment: loads its env files, and finds a Redis server if `REDIS_URL` isn't set.
  *
- * `quorum start` runs a private Redis in the data folder. A tool such as `quorum backup` must use that server while it
- * runs, and start it for a moment while it does not.
+ * `quorum start` runs a private Redis in the data folder. A tool such as `quorum backup` has to use that server if it
+ * is running, and start it temporarily if it isn't.
  */
 import type { Command } from 'commander'
 import type { EnvRole } from '../../config/env-file.ts'
@@ -14,30 +14,34 @@ import {
   startPrivateRedis,
 } from '../../engine/store/private-redis.ts'
 
-/** Without REDIS_URL, uses the private Redis of a `quorum start` that runs with the same data folder. */
+/** If `REDIS_URL` isn't set, uses the private Redis of a `quorum start` that is running with the same data folder. */
 async function useRunningRedis(): Promise<void> {
   const dataDir = readDataDir()
   if (!hasRedisUrl() && (await isPrivateRedisClaimed(dataDir))) setRedisUrl(privateRedisUrl(dataDir))
 }
 
-/** Also starts the private Redis for the time of this command, if `quorum start` has stored data before. */
+/**
+ * Like `useRunningRedis`, but also starts the private Redis for this command if `quorum start` has left data behind.
+ */
 async function useStoredRedis(): Promise<void> {
   await useRunningRedis()
   if (!hasRedisUrl() && hasPrivateRedisData(readDataDir())) await startRedis()
 }
 
-/** Also starts an empty private Redis, as a restore on a new machine needs it. */
+/** Like `useStoredRedis`, but starts the private Redis even without data, as needed to restore on a new machine. */
 async function useAnyRedis(): Promise<void> {
   await useRunningRedis()
   if (!hasRedisUrl()) await startRedis()
 }
 
-/** The server saves its data and stops when this process ends. */
+/** Starts the private Redis. It saves its data and stops when this process exits. */
 async function startRedis(): Promise<void> {
   setRedisUrl((await startPrivateRedis({ dir: readDataDir() })).url)
 }
 
-/** What a subcommand can need before it reads its settings. Each includes the one before it. */
+/**
+ * The levels of preparation that a subcommand can need before it reads its settings. Each includes the previous one.
+ */
 const preparations = {
   'env-file': async (): Promise<void> => {},
   'running-redis': useRunningRedis,
@@ -52,7 +56,7 @@ export async function prepareEnvironment(command: Command, preparation: Preparat
   await preparations[preparation]()
 }
 
-/** What the process of a subcommand is, and so which secrets it may have. */
+/** Returns the roles of the subcommand's process, which determine the secrets that it may have. */
 export function listRoles(command: Command): EnvRole[] {
   const worker = command.opts().root ? 'root-worker' : 'worker'
   const rolesByName: Record<string, EnvRole[]> = { bot: ['bot'], worker: [worker], start: ['bot', worker] }

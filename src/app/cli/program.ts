@@ -1,22 +1,27 @@
 /**
- * Lists the subcommands of `quorum`, and loads only the one that is used.
+ * Defines the subcommands of the `quorum` CLI, and only loads the one that is used.
  *
- * The chat SDKs and the simulator take long to load, and `quorum --help` needs none of them. So this file has only the
- * name and summary of each subcommand. Its options and its action are in a file that is imported when it is chosen.
+ * The chat SDKs and the simulator are slow to load, and `quorum --help` needs none of them. So this file only has each
+ * subcommand's name and summary. Its options and action are in a separate file, which is imported once it has been
+ * chosen.
  */
 import { Command } from 'commander'
 import { readVersion } from '../../version.ts'
 import type { Preparation } from './prepare-environment.ts'
 
 interface Subcommand {
-  /** As it is typed, with its arguments: `[optional]`, `<required>`. Subcommands of its own are in its file. */
+  /**
+   * The name and arguments, as `[optional]` or `<required>`. Nested subcommands are defined in the subcommand's file.
+   */
   usage: string
   summary: string
-  /** Adds the options and the action. Called only when this subcommand is used, so that `quorum sim` loads no chat. */
+  /** Imports the file that adds the options and action. Only called when needed, so `quorum sim` loads no chat code. */
   load: () => Promise<{ configure(command: Command): void }>
-  /** The lab needs nothing, so that it never gets the secrets of a real installation from quorum.env. */
+  /**
+   * What to prepare first. The lab uses `nothing`, so that it never gets a real installation's secrets from quorum.env.
+   */
   needs: Preparation | 'nothing'
-  /** Started by `quorum lab`, not by people. */
+  /** Set for the subcommands that `quorum lab` starts, which users don't run themselves. */
   isHidden?: boolean
 }
 
@@ -156,7 +161,7 @@ export function createProgram(): Command {
     command.hook('preAction', async () => (await import('./prepare-environment.ts')).prepareEnvironment(command, needs))
   }
 
-  // Commander calls this before it parses the options of the subcommand, so they can still be added.
+  // Commander runs this hook before it parses the subcommand's options, so we can still add them.
   return program.hook('preSubcommand', async (_program, command) => {
     const { configure } = await loaders.get(command.name())!()
     configure(command)

@@ -1,3 +1,4 @@
+/** Prompts for a secret on the terminal without echoing it, or reads it from a pipe. Used by `quorum secret set`. */
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 
@@ -7,8 +8,8 @@ interface Terminal extends Readable {
 }
 
 /**
- * Reads a line without showing it, or all of a piped input without its last line break. Ctrl-C and Ctrl-D give no result.
- * The terminal shows what is typed again afterwards, also after an error.
+ * Reads one line from a terminal, or all of a piped input without its final line break. Returns `undefined` on Ctrl-C
+ * or Ctrl-D. The terminal's echo is restored afterwards, even after an error.
  */
 export async function readSecret(input: Terminal, print: (text: string) => void): Promise<string | undefined> {
   if (!input.isTTY) return (await text(input)).replace(/\r?\n$/, '')
@@ -25,6 +26,7 @@ export async function readSecret(input: Terminal, print: (text: string) => void)
 }
 
 const enterKeys = ['\r', '\n']
+/** Ctrl-C and Ctrl-D. */
 const cancelKeys = ['\u0003', '\u0004']
 const backspaceKeys = ['\b', '\u007f']
 
